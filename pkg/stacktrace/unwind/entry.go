@@ -114,9 +114,9 @@ func (c *cie) augment(augmentation string, r reader) {
 	for _, a := range augmentation {
 		switch a {
 		case 'R':
-			c.encoding = byte(r.uint(1))
+			c.encoding = r.byte()
 		case 'P': // personality routine
-			r.offset(byte(r.uint(1)))
+			r.offset(r.byte())
 		case 'L': // encoding of the language-specific data
 			r.uint(1)
 		case 'S':

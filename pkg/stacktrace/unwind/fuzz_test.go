@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"debug/elf"
 	"encoding/hex"
-	"errors"
 	"testing"
 
 	"example.io/coredump/pkg/stacktrace"
@@ -53,16 +52,6 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// memory is a memory that begins at address 0.
-type memory []byte
-
-func (m memory) ReadMemory(b []byte, address uint64) error {
-	if address > uint64(len(m)) || copy(b, m[address:]) < len(b) {
-		return errors.New("not mapped")
-	}
-	return nil
-}
-
 func fuzzProcess(data []byte, arm64, debug bool) *stacktrace.Process {
 	size, name := uint64(len(data)), ".eh_frame"
 	if debug {
@@ -76,7 +65,7 @@ func fuzzProcess(data []byte, arm64, debug bool) *stacktrace.Process {
 		File: &elf.File{Sections: []*elf.Section{section}, Progs: []*elf.Prog{load, table}},
 	}
 	p := &stacktrace.Process{
-		Machine: elf.EM_X86_64, Memory: memory(data), Modules: []*stacktrace.Module{m},
+		Machine: elf.EM_X86_64, Memory: contents{bytes.NewReader(data)}, Modules: []*stacktrace.Module{m},
 		Executable: func(address uint64) bool { return address < size },
 	}
 	if arm64 {

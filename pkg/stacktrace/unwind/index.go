@@ -70,9 +70,9 @@ func searchTable(s section, header uint64) Table {
 	}
 	r := reader{data: b[:], address: header}
 	version := r.uint(1)
-	frame := byte(r.uint(1))
-	count := byte(r.uint(1))
-	table := byte(r.uint(1))
+	frame := r.byte()
+	count := r.byte()
+	table := r.byte()
 	if version != 1 || count == encodedOmit || table == encodedOmit {
 		return nil
 	}

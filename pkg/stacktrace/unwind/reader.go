@@ -3,7 +3,11 @@
 
 package unwind
 
-import "errors"
+import (
+	"errors"
+
+	"example.io/coredump/pkg/stacktrace/leb128"
+)
 
 // reader decodes little-endian values of one entry, which is in memory. After an error, err is set
 // and all values are zero. Package debuginfo has another reader, for sections of gigabytes.
@@ -44,28 +48,10 @@ func (r *reader) int(size uint64) int64 {
 	return int64(r.uint(size)<<unused) >> unused
 }
 
-// leb128 reads a number in the format LEB128, and returns the number of its bits.
-func (r *reader) leb128() (v uint64, bits uint) {
-	for {
-		b := r.uint(1)
-		v |= b & 0x7f << bits
-		bits += 7
-		if b < 0x80 {
-			return v, bits
-		}
-	}
-}
+func (r *reader) byte() byte { return byte(r.uint(1)) }
 
-func (r *reader) uleb128() uint64 {
-	v, _ := r.leb128()
-	return v
-}
-
-func (r *reader) sleb128() int64 {
-	v, bits := r.leb128()
-	unused := 64 - min(bits, 64)
-	return int64(v<<unused) >> unused
-}
+func (r *reader) uleb128() uint64 { return leb128.Unsigned(r.byte) }
+func (r *reader) sleb128() int64  { return leb128.Signed(r.byte) }
 
 // text reads a string that ends with a zero byte.
 func (r *reader) text() string {

@@ -17,8 +17,8 @@ const (
 type size int8
 
 const (
-	leb128     size = -1 - iota
-	offsetSize      // 4 or 8 bytes, depending on the unit
+	variableSize size = -1 - iota // LEB128
+	offsetSize                    // 4 or 8 bytes, depending on the unit
 )
 
 // forms contains the kinds and sizes of all forms.
@@ -33,33 +33,33 @@ var forms = [...]struct {
 	0x06:              {kindConstant, 4},
 	0x07:              {kindConstant, 8},
 	0x08:              {kindText, 0},
-	0x09:              {kindBlock, leb128},
+	0x09:              {kindBlock, variableSize},
 	0x0a:              {kindBlock, 1},
 	0x0b:              {kindConstant, 1},
-	0x0c:              {kindConstant, 1},      // flag
-	0x0d:              {kindConstant, leb128}, // signed; no attribute that is used can be negative
+	0x0c:              {kindConstant, 1},            // flag
+	0x0d:              {kindConstant, variableSize}, // signed; no attribute that is used can be negative
 	0x0e:              {kindStringOffset, offsetSize},
-	0x0f:              {kindConstant, leb128},
+	0x0f:              {kindConstant, variableSize},
 	formRefAddr:       {kindReference, offsetSize},
 	0x11:              {kindLocalReference, 1},
 	0x12:              {kindLocalReference, 2},
 	0x13:              {kindLocalReference, 4},
 	0x14:              {kindLocalReference, 8},
-	0x15:              {kindLocalReference, leb128},
-	0x16:              {kindIndirect, leb128},
+	0x15:              {kindLocalReference, variableSize},
+	0x16:              {kindIndirect, variableSize},
 	0x17:              {kindConstant, offsetSize},
-	0x18:              {kindBlock, leb128},
+	0x18:              {kindBlock, variableSize},
 	0x19:              {kindConstant, 0}, // flag
-	0x1a:              {kindStringIndex, leb128},
-	0x1b:              {kindAddressIndex, leb128},
+	0x1a:              {kindStringIndex, variableSize},
+	0x1b:              {kindAddressIndex, variableSize},
 	0x1c:              {kindSharedReference, 4},
 	0x1d:              {kindSharedString, offsetSize},
 	0x1e:              {kindConstant, 16},
 	0x1f:              {kindLineString, offsetSize},
 	0x20:              {kindExternal, 8}, // signature of a type
 	formImplicitConst: {kindConstant, 0}, // in the abbreviation
-	0x22:              {kindConstant, leb128},
-	0x23:              {kindRangesIndex, leb128},
+	0x22:              {kindConstant, variableSize},
+	0x23:              {kindRangesIndex, variableSize},
 	0x24:              {kindSharedReference, 8},
 	0x25:              {kindStringIndex, 1},
 	0x26:              {kindStringIndex, 2},
@@ -90,7 +90,7 @@ func (u *unit) value(r *reader, f form) value {
 		v.n = uint64(r.offset())
 		r.skipString()
 		return v
-	case size == leb128:
+	case size == variableSize:
 		v.n = r.uleb()
 	case size == offsetSize && u.version == 2 && f == formRefAddr:
 		v.n = r.uint(8)

@@ -7,6 +7,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"io"
+
+	"example.io/coredump/pkg/stacktrace/leb128"
 )
 
 const (
@@ -103,31 +105,10 @@ func (r *reader) uint(n int) uint64 {
 	return v
 }
 
-// uleb reads an unsigned LEB128 number.
-func (r *reader) uleb() uint64 {
-	v, _ := r.leb()
-	return v
-}
+func (r *reader) byte() byte { return r.take(1)[0] }
 
-// sleb reads a signed LEB128 number.
-func (r *reader) sleb() int64 {
-	v, bits := r.leb()
-	if bits < 64 && v>>(bits-1)&1 == 1 {
-		v |= ^uint64(0) << bits
-	}
-	return int64(v)
-}
-
-func (r *reader) leb() (v uint64, bits uint) {
-	for {
-		b := r.take(1)[0]
-		v |= uint64(b&0x7f) << bits
-		bits += 7
-		if b < 0x80 {
-			return v, bits
-		}
-	}
-}
+func (r *reader) uleb() uint64 { return leb128.Unsigned(r.byte) }
+func (r *reader) sleb() int64  { return leb128.Signed(r.byte) }
 
 // skipString skips a string with its terminating zero.
 func (r *reader) skipString() {
@@ -146,7 +127,7 @@ func (r *reader) string(offset int64) string {
 	var s []byte
 	for len(s) < maxString {
 		*r.work -= stringCost
-		b := r.take(1)[0]
+		b := r.byte()
 		if b == 0 {
 			return string(s)
 		}
