@@ -12,6 +12,7 @@ package python
 
 import (
 	"fmt"
+	"strings"
 
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/language"
@@ -31,7 +32,9 @@ var Language = language.Language{
 			return nil, nil
 		}
 		return &language.Runtime{
-			Merge: func(tid int64, stack []language.Call) []language.Call { return merge(stack, running[tid]) },
+			Merge: func(tid int64, stack []language.Call) []language.Call {
+				return language.Interpreted(stack, running[tid], evaluates)
+			},
 			Lock: func(t *stacktrace.Thread, futex uint64) stacktrace.Wait {
 				return r.lock(t, futex, running[t.TID])
 			},
@@ -81,4 +84,11 @@ func (r *reader) stacks() map[int64][]stacktrace.Frame {
 		}
 	}
 	return all
+}
+
+// evaluates reports whether a frame runs Python functions. Builds of Python 3.14 with Clang use one
+// function for each instruction.
+func evaluates(f stacktrace.Frame) bool {
+	name, _, _ := strings.Cut(f.Function, ".") // The compiler adds suffixes, such as ".cold".
+	return name == "_PyEval_EvalFrameDefault" || strings.HasPrefix(name, "_TAIL_CALL_")
 }

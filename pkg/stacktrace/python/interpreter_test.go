@@ -29,7 +29,7 @@ func TestMergeReplacesTheInterpreter(t *testing.T) {
 			}
 		}
 		var got []stacktrace.Frame
-		for _, call := range merge(stack, frames(c.python)) {
+		for _, call := range language.Interpreted(stack, frames(c.python), evaluates) {
 			got = append(got, call.Functions...)
 		}
 		if !slices.Equal(got, frames(c.want)) {
