@@ -5,7 +5,6 @@ package crash
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,13 +12,8 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-// The patterns determine the groups of crashes; see GroupSignature. A change may only affect stacks
-// for which Cause finds the wrong function.
+// Like those in language.go, these patterns determine the groups of crashes.
 var (
-	// toolchain matches the source files of languages: Rust, C++, Zig, glibc, the C part of Go,
-	// Python without installed packages, and Node.js.
-	toolchain = newPattern(`^(/rustc/|library/(std|core|alloc|panic_)|/usr/include/|/usr/lib/(gcc|llvm)|/usr/lib/[^/]*zig|node:|<frozen )|` +
-		`/rustlib/src/|/include/c\+\+/|/lib/gcc/|/zig[^/]*/(lib/)?std/|/runtime/cgo/|/glibc[^/]*/|^\.\.?/(.*/)?(sysdeps|csu)/|/\.\./(sysdeps|csu)/|/lib/python[\d.]+t?/[^-]*$`)
 	// standard matches the functions of the standard libraries of C++ and Rust. Only these can
 	// implement a standard trait for all types.
 	standard = newPattern(`^<?(std|core|alloc|__rustc|panic_abort|panic_unwind|__gnu_cxx|__cxxabiv1)::|` +
@@ -29,10 +23,6 @@ var (
 	// logger matches the functions of glog, Abseil and Chromium that end a program after a failed
 	// CHECK.
 	logger = newPattern(`(^|::)(LogMessage\w*::|logging_fail|DumpStackTraceAndExit)`)
-	// interpreter matches the files of programs that run scripts. Their own functions are the same
-	// for all scripts.
-	interpreter = regexp.MustCompile(`^(lib|mod_)?(ash|awk|bash|beam|busybox|dash|gawk|guile|java|julia|jvm|ksh|lua|mawk|mono|` +
-		`node|octave|perl|php|pypy|python|R|ruby|sh|tcl|zsh)([-_.\d]|$|jit|sh)`)
 	// linked matches other functions that are often part of a program without their source files:
 	// names that C reserves, and functions that find errors, also those of HotSpot.
 	linked = newPattern(`^(_[_A-Z]|operator (new|delete)|rust_(panic|begin_unwind)|os::abort$|VMError::|report_(fatal|vm_error|java_out_of_memory)$|` +

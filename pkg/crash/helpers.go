@@ -10,12 +10,6 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-// dependency matches the source files of libraries that are built with a program: in the
-// directories of package managers, with a version as in Go, and in directories that are usual in C
-// and C++.
-var dependency = newPattern(`(^|/)(vendor|node_modules|(site|dist)-packages|registry/src|git/checkouts|` +
-	`third[-_]?party|3rd[-_]?party|external|_?deps|subprojects)/|@v\d`)
-
 var (
 	// accessor matches functions that return a part of an object, and operators of C++.
 	accessor = newPattern(`(^|::|\.)(operator[^\w(].*|(?i:get|at|lookup|unwrap|expect))$`)

@@ -4,6 +4,8 @@
 package crash
 
 import (
+	"regexp"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/stacktrace"
 )
@@ -17,12 +19,13 @@ type language struct {
 	// library matches the functions of the standard library. If it is nil, only their source files
 	// distinguish them from those of the program; see toolchain.
 	library *pattern
-	// split is splitName for the name of a function.
+	// split splits the name of a closure into that of the function that contains it and the rest,
+	// so that both have the same group; see splitName.
 	split func(function string) (name, rest string)
 	// perFile is true if other files of a program can contain functions with the same name.
 	perFile bool
-	// withoutClass is true if the name of a method can lack its class. It then does not show
-	// whether the method is a helper.
+	// withoutClass is true if the name of a method can lack its class. A function with the name
+	// get can then be the handler of a request, so isHelper ignores its name.
 	withoutClass bool
 	// ended says why a program ends itself with SIGABRT, if that is usual.
 	ended string
@@ -50,6 +53,33 @@ var languages = map[stacktrace.Language]language{
 		ended: "error in Python or a C library", // its exceptions end the program without a core
 	},
 }
+
+// These patterns apply to all languages, because records can lack the language of a function. They
+// determine the groups of crashes, also of stored ones; see GroupSignature. An addition for a new
+// language must therefore match only its own files, not those of its extensions in C. Other changes
+// may only affect stacks for which Cause finds the wrong function.
+var (
+	// toolchain matches the source files of compilers and standard libraries.
+	toolchain = newPattern(`^/rustc/|^library/(std|core|alloc|panic_)|/rustlib/src/` + // Rust
+		`|^/usr/include/|^/usr/lib/(gcc|llvm)|/include/c\+\+/|/lib/gcc/` + // C and C++
+		`|/glibc[^/]*/|^\.\.?/(.*/)?(sysdeps|csu)/|/\.\./(sysdeps|csu)/` + // glibc
+		`|^/usr/lib/[^/]*zig|/zig[^/]*/(lib/)?std/` + // Zig
+		`|/runtime/cgo/` + // the C part of Go
+		`|^<frozen |/lib/python[\d.]+t?/[^-]*$` + // Python without installed packages
+		`|^node:`) // Node.js
+	// dependency matches the source files of libraries that are built with a program: in the
+	// directories of package managers, with a version as in Go, and in directories that are usual
+	// in C and C++.
+	dependency = newPattern(`(^|/)(vendor|node_modules|(site|dist)-packages|registry/src|git/checkouts|` +
+		`third[-_]?party|3rd[-_]?party|external|_?deps|subprojects)/|@v\d`)
+	// interpreter matches the files of programs that run scripts. Their own functions are the same
+	// for all scripts.
+	interpreter = regexp.MustCompile(`^(lib|mod_)?(ash|awk|bash|beam|busybox|dash|gawk|guile|java|julia|jvm|ksh|lua|mawk|mono|` +
+		`node|octave|perl|php|pypy|python|R|ruby|sh|tcl|zsh)([-_.\d]|$|jit|sh)`)
+	// builtinInterpreter matches the functions with which an interpreter runs a script, for
+	// programs that contain one: Python, QuickJS, Duktape, Lua, LuaJIT and mruby.
+	builtinInterpreter = regexp.MustCompile(`^(_PyEval_EvalFrame|JS_CallInternal$|duk_|luaV_execute$|lj_|mrb_vm_)`)
+)
 
 // languageOf returns the language of a function, which can be unknown.
 func languageOf(f *v1alpha1.CrashFrame) language {

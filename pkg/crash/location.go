@@ -31,10 +31,6 @@ func Location(r *stacktrace.Report) string {
 	return digest(parts)
 }
 
-// builtinInterpreter matches the functions with which an interpreter runs a script, for programs
-// that contain one: Python, QuickJS, Duktape, Lua, LuaJIT and mruby.
-var builtinInterpreter = regexp.MustCompile(`^(_PyEval_EvalFrame|JS_CallInternal$|duk_|luaV_execute$|lj_|mrb_vm_)`)
-
 // goRuntime matches the functions of the Go runtime, and the frames of signal handlers.
 var goRuntime = regexp.MustCompile(`^((internal/)?runtime[./]|` + stacktrace.SignalFrame + `$)`)
 

@@ -8,10 +8,9 @@
 //   - Write a package with a Language, and test it with package languagetest.
 //   - Add it to the list in tracer.go of package tracer.
 //   - Add its name to stacktrace.Language (report.go).
-//   - In package crash, add what is true for its functions to language.go, and to the patterns in
-//     cause.go: the source files of its standard library to toolchain, and its program to
-//     interpreter. This determines the groups of crashes, so it cannot change later.
-//   - Add a program to the tests in test/e2e/languages_test.go.
+//   - Add it to the table and the patterns in pkg/crash/language.go. They determine the groups of
+//     crashes, so they cannot change later.
+//   - In test/e2e, add a program to languages_test.go, and its stack to stacks_test.go.
 //   - Add it to the table in docs/api.md.
 package language
 
