@@ -56,7 +56,7 @@ func (c *coreWriter) Write(p []byte) (int, error) {
 
 // copy writes all data of r.
 func (c *coreWriter) copy(r io.Reader) error {
-	_, err := io.CopyBuffer(struct{ io.Writer }{c}, r, make([]byte, copyBuffer))
+	_, err := io.CopyBuffer(c, r, make([]byte, copyBuffer))
 	return err
 }
 

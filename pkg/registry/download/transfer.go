@@ -212,7 +212,7 @@ func (t *transfer) compress(c storage.Codec, in io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(struct{ io.Writer }{out}, in); err == nil {
+	if _, err = io.Copy(out, in); err == nil {
 		err = out.Close()
 	}
 	if err != nil {

@@ -72,7 +72,7 @@ func (b *Bucket) fill(ctx context.Context, f *os.File, r io.Reader) (checksum st
 	defer buffers.Put(buf)
 
 	written := crc64nvme.New()
-	if _, err := io.CopyBuffer(io.MultiWriter(onlyWriter{f}, written), &storage.SourceReader{Context: ctx, Reader: r}, buf[:]); err != nil {
+	if _, err := io.CopyBuffer(io.MultiWriter(f, written), &storage.SourceReader{Context: ctx, Reader: r}, buf[:]); err != nil {
 		return "", err
 	}
 	if err := f.Chmod(b.fileMode); err != nil { // the umask may have removed the access of the group
@@ -202,6 +202,3 @@ func (r *fileReader) Read(p []byte) (int, error) {
 	}
 	return r.f.Read(p)
 }
-
-// onlyWriter hides ReadFrom, which would ignore the buffer.
-type onlyWriter struct{ io.Writer }

@@ -79,13 +79,10 @@ func (p *Process) saveFile(e *spool.Entry, name string, environValues bool) erro
 	if name == "fd" {
 		return p.writeOpenFiles(f, from)
 	}
-	_, err = io.CopyBuffer(plainWriter{f}, io.LimitReader(from, maxProcFile), make([]byte, 32<<10))
+	// The struct hides ReadFrom, which would try system calls that files in /proc do not support.
+	_, err = io.Copy(struct{ io.Writer }{f}, io.LimitReader(from, maxProcFile))
 	return err
 }
-
-// plainWriter hides the method ReadFrom of a file, which would try system calls that files in /proc
-// do not support.
-type plainWriter struct{ io.Writer }
 
 // writeOpenFiles writes a line for each open file with its number and its target. The target is
 // quoted, because the process controls it. writeOpenFiles stops before maxProcFile: a path has up
