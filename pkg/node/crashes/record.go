@@ -43,7 +43,10 @@ func (c *Crash) process() v1alpha1.Process {
 		err = json.Unmarshal(data, &p)
 	}
 	if err != nil {
-		panic(err) // both types contain only texts, numbers and a time that Meta lacks
+		panic(err) // a test checks that the common fields have the same types
+	}
+	if c.Meta.UID < 0 {
+		p.UID = nil
 	}
 	return p
 }

@@ -5,6 +5,7 @@ package crashes
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -16,11 +17,11 @@ import (
 func TestFieldsOfProcessHaveTheSameTypeInTheSpool(t *testing.T) {
 	inSpool := map[string]reflect.Type{}
 	for f := range reflect.TypeFor[spool.Meta]().Fields() {
-		inSpool[f.Tag.Get("json")] = f.Type
+		inSpool[jsonName(f)] = f.Type
 	}
 	shared := 0
 	for f := range reflect.TypeFor[v1alpha1.Process]().Fields() {
-		source, found := inSpool[f.Tag.Get("json")]
+		source, found := inSpool[jsonName(f)]
 		if !found {
 			continue
 		}
@@ -38,5 +39,19 @@ func TestFieldsOfProcessHaveTheSameTypeInTheSpool(t *testing.T) {
 	}
 	if shared == 0 {
 		t.Error("no field is copied")
+	}
+}
+
+func jsonName(f reflect.StructField) string {
+	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	return name
+}
+
+func TestRecordOmitsOnlyAnUnknownUser(t *testing.T) {
+	for uid, known := range map[int64]bool{-1: false, 0: true, 1000: true} {
+		c := Crash{Meta: &spool.Meta{UID: uid}}
+		if got := c.CoreDump().Spec.Process.UID; (got != nil) != known || known && *got != uid {
+			t.Errorf("UID %d is recorded as %v", uid, got)
+		}
 	}
 }

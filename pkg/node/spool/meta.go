@@ -39,7 +39,7 @@ type Meta struct {
 	// StartTime is field 22 of /proc/<pid>/stat in clock ticks since boot, or 0 if it is unknown.
 	// BootID, HostPID and StartTime together identify the process.
 	StartTime uint64 `json:"startTime,omitempty"`
-	// UID and GID are the real IDs in the initial user namespace (%u, %g).
+	// UID and GID are the real IDs in the initial user namespace (%u, %g), or -1 if unknown.
 	UID int64 `json:"uid"`
 	GID int64 `json:"gid"`
 	// Signal is the number of the signal (%s), or 0 if it is unknown (socket).

@@ -189,6 +189,9 @@ func (p *Process) isSnapshot() bool {
 // Describe adds the information of /proc to m. It does not change what m contains from the kernel,
 // except for snapshots. Values that cannot be read stay empty. Describe returns an error that wraps
 // ErrGone if the values may belong to another process. Verified must then stay false.
+//
+// The process of a snapshot is the copy. Some of its values, such as oom_score_adj, differ from
+// those of the original; see package snapshot.
 func (p *Process) Describe(m *spool.Meta) error {
 	if m.Comm == "" {
 		comm, _ := p.Read("comm", 64)
