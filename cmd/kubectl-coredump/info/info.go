@@ -30,7 +30,8 @@ func Command(a *cli.App) *cobra.Command {
 		Use:     "info NAME|POD|group/NAME",
 		Aliases: []string{"describe", "show"},
 		Short:   "Show details of a crash and its core dump",
-		Long: "info shows the pod, the crash with its stack, and the stored files of the core dump. " +
+		Long: "info shows the pod, the crash with its stack, the executable and libraries with their build IDs, " +
+			"and the stored files of the core dump. " +
 			"For a pod, it shows the newest crash. For a group of `kubectl coredump list --group`, it shows when, how often " +
 			"and where these crashes happened.\n\n" +
 			"The stack is available seconds after the crash, before the upload of the core. With --output, info " +

@@ -4,6 +4,8 @@
 package info
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,4 +44,17 @@ func TestInfoShowsTheStackWithoutACore(t *testing.T) {
 	crash.Status.Repeats = &v1alpha1.CrashRepeats{Count: 12, LastTime: metav1.NewTime(clustertest.Now.Add(-5 * time.Minute))}
 	c.Expect(0, []string{"core: none, the workload reached its hourly limit\n", "Repeated:     12 times until 2026-11-21T04:15:00Z (5m ago)"}, "info", "checkout")
 	c.Expect(4, []string{"the workload reached its hourly limit\nWithout --output, info also shows"}, "info", crash.Name, "-o", "json")
+}
+
+func TestInfoSaysThatLibrariesCanBeMissing(t *testing.T) {
+	c := clustertest.New(t, Command)
+	d := c.Dump("checkout", time.Hour, []byte("core"))
+	library := []v1alpha1.CrashModule{{Path: "/lib/libc.so.6", BuildID: "93ac61ec"}}
+	for count, atLimit := range map[int]bool{31: false, 32: true} {
+		d.Status.Summary = &v1alpha1.CrashSummary{Modules: slices.Repeat(library, count)}
+		c.Expect(0, []string{"/lib/libc.so.6 (build ID 93ac61ec)"}, "info", "checkout")
+		if strings.Contains(c.Out.String(), "at most 32 files are listed") != atLimit {
+			t.Errorf("with %d libraries:\n%s", count, &c.Out)
+		}
+	}
 }

@@ -34,7 +34,10 @@ func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {
 	if len(s.Modules) > 0 {
 		d.section("Executable and libraries")
 		for _, m := range s.Modules {
-			fmt.Fprintf(d.w, "  %-16s %s\n", cli.Line(m.Start), cli.Line(m.Path+cli.Enclose(" (build id ", m.BuildID, ")")))
+			fmt.Fprintf(d.w, "  %-16s %s\n", cli.Line(m.Start), cli.Line(m.Path+cli.Enclose(" (build ID ", m.BuildID, ")")))
+		}
+		if len(s.Modules) == v1alpha1.MaxModules {
+			fmt.Fprintf(d.w, "  (at most %d files are listed)\n", v1alpha1.MaxModules)
 		}
 	}
 }

@@ -1455,7 +1455,7 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 							},
 						},
 						SchemaProps: spec.SchemaProps{
-							Description: "modules contains at most 32 files that were mapped into the process. The first is the executable.",
+							Description: "modules contains at most 32 files that were mapped into the process. The first is the executable, if that is known.",
 							Type:        []string{"array"},
 							Items: &spec.SchemaOrArray{
 								Schema: &spec.Schema{

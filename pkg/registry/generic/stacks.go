@@ -17,8 +17,8 @@ import (
 	"example.io/coredump/pkg/crash"
 )
 
-// paramStacks is a query parameter of lists. With the value false, the objects contain no stacks,
-// which are most of their size.
+// paramStacks is a query parameter of lists. With the value false, the objects contain no stacks
+// and modules, which are most of their size.
 const paramStacks = "stacks"
 
 // stacksKey is the key of the value of paramStacks in the context of a request.

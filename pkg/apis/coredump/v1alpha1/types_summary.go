@@ -74,7 +74,7 @@ type CrashSummary struct {
 	// +listType=atomic
 	Others []ThreadPlace `json:"others,omitempty"`
 	// modules contains at most 32 files that were mapped into the process. The first is the
-	// executable.
+	// executable, if that is known.
 	// +optional
 	// +listType=atomic
 	Modules []CrashModule `json:"modules,omitempty"`
