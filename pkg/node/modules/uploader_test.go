@@ -141,6 +141,23 @@ func TestUnavailableStoreGetsOneRequest(t *testing.T) {
 	}
 }
 
+// A bad rollout crashes many pods before the first upload has ended.
+func TestModulesOfSimultaneousCrashesAreStored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const crashes = 32
+		s := &fakeStore{}
+		u := New(s)
+		for range crashes {
+			u.Add(open(t, 1))
+		}
+		go u.Run(t.Context())
+		synctest.Wait()
+		if len(s.stored) != crashes {
+			t.Errorf("stored the modules of %d crashes, want %d", len(s.stored), crashes)
+		}
+	})
+}
+
 func TestFilesAreDroppedIfTheQueueIsFull(t *testing.T) {
 	u := New(&fakeStore{})
 	for i := range maxCrashes + 1 {
