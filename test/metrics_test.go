@@ -5,13 +5,13 @@ package test
 
 import (
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
+
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // declarations match the names of metrics in the source code.
@@ -25,7 +25,7 @@ var declarations = []struct {
 }
 
 func TestDocumentationListsAllMetrics(t *testing.T) {
-	metrics := map[string]bool{}
+	metrics := sets.New[string]()
 	for _, dir := range []string{"../pkg", "../cmd"} {
 		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -34,7 +34,7 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 			source, err := os.ReadFile(path)
 			for _, d := range declarations {
 				for _, m := range d.pattern.FindAllSubmatch(source, -1) {
-					metrics[d.prefix+string(m[1])] = true
+					metrics.Insert(d.prefix + string(m[1]))
 				}
 			}
 			return err
@@ -47,11 +47,11 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	named := map[string]bool{}
-	for _, name := range regexp.MustCompile(`coredump_(?:nodehandler|apiserver|gc)_[a-z_]+`).FindAllString(string(document), -1) {
-		named[name] = true
+	named := sets.New(regexp.MustCompile(`coredump_(?:nodehandler|apiserver|gc)_[a-z_]+`).FindAllString(string(document), -1)...)
+	for name := range metrics.Difference(named) {
+		t.Errorf("docs/metrics.md does not describe %s", name)
 	}
-	if got, want := slices.Sorted(maps.Keys(named)), slices.Sorted(maps.Keys(metrics)); !slices.Equal(got, want) {
-		t.Errorf("documented:\n%s\nin the code:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	for name := range named.Difference(metrics) {
+		t.Errorf("docs/metrics.md describes %s, which no program declares", name)
 	}
 }
