@@ -3,13 +3,19 @@
 
 // Package drivers opens the store of a URL with the driver for its scheme.
 //
-// To add a driver, write a package with a storeurl.Driver, like gcs/url.go, and add it to All. The
-// driver returns a storage.Bucket. For an object store with an HTTP API, httpstore.Bucket
-// implements it; for others, see package file. The driver must pass the test suite in package
-// storagetest, which also starts the servers for the tests, as in azurite.go. Only the driver may
-// import the client library of its store: add it to clientLibraries in hack/imports/rules.go. Then
-// run make update-docs, which describes the parameters of the URL in docs/store-url.md, and
-// describe the permissions in docs/install/stores.md.
+// To add a driver:
+//
+//   - Write a package with a storeurl.Driver, like gcs/url.go, and add it to All. The driver
+//     returns a storage.Bucket. For a store with an HTTP API, implement httpstore.Client; for
+//     others, see package file.
+//   - Read credentials from files that environment variables name. For all drivers, the manifests
+//     mount a Secret at /etc/coredump/s3.
+//   - Test it with storagetest.Run, and with RunFaults, RunProxyResponses and RunPresign if it has
+//     an HTTP API, as gcs/gcs_test.go does. hack/build-tools.sh installs emulators, and
+//     hack/test-env.sh passes them to the tests.
+//   - If it uses a client library, add that to clientLibraries in hack/imports/rules.go.
+//   - Run make update-docs, which describes the URL in docs/store-url.md. Describe the permissions
+//     in docs/install/stores.md, and what is tested in docs/compatibility.md.
 package drivers
 
 import (

@@ -17,8 +17,8 @@ import (
 func TestErrorsListAllMistakes(t *testing.T) {
 	for raw, want := range map[string][]string{
 		"":                 {"no URL", "s3://", "file:///"},
-		"bucket":           {`scheme ""`, "s3://bucket/prefix, ", " or file:///path"},
-		"ftp://bucket":     {`scheme "ftp"`, "s3://bucket/prefix, ", " or file:///path"},
+		"bucket":           {`scheme ""`, "s3://bucket/prefix, ", "file:///path"},
+		"ftp://bucket":     {`scheme "ftp"`, "s3://bucket/prefix, ", "file:///path"},
 		"s3:bucket":        {"//"},
 		"s3://bucket#x":    {"#x"},
 		"s3://":            {"bucket", "3 to 63"},

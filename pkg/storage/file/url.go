@@ -21,7 +21,8 @@ var Driver = storeurl.Driver{
 	Form:   "file:///path",
 	Description: `A directory of a mounted file system, such as NFS, CephFS or a local disk. The directory
 must exist. Its owner and its group have the same access to new files and directories as to this
-directory. Other users have no access. An upload needs 1 MiB of memory.`,
+directory. Other users have no access. An upload needs 1 MiB of memory. Presigned URLs are not
+supported.`,
 	Parameters: func() storeurl.Parameters { return defaultOptions().parameters() },
 	Open: func(_ context.Context, u *url.URL) (storage.Bucket, error) {
 		dir, opts, err := parseURL(u)
