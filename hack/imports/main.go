@@ -5,6 +5,9 @@
 // allow. Run it at the top of the repository:
 //
 //	go run ./hack/imports
+//
+// Most rules also apply to indirect dependencies, because those determine what a program contains.
+// Linters such as depguard see only the imports of each file.
 package main
 
 import (
