@@ -195,7 +195,8 @@ func checkNetwork(t *testing.T, all objects) {
 			if !selects(t, np.Spec.PodSelector.MatchLabels, pod(t, all, p).Labels) {
 				continue
 			}
-			in, out = in+len(np.Spec.Ingress), out+len(np.Spec.Egress)
+			in = in + len(np.Spec.Ingress)
+			out = out + len(np.Spec.Egress)
 			for _, rule := range np.Spec.Ingress {
 				if len(rule.Ports) == 0 {
 					t.Errorf("%s allows all ports", np.Name)

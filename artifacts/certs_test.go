@@ -51,7 +51,8 @@ func TestAPIServiceVerifiesTheServingCertificate(t *testing.T) {
 			service.Spec.InsecureSkipTLSVerify {
 			t.Errorf("annotations %v, insecure %v", service.Annotations, service.Spec.InsecureSkipTLSVerify)
 		}
-		secret, dns := "", []string(nil)
+		secret := ""
+		dns := []string(nil)
 		for _, u := range list[*unstructured.Unstructured](all) {
 			if u.GetKind() == "Certificate" && u.GetName() == "coredump-apiserver" {
 				secret, _, _ = unstructured.NestedString(u.Object, "spec", "secretName")
@@ -79,7 +80,8 @@ func TestMakeCertsKeepsTheAuthority(t *testing.T) {
 		return string(data)
 	}
 	run(t, "./make-certs.sh", dir)
-	ca, cert := read("ca.crt"), read("tls.crt")
+	ca := read("ca.crt")
+	cert := read("tls.crt")
 	read("ca.key")
 	read("tls.key")
 	run(t, "./make-certs.sh", dir)

@@ -73,9 +73,11 @@ func TestGCSPolicyAllowsOnlyTheRequiredOperations(t *testing.T) {
 // holds evaluates a condition for an operation, with the attributes that Cloud Storage provides.
 func holds(t *testing.T, expression, operation, name string) bool {
 	t.Helper()
-	resource, prefix := "projects/_/buckets/BUCKET/objects/"+name, ""
+	resource := "projects/_/buckets/BUCKET/objects/" + name
+	prefix := ""
 	if operation == "List" {
-		resource, prefix = "projects/_/buckets/BUCKET", name
+		resource = "projects/_/buckets/BUCKET"
+		prefix = name
 	}
 	env, err := cel.NewEnv(cel.Variable("resource", cel.MapType(cel.StringType, cel.StringType)),
 		cel.Variable("api", cel.DynType),

@@ -183,7 +183,8 @@ func TestDocumentedNodeConfigurationMatchesTheManifests(t *testing.T) {
 // A directory can only be removed if its parent is mounted.
 func TestUninstallMountsTheParentsOfAllDirectories(t *testing.T) {
 	spec := get[*appsv1.DaemonSet](t, build(t, "uninstall"), "coredump-uninstall").Spec.Template.Spec
-	work, wait := spec.InitContainers[0], spec.Containers[0]
+	work := spec.InitContainers[0]
+	wait := spec.Containers[0]
 	cmd := nodehandler.NewCommand(t.Context())
 	for _, c := range []corev1.Container{work, wait} {
 		sub, args, err := cmd.Find(c.Args)

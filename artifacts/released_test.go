@@ -28,7 +28,8 @@ func TestNamesInManifestsOfReleasesRemain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		kind, name := o.GetObjectKind().GroupVersionKind().Kind, accessor.GetName()
+		kind := o.GetObjectKind().GroupVersionKind().Kind
+		name := accessor.GetName()
 		if kind == "ConfigMap" || kind == "Secret" {
 			name = hashSuffix.ReplaceAllString(name, "")
 		}

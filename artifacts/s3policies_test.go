@@ -39,7 +39,8 @@ func TestS3PoliciesAllowOnlyTheRequiredActions(t *testing.T) {
 	shared := read(t, "s3/bucket-policy.json")
 	for _, p := range programs {
 		own := read(t, "s3/"+p+".json")
-		got, both := map[string][]string{}, map[string][]string{}
+		got := map[string][]string{}
+		both := map[string][]string{}
 		key := map[string]string{"Allow": "", "Deny": "Deny "}
 		for _, s := range own.Statement {
 			got[key[s.Effect]+s.Resource] = append(got[key[s.Effect]+s.Resource], s.Action...)

@@ -158,7 +158,8 @@ func install(t *testing.T, configure ...func(*capture.Config)) *host {
 	t.Cleanup(func() { h.eventually("corepipe has ended", func() bool { return h.corepipePID() == 0 }) })
 	h.config.Spool = filepath.Join(dir, "spool")
 	h.config.MinFreeInodes = 0
-	h.config.AnswerTimeout, h.config.Deadline = capture.Duration(patience), capture.Duration(patience)
+	h.config.AnswerTimeout = capture.Duration(patience)
+	h.config.Deadline = capture.Duration(patience)
 	for _, f := range configure {
 		f(&h.config)
 	}

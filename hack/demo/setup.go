@@ -69,7 +69,9 @@ func (d *demo) setUp(ctx context.Context) (err error) {
 		}
 		return v
 	}
-	bin, assets, s3 := need("COREDUMP_BIN"), need("COREDUMP_CONTROLPLANE"), need("COREDUMP_S3SERVER")
+	bin := need("COREDUMP_BIN")
+	assets := need("COREDUMP_CONTROLPLANE")
+	s3 := need("COREDUMP_S3SERVER")
 	if len(missing) > 0 {
 		return errors.Join(missing...)
 	}

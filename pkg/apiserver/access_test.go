@@ -48,10 +48,13 @@ func TestAnonymousRequestsAreRejected(t *testing.T) {
 func TestPermissions(t *testing.T) {
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
-	one, pod := shopDumps+"/"+k.Name(), shopPods+"/web-0"
+	one := shopDumps + "/" + k.Name()
+	pod := shopPods + "/web-0"
 	dev := func(verb, resource string) grant { return grant{"dev", verb, resource, "shop", ""} }
-	proxy, dump := dev("get", "coredumps/proxy"), dev("get", "coredumps/dump")
-	podProxy, podDump := dev("get", "coredumpendpoints/proxy"), dev("get", "coredumpendpoints/dump")
+	proxy := dev("get", "coredumps/proxy")
+	dump := dev("get", "coredumps/dump")
+	podProxy := dev("get", "coredumpendpoints/proxy")
+	podDump := dev("get", "coredumpendpoints/dump")
 	for _, test := range []struct {
 		name   string
 		grants []grant

@@ -24,7 +24,8 @@ func authority(t *testing.T, name string) []byte {
 }
 
 func TestFrontProxyWithSharedAuthorityIsRejected(t *testing.T) {
-	cluster, proxy := authority(t, "cluster"), authority(t, "proxy")
+	cluster := authority(t, "cluster")
+	proxy := authority(t, "proxy")
 	for _, test := range []struct {
 		name            string
 		clients, proxys []byte

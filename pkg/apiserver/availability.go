@@ -93,6 +93,7 @@ func (a *availability) check() error {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.err, a.until = fmt.Errorf("%w: test request failed: %v", storage.ErrUnavailable, err), time.Now().Add(failFastTime)
+	a.err = fmt.Errorf("%w: test request failed: %v", storage.ErrUnavailable, err)
+	a.until = time.Now().Add(failFastTime)
 	return a.err
 }

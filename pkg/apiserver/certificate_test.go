@@ -31,7 +31,9 @@ func serve(c *genericapiserver.Config, listener net.Listener) error {
 		return err
 	}
 	serving := genericoptions.NewSecureServingOptions()
-	serving.Listener, serving.ServerCert.CertDirectory, serving.ServerCert.GeneratedCert = listener, "", cert
+	serving.Listener = listener
+	serving.ServerCert.CertDirectory = ""
+	serving.ServerCert.GeneratedCert = cert
 	if err := serving.ApplyTo(&c.SecureServing); err != nil {
 		return err
 	}

@@ -116,7 +116,8 @@ func TestGroupsOfAllNamespacesInPages(t *testing.T) {
 			got = append(got, f.groups("admin", path)...)
 			var page metav1.PartialObjectMetadataList
 			f.get("admin", path, &page)
-			token, version = page.Continue, page.ResourceVersion
+			token = page.Continue
+			version = page.ResourceVersion
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("pages of %d: got %q, want %q", limit, got, want)

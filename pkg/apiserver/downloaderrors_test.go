@@ -26,7 +26,8 @@ func TestInvalidDownloadsAreRejected(t *testing.T) {
 		func(d *v1alpha1.CoreDump) { d.Spec.PodUID = "other\x1b[31m" })
 	before := len(f.store.Calls())
 	for _, sub := range []string{"/dump", "/proxy"} {
-		pod, one := shopPods+"/web-0"+sub, shopDumps+"/"+k.Name()+sub
+		pod := shopPods + "/web-0" + sub
+		one := shopDumps + "/" + k.Name() + sub
 		for _, test := range []struct {
 			path  string
 			code  int
@@ -187,7 +188,8 @@ func TestDownloadsPerUserAreLimited(t *testing.T) {
 	k := f.put("shop", "web-0", "app", 1, random(large))
 	f.allow(reader("alice", "shop")...)
 	path := shopDumps + "/" + k.Name() + "/dump?format=core"
-	first, second := f.begin(f.client, path), f.begin(f.client, path)
+	first := f.begin(f.client, path)
+	second := f.begin(f.client, path)
 	defer second.Close()
 	if _, h := f.fails("admin", path, 429, "2 of your downloads"); h.Get("Retry-After") == "" {
 		t.Error("no Retry-After")

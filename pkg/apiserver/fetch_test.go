@@ -83,7 +83,9 @@ func TestFetchDownloadsFromTheServer(t *testing.T) {
 			want := fetch.Dump{Size: d.Status.Size, SHA256: d.Status.SHA256, ObjectSize: d.Status.Size}
 			format := "core"
 			if codec == storage.CodecZstd {
-				want.Compressed, want.ObjectSize, format = true, d.Status.StoredSize, "core.zst"
+				want.Compressed = true
+				want.ObjectSize = d.Status.StoredSize
+				format = "core.zst"
 			}
 			object := &fetch.Object{Client: &http.Client{Transport: wire},
 				RangeURL: f.url + path + "/dump?format=" + format, StreamURL: f.url + path + "/proxy?format=" + format}

@@ -35,7 +35,8 @@ func (f *fixture) clientConfig() *rest.Config {
 // WatchList.
 func withoutWatchList(o *metav1.ListOptions) {
 	if o.SendInitialEvents != nil {
-		o.SendInitialEvents, o.ResourceVersionMatch = nil, "unknown"
+		o.SendInitialEvents = nil
+		o.ResourceVersionMatch = "unknown"
 	}
 }
 
@@ -57,7 +58,8 @@ func TestInformers(t *testing.T) {
 				t.Fatal(err)
 			}
 			factory := externalversions.NewSharedInformerFactoryWithOptions(client, 0, test.tweak)
-			dumps, pods := factory.Coredump().V1alpha1().CoreDumps(), factory.Coredump().V1alpha1().CoreDumpEndpoints()
+			dumps := factory.Coredump().V1alpha1().CoreDumps()
+			pods := factory.Coredump().V1alpha1().CoreDumpEndpoints()
 			var deleted atomic.Int32
 			if _, err := dumps.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(any) { deleted.Add(1) }}); err != nil {
 				t.Fatal(err)

@@ -27,7 +27,10 @@ func putSome(f *fixture) []storage.Key {
 		f.put("shop", "web-0", "app", 40, []byte("web")),
 		f.put("shop", "web-0", "app", 30, []byte("web")),
 		f.put("shop", "web-0", "sidecar", 20, []byte("side"), func(d *v1alpha1.CoreDump) {
-			d.Spec.Process.Signal, d.Spec.Process.SignalName, d.Spec.NodeName, d.Status.Truncated = 6, "SIGABRT", "node-2", true
+			d.Spec.Process.Signal = 6
+			d.Spec.Process.SignalName = "SIGABRT"
+			d.Spec.NodeName = "node-2"
+			d.Status.Truncated = true
 		}),
 		f.put("shop", "web-0.x", "app", 10, []byte("dot")),
 		f.put("shop", "web-0-x", "app", 5, []byte("dash")),
@@ -158,7 +161,8 @@ func TestPagesOfAnySizeContainTheWholeList(t *testing.T) {
 		f.get("admin", api+q, &whole)
 		for limit := 1; limit <= len(keys)+1; limit++ {
 			var got []string
-			version, token := "", ""
+			version := ""
+			token := ""
 			for pages := 0; ; pages++ {
 				var page v1alpha1.CoreDumpEndpointList
 				f.get("admin", fmt.Sprintf("%s%slimit=%d&continue=%s", api, q, limit, url.QueryEscape(token)), &page)
@@ -252,7 +256,8 @@ func TestEndpointSummarizesTheDumpsOfAPod(t *testing.T) {
 	f.put("shop", "web-0", "sidecar", 35, []byte("12"))
 	var e v1alpha1.CoreDumpEndpoint
 	f.get("admin", shopPods+"/web-0", &e)
-	newest, oldest := now.Add(-30*60e9), now.Add(-40*60e9)
+	newest := now.Add(-30 * 60e9)
+	oldest := now.Add(-40 * 60e9)
 	if e.Name != "web-0" || e.Namespace != "shop" || e.UID == "" || e.ResourceVersion == "" ||
 		!e.CreationTimestamp.Time.Equal(oldest) {
 		t.Errorf("metadata is %+v", e.ObjectMeta)

@@ -86,7 +86,8 @@ func TestArchiveContainsOtherCoresIfOneIsMissing(t *testing.T) {
 			t.Errorf("%s: got %q", format, files)
 		}
 		for minutes, k := range map[int]storage.Key{2: missing, 3: damaged} {
-			message, record := files[coreName(minutes)+".error.txt"], files[coreName(minutes)+".json"]
+			message := files[coreName(minutes)+".error.txt"]
+			record := files[coreName(minutes)+".json"]
 			if !strings.Contains(message, k.Body(storage.CodecZstd)) || record == "" {
 				t.Errorf("%s: got error %q and record %q", format, message, record)
 			}

@@ -48,7 +48,8 @@ func TestDownloadOfAModule(t *testing.T) {
 // Each namespace has its own modules, because a crashed process can forge a file with any build ID.
 func TestModulesBelongToTheNamespaceOfTheDump(t *testing.T) {
 	f := start(t)
-	shop, bank := f.put("shop", "web-0", "app", 1, []byte("core")), f.put("bank", "web-0", "app", 1, []byte("core"))
+	shop := f.put("shop", "web-0", "app", 1, []byte("core"))
+	bank := f.put("bank", "web-0", "app", 1, []byte("core"))
 	f.putModule("shop", "shop-1", []byte("module of shop"))
 	module := func(ns string, k storage.Key) string {
 		return api + "/namespaces/" + ns + "/coredumps/" + k.Name() + "/dump?module=00ff"

@@ -45,7 +45,8 @@ func (f *fixture) post(user, path, body string) (int, []byte) {
 }
 
 func withPresign(c *Config) {
-	c.Bucket, c.PresignTTL = urls{c.Bucket}, 5*time.Minute
+	c.Bucket = urls{c.Bucket}
+	c.PresignTTL = 5 * time.Minute
 }
 
 func TestPresignRequiresPermissionsForPresignAndDump(t *testing.T) {

@@ -22,7 +22,8 @@ func TestClientsThatPreferProtobufGetJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dumps, pods := client.CoredumpV1alpha1().CoreDumps("shop"), client.CoredumpV1alpha1().CoreDumpEndpoints("shop")
+	dumps := client.CoredumpV1alpha1().CoreDumps("shop")
+	pods := client.CoredumpV1alpha1().CoreDumpEndpoints("shop")
 	if d, err := dumps.Get(t.Context(), k.Name(), metav1.GetOptions{}); err != nil || d.Name != k.Name() {
 		t.Errorf("get: %v, %v", d, err)
 	}

@@ -130,7 +130,8 @@ func TestTooManyDownloadsAre429(t *testing.T) {
 	f := start(t, func(c *Config) { c.DownloadLimits.Total = 2 })
 	k := f.put("shop", "web-0", "app", 1, random(large))
 	path := shopDumps + "/" + k.Name() + "/dump?format=tar"
-	first, second := f.begin(f.client, path), f.begin(f.client, path)
+	first := f.begin(f.client, path)
+	second := f.begin(f.client, path)
 	before := f.metric("coredump_apiserver_download_rejected_total")
 	if n := f.metric("coredump_apiserver_downloads_inflight"); n != 2 {
 		t.Errorf("metric of running downloads is %v, want 2", n)

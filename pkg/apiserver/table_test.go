@@ -46,7 +46,9 @@ func TestTables(t *testing.T) {
 	})
 	unusual := f.put("shop", "web-0", "sidecar", 5, []byte("core"), func(d *v1alpha1.CoreDump) {
 		d.Spec.Process = v1alpha1.Process{Comm: "\x1b[31mred\n", Signal: 64, Time: d.Spec.Process.Time}
-		d.Spec.NodeName, d.Spec.PodUID, d.Status.Truncated = "", "", true
+		d.Spec.NodeName = ""
+		d.Spec.PodUID = ""
+		d.Status.Truncated = true
 	})
 	for _, test := range []struct {
 		path string

@@ -96,7 +96,8 @@ func TestUnidentifiedDumpsAreNotWatched(t *testing.T) {
 	}
 	unidentified(5)
 	first := f.put("shop", "web-0", "app", 4, []byte("core"))
-	dumps, pods := f.watch("admin", api+"/coredumps"), f.watch("admin", api+"/coredumpendpoints")
+	dumps := f.watch("admin", api+"/coredumps")
+	pods := f.watch("admin", api+"/coredumpendpoints")
 	dumps.expects("ADDED " + first.Name())
 	pods.expects("ADDED web-0")
 	unidentified(3)

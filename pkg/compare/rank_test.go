@@ -36,7 +36,8 @@ func TestRankFindsPlantedBugs(t *testing.T) {
 }
 
 func record(t *testing.T) {
-	recorded, programs := map[string][]*compare.Crash{}, map[string]string{}
+	recorded := map[string][]*compare.Crash{}
+	programs := map[string]string{}
 	for _, bug := range comparetest.Bugs {
 		if programs[bug.Source] == "" {
 			program, err := comparetest.Compile(t.Context(), t.TempDir(), bug.Source)
@@ -117,7 +118,8 @@ func TestRankLimitsAndSortsFindings(t *testing.T) {
 	healthy := map[string]string{"order.id": "pointer"}
 	for i := range 2 * compare.MaxFindings {
 		name := fmt.Sprint("v", i)
-		c.Frames[1].Arguments[name], healthy[name] = "NULL", "pointer"
+		c.Frames[1].Arguments[name] = "NULL"
+		healthy[name] = "pointer"
 	}
 	for range 20 {
 		c.Calls = append(c.Calls, compare.Call{Function: "outer", Arguments: healthy}, compare.Call{Function: "inner", Arguments: map[string]string{"o->id": "pointer"}})

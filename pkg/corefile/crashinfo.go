@@ -118,7 +118,8 @@ func (c *Core) CrashInfo() CrashInfo {
 	info.Signal = reason.signal
 	info.HasCode = hasCode
 	if hasCode {
-		info.Code, info.Meaning = reason.code, codeMeaning(reason.signal, reason.code)
+		info.Code = reason.code
+		info.Meaning = codeMeaning(reason.signal, reason.code)
 		info.Fault = isFault(reason.signal, reason.code)
 		info.HasAddress = info.Fault && reason.code != siKernel && reason.signal != sigSys
 		// If a process sent the signal, its ID is in the place of the address; see sigaction(2).

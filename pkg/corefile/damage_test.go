@@ -74,10 +74,12 @@ func TestTruncatedCoreHasPartialCrashInfo(t *testing.T) {
 
 func TestCoreTruncatedInNotesIsNoSnapshot(t *testing.T) {
 	s := server(elf.EM_X86_64)
-	s.Signals, s.ProcessNotes = true, corefiletest.BeforeThreads
+	s.Signals = true
+	s.ProcessNotes = corefiletest.BeforeThreads
 	slices.Reverse(s.Threads) // createdump can write the crashing thread last
 	last := &s.Threads[len(s.Threads)-1]
-	last.Signal, last.SiginfoSignal = 11, 11
+	last.Signal = 11
+	last.SiginfoSignal = 11
 	core := corefiletest.Build(s)
 	end := int(parsed(core).HeadEnd())
 	for n := 512; n < end; n += 4 {
@@ -115,9 +117,11 @@ func FuzzParser(f *testing.F) {
 			m := &s.Mappings[i]
 			m.Bytes = m.Bytes[:min(len(m.Bytes), 0x900)]
 		}
-		s.Threads, s.XStateSize = s.Threads[:3], 4
+		s.Threads = s.Threads[:3]
+		s.XStateSize = 4
 		f.Add(corefiletest.Build(s), uint16(7))
-		s.ManySegments, s.BySize = true, true
+		s.ManySegments = true
+		s.BySize = true
 		f.Add(corefiletest.Build(s), uint16(4096))
 	}
 	f.Add(corefiletest.Core(4096, 1), uint16(1))

@@ -37,7 +37,8 @@ func TestHeldCoreHasTheBytesOfTheKernel(t *testing.T) {
 		})
 		must(t, err)
 		got := map[int64][]byte{} // by offset
-		read, total := 0, int64(0)
+		read := 0
+		total := int64(0)
 		for _, s := range core.Segments() {
 			total += s.Size
 			for off := s.Offset; off < s.Offset+s.Size; {

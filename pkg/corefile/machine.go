@@ -89,7 +89,8 @@ func (m *machine) registers(f *format, status []byte) (r registers) {
 	if !m.known() {
 		return r
 	}
-	r.pc, r.sp = reg(m.pc), reg(m.sp)
+	r.pc = reg(m.pc)
+	r.sp = reg(m.sp)
 	if m.addressBits == 31 {
 		r.pc = m.stripAddress(r.pc) // the highest bit is the addressing mode
 	}

@@ -146,6 +146,8 @@ func (p *headParser) processInfo(b []byte) {
 		return string(b)
 	}
 	pr := &p.process
-	pr.hasInfo, pr.pid = true, int64(int32(p.headers.Uint32(b[pid:])))
-	pr.comm, pr.args = text(b[pid+16:pid+32]), text(b[pid+32:pid+112])
+	pr.hasInfo = true
+	pr.pid = int64(int32(p.headers.Uint32(b[pid:])))
+	pr.comm = text(b[pid+16 : pid+32])
+	pr.args = text(b[pid+32 : pid+112])
 }

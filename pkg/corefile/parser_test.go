@@ -83,7 +83,8 @@ func TestCrashInfoDescribesCrash(t *testing.T) {
 		core := corefiletest.Build(server(machine))
 		p := parsed(core)
 		info := p.CrashInfo()
-		exe, lib := hex.EncodeToString(exeID), hex.EncodeToString(libID)
+		exe := hex.EncodeToString(exeID)
+		lib := hex.EncodeToString(libID)
 		want := CrashInfo{
 			Class: elf.ELFCLASS64, Data: elf.ELFDATA2LSB, Machine: machine, PromisedSize: int64(len(core)),
 			Signal: 11, Code: 1, HasCode: true, Meaning: "address not mapped", Address: 8, Fault: true, HasAddress: true,
@@ -144,7 +145,8 @@ func TestResultDoesNotDependOnChunkSizes(t *testing.T) {
 func TestResultDoesNotDependOnOrderOrNumberOfSegments(t *testing.T) {
 	plain := server(elf.EM_X86_64)
 	want := parsed(corefiletest.Build(plain)).CrashInfo()
-	sorted, many := plain, plain
+	sorted := plain
+	many := plain
 	sorted.BySize = true
 	if got := parsed(corefiletest.Build(sorted)).CrashInfo(); !reflect.DeepEqual(got, want) {
 		t.Errorf("by size:\n%+v, must be\n%+v", got, want)
@@ -199,7 +201,8 @@ func TestInvalidFrameEndsStackWalk(t *testing.T) {
 func TestSentSignalHasNoAddress(t *testing.T) {
 	for _, code := range []int32{0, -1, -6, 0x80} {
 		s := server(elf.EM_X86_64)
-		s.Code, s.Address = code, 0x3e800000064
+		s.Code = code
+		s.Address = 0x3e800000064
 		if info := parsed(corefiletest.Build(s)).CrashInfo(); info.HasAddress || info.Address != 0 || info.Meaning == "" {
 			t.Errorf("%+v", info)
 		}
@@ -225,7 +228,9 @@ func TestUnknownMachineLacksOnlyLocations(t *testing.T) {
 
 func TestDelveThreadNotesAreRead(t *testing.T) {
 	s := server(elf.EM_AARCH64)
-	s.HeadersLast, s.NotesLast, s.OnlyDelveThreads = true, true, true
+	s.HeadersLast = true
+	s.NotesLast = true
+	s.OnlyDelveThreads = true
 	info := readFile(t, corefiletest.Build(s))
 	if info.Threads != 14 || info.TID != 102 || info.Signal != 0 || len(info.Frames) == 0 || info.Frames[0].Address != exeBase+0x1f2c || len(info.Others) != 13 {
 		t.Errorf("%+v", info)

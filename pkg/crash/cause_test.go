@@ -91,7 +91,8 @@ func TestCauseIsTheInnermostFunctionOfTheProgram(t *testing.T) {
 	} {
 		s := &v1alpha1.CrashSummary{Frames: parse(t, c.stack), Code: "sent by tkill"}
 		if !c.endedItself {
-			s.Code, s.Address = "address not mapped", "0x8"
+			s.Code = "address not mapped"
+			s.Address = "0x8"
 		}
 		if got, _, _ := strings.Cut(CrashedIn(s), " ("); got != c.want && CrashedIn(s) != c.want {
 			t.Errorf("%s: %s, want %s", name, CrashedIn(s), c.want)
@@ -115,7 +116,8 @@ func TestDeadlockIsCausedByTheMainGoroutine(t *testing.T) {
 
 func TestCallsDescribesFunctionsWithLines(t *testing.T) {
 	frames := stack("parse", "handle", "main", "start")
-	frames[0].File, frames[0].Line = "/src/http.c", 212
+	frames[0].File = "/src/http.c"
+	frames[0].Line = 212
 	if got, want := FormatCalls(frames, 3), "parse (http.c:212), called from handle, main"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

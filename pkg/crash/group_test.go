@@ -14,7 +14,8 @@ import (
 func podCrash(t *testing.T, stack string) *v1alpha1.PodCrash {
 	t.Helper()
 	c := &v1alpha1.PodCrash{}
-	c.Spec.Process.Executable, c.Spec.Process.SignalName = "/app/server", "SIGSEGV"
+	c.Spec.Process.Executable = "/app/server"
+	c.Spec.Process.SignalName = "SIGSEGV"
 	c.Status.Summary = &v1alpha1.CrashSummary{Frames: parse(t, stack), Code: "address not mapped", Address: "0x8"}
 	return c
 }
@@ -65,7 +66,8 @@ func TestGroupSignatureIdentifiesBug(t *testing.T) {
 		"JavaScript function":        {true, "<anonymous>@:/app/a.js load@:/app/a.js", "load@:/app/a.js"},
 		"handlers in JavaScript":     {false, "<anonymous>@:/app/a.js handle@:/app/node_modules/express.js", "<anonymous>@:/app/b.js handle@:/app/node_modules/express.js"},
 	} {
-		a, b := podCrash(t, c.a), podCrash(t, c.b)
+		a := podCrash(t, c.a)
+		b := podCrash(t, c.b)
 		if NamesBug(SummaryCause(a.Status.Summary)) == (name == "handlers in JavaScript") { // they have no names
 			t.Errorf("%s: names the bug: %t", name, name == "handlers in JavaScript")
 		}
@@ -77,7 +79,8 @@ func TestGroupSignatureIdentifiesBug(t *testing.T) {
 
 // Any function of an endless recursion can be the innermost one.
 func TestStackOverflowHasOneGroup(t *testing.T) {
-	list, item := podCrash(t, overflow), podCrash(t, strings.TrimPrefix(overflow, "parse_list@server:/src/a.c "))
+	list := podCrash(t, overflow)
+	item := podCrash(t, strings.TrimPrefix(overflow, "parse_list@server:/src/a.c "))
 	if GroupSignature(list) == GroupSignature(item) {
 		t.Error("different functions of a short stack have the same group")
 	}
@@ -98,7 +101,8 @@ func TestGroupSignatureWithoutNamesNeverChanges(t *testing.T) {
 	withoutBuildID := podCrash(t, "@libc @server @server main@server")
 	withoutBuildID.Spec.ImageID = "registry.example.io/shop@sha256:93ac61ec"
 	aborted := podCrash(t, "@libc @server @server main@server")
-	aborted.Status.Summary.Code, aborted.Status.Summary.Address = "sent by tkill", ""
+	aborted.Status.Summary.Code = "sent by tkill"
+	aborted.Status.Summary.Address = ""
 	withoutSummary := podCrash(t, "")
 	withoutSummary.Status.Summary = nil
 	for _, c := range []struct {

@@ -24,7 +24,8 @@ func TestHangNamesThreadsAndFunctions(t *testing.T) {
 	watchdog := corefile.CrashInfo{Signal: 6, Comm: "server"}
 	snapshot := corefile.CrashInfo{Comm: "server"}
 	foreign := corefile.CrashInfo{Signal: 6, Foreign: true}
-	running, idle := stacktrace.Wait{Running: true}, stacktrace.Wait{For: "an event"}
+	running := stacktrace.Wait{Running: true}
+	idle := stacktrace.Wait{For: "an event"}
 	pair := []stacktrace.Stack{waiting("watch", running, 1), waiting("transfer", mutexOf(3), 2), waiting("audit", mutexOf(2), 3)}
 	var ring []stacktrace.Stack
 	for id := range int64(6) {
@@ -78,12 +79,15 @@ func TestReportOfSnapshotNamesNoCrashingThread(t *testing.T) {
 func TestWaitsDoNotChangeSignature(t *testing.T) {
 	r := report(3, 1)
 	before := Summary(serverCrash(), r)
-	r.Stacks[0].Wait, r.Deadlock, r.Names = mutexOf(1), []int64{1}, map[int64]string{1: "worker"}
+	r.Stacks[0].Wait = mutexOf(1)
+	r.Deadlock = []int64{1}
+	r.Names = map[int64]string{1: "worker"}
 	after := Summary(serverCrash(), r)
 	if after.Hang == "" || after.Activity == "" {
 		t.Errorf("%+v", after)
 	}
-	after.Hang, after.Activity = "", ""
+	after.Hang = ""
+	after.Activity = ""
 	if !reflect.DeepEqual(before, after) {
 		t.Errorf("%+v, must be %+v", after, before)
 	}

@@ -14,7 +14,9 @@ func TestLocationIsOnlyEqualForTheSameCalls(t *testing.T) {
 	call := func(function, module string, offset uint64) stacktrace.Frame {
 		return stacktrace.Frame{Function: function, Module: module, Offset: offset}
 	}
-	strlen, load, main := call("strlen", "/lib/libc.so.6", 1), call("load", "/app/server", 2), call("main", "/app/server", 3)
+	strlen := call("strlen", "/lib/libc.so.6", 1)
+	load := call("load", "/app/server", 2)
+	main := call("main", "/app/server", 3)
 	report := func(frames ...stacktrace.Frame) *stacktrace.Report {
 		return &stacktrace.Report{Crash: corefile.CrashInfo{Signal: 11}, Complete: true, Stacks: []stacktrace.Stack{{Frames: frames}}}
 	}

@@ -137,7 +137,8 @@ func record(t *testing.T, command []string) *v1alpha1.PodCrash {
 	dir := filepath.Dir(command[len(command)-2])
 	for i := range s.Frames {
 		f := &s.Frames[i]
-		f.Module, f.File = strings.Replace(f.Module, dir, "/app", 1), strings.Replace(f.File, dir, "/src", 1)
+		f.Module = strings.Replace(f.Module, dir, "/app", 1)
+		f.File = strings.Replace(f.File, dir, "/src", 1)
 	}
 	return c
 }

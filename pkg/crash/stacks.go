@@ -120,7 +120,8 @@ func Frames(frames []stacktrace.Frame) []v1alpha1.CrashFrame {
 			c.Address = address(f.Address)
 		}
 		if f.Module != "" && !f.Inlined {
-			c.Module, c.Offset = safetext.Tail(f.Module, maxPath), address(f.Offset)
+			c.Module = safetext.Tail(f.Module, maxPath)
+			c.Offset = address(f.Offset)
 		}
 		if f.Function == "" { // needed to find the name later
 			c.BuildID = f.BuildID

@@ -78,10 +78,14 @@ func TestShortenedStackKeepsTheProgram(t *testing.T) {
 	r.Fault = false
 	for i := range r.Stacks[0].Frames[:30] {
 		f := &r.Stacks[0].Frames[i]
-		f.File, f.Function = "/rustc/"+strings.Repeat("y", 240), "core::"+strings.Repeat("x", 150)
+		f.File = "/rustc/" + strings.Repeat("y", 240)
+		f.Function = "core::" + strings.Repeat("x", 150)
 	}
 	info := serverCrash()
-	info.Signal, info.Code, info.HasAddress, info.Fault = 6, -6, false, false
+	info.Signal = 6
+	info.Code = -6
+	info.HasAddress = false
+	info.Fault = false
 	s := Summary(info, r)
 	if len(s.Frames) > 30 || s.Text != "SIGABRT in f30x (y:31), called from f31x (y:32)" || CrashedIn(s) != "f30x (y:31)" {
 		t.Errorf("%s, %s\n%s", s.Text, CrashedIn(s), strings.Join(s.Trace, "\n"))

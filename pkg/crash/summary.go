@@ -63,7 +63,8 @@ func Summary(info corefile.CrashInfo, report *stacktrace.Report) *v1alpha1.Crash
 			s.Others = append(s.Others, v1alpha1.ThreadPlace{TID: t.TID, CrashFrame: frame(t.Location)})
 		}
 	}
-	s.Text, s.Signature = text(info, frames), signature(info, s.BuildID, frames)
+	s.Text = text(info, frames)
+	s.Signature = signature(info, s.BuildID, frames)
 	return s
 }
 
@@ -145,7 +146,9 @@ func caller(info corefile.CrashInfo, frames []v1alpha1.CrashFrame) string {
 func frame(p corefile.Location) v1alpha1.CrashFrame {
 	f := v1alpha1.CrashFrame{Address: address(p.Address)}
 	if p.Module != "" {
-		f.Module, f.Offset, f.BuildID = safetext.Tail(p.Module, maxPath), address(p.Offset), p.BuildID
+		f.Module = safetext.Tail(p.Module, maxPath)
+		f.Offset = address(p.Offset)
+		f.BuildID = p.BuildID
 	}
 	return f
 }

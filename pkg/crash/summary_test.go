@@ -44,7 +44,12 @@ func TestSummaryText(t *testing.T) {
 			*info = corefile.CrashInfo{Class: info.Class, Signal: 6, Code: -6, HasCode: true, Meaning: "sent by tkill", Executable: "/app/a\x1b[2J\n", Frames: []corefile.Location{{Address: 1, Module: "/lib/c", Offset: 2}, {Module: "/app/a\x1b[2J\n", Offset: 3}}}
 		}, `SIGABRT (sent by tkill) in /lib/c+0x2, called from /app/a\x1b[2J\n+0x3`},
 		{func(info *corefile.CrashInfo) {
-			info.Signal, info.Meaning, info.Code, info.HasAddress, info.Frames, info.Threads = 66, "", 77, false, nil, 0
+			info.Signal = 66
+			info.Meaning = ""
+			info.Code = 77
+			info.HasAddress = false
+			info.Frames = nil
+			info.Threads = 0
 		}, "signal 66 (code 77)"},
 		{func(info *corefile.CrashInfo) {
 			*info = corefile.CrashInfo{Class: info.Class, Signal: 6, Executable: "/app/x", Gap: true, Frames: []corefile.Location{{Module: "/lib/c", Offset: 2}, {Module: "/app/x", Offset: 3}}}
@@ -86,10 +91,15 @@ func TestSignatureIdentifiesBug(t *testing.T) {
 		same   bool
 	}{
 		"elsewhere in memory": {func(info *corefile.CrashInfo) {
-			info.Frames[0].Address, info.Modules[0].Start, info.PID, info.Address = 1, 2, 3, 4
+			info.Frames[0].Address = 1
+			info.Modules[0].Start = 2
+			info.PID = 3
+			info.Address = 4
 		}, true},
 		"under another path": {func(info *corefile.CrashInfo) {
-			info.Executable, info.Modules[0].Path, info.Frames[0].Module = "/a", "/a", "/a"
+			info.Executable = "/a"
+			info.Modules[0].Path = "/a"
+			info.Frames[0].Module = "/a"
 		}, true},
 		"deep callers":     {func(info *corefile.CrashInfo) { info.Frames = append(info.Frames, make([]corefile.Location, 3)...) }, false},
 		"another signal":   {func(info *corefile.CrashInfo) { info.Signal = 7 }, false},
@@ -122,7 +132,9 @@ func TestSummaryIsBoundedAndPrintable(t *testing.T) {
 	forged := strings.Repeat("/\xff\x1b\u202e", 2000)
 	info.Executable = forged
 	p := corefile.Location{Module: forged, Offset: 1, BuildID: id}
-	info.Frames, info.Others, info.Modules = nil, nil, nil
+	info.Frames = nil
+	info.Others = nil
+	info.Modules = nil
 	for range 100 {
 		info.Frames = append(info.Frames, p)
 		info.Others = append(info.Others, corefile.ThreadLocation{TID: 1, Location: p})
@@ -158,12 +170,16 @@ func TestSummaryOfReportEqualsThatOfCore(t *testing.T) {
 	for _, path := range []string{"/app/server", "/app/caf\xe9/\x1b[2J é", "/" + strings.Repeat("deep/", 800) + "server"} {
 		for _, traced := range []bool{true, false} {
 			r := report(3, 1)
-			r.Stacks[0].Frames[0].Module, r.Stacks[0].Frames[1].File = path, path
+			r.Stacks[0].Frames[0].Module = path
+			r.Stacks[0].Frames[1].File = path
 			if !traced {
 				r.Stacks = nil
 			}
 			info := serverCrash()
-			info.Executable, info.Modules[0].Path, info.Frames[0].Module, info.Others[0].Module = path, path, path, path
+			info.Executable = path
+			info.Modules[0].Path = path
+			info.Frames[0].Module = path
+			info.Others[0].Module = path
 			r.Crash = info
 			want := Summary(info, r)
 			r.MakePrintable()

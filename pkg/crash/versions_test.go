@@ -21,7 +21,8 @@ func distinct(all []string) []string { return slices.Compact(slices.Sorted(slice
 
 // compare returns the bugs with several signatures, and the pairs of different bugs that share one.
 func compare(recordings []recording, names string, signature func(*v1alpha1.PodCrash) string) (split, merged []string) {
-	signatures, bugs := map[string][]string{}, map[string][]string{}
+	signatures := map[string][]string{}
+	bugs := map[string][]string{}
 	for _, r := range recordings {
 		if id := signature(r.Crash); r.Names == names {
 			signatures[r.Bug] = append(signatures[r.Bug], id)

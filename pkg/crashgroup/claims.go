@@ -83,7 +83,8 @@ func (t *timeline) bug(s *v1alpha1.CrashGroupStatus) bug {
 	b := bug{first: len(t.runs)}
 	for _, v := range s.Versions {
 		i := t.index[versionOf(&v).rollout()]
-		b.first, b.last = min(b.first, i), max(b.last, i)
+		b.first = min(b.first, i)
+		b.last = max(b.last, i)
 		b.end = later(b.end, t.runs[i].seen)
 		b.running = b.running || t.runs[i].running
 	}

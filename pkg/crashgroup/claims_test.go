@@ -122,7 +122,9 @@ func TestClaimsNeedProof(t *testing.T) {
 func TestImagesOfSidecarsAreNotVersions(t *testing.T) {
 	job := func(at time.Time, image, function string) *v1alpha1.PodCrash {
 		c := newCrash(at, 0, function)
-		c.Spec.Owner, c.Spec.Image, c.Labels = &v1alpha1.OwnerReference{Kind: "Job", Name: "report-29712345"}, image, nil
+		c.Spec.Owner = &v1alpha1.OwnerReference{Kind: "Job", Name: "report-29712345"}
+		c.Spec.Image = image
+		c.Labels = nil
 		return c
 	}
 	sidecar := job(noon, "proxy:v7", "forward")

@@ -17,7 +17,8 @@ func (g *Group) setExample(c *v1alpha1.PodCrash) {
 	if summary == nil {
 		return
 	}
-	g.Status.Text, g.Status.Reason = summary.Text, crash.Reason(c)
+	g.Status.Text = summary.Text
+	g.Status.Reason = crash.Reason(c)
 	cause := crash.SummaryCause(summary)
 	for _, f := range cause[:min(len(cause), v1alpha1.MaxGroupFrames)] {
 		if f.Function != "" { // otherwise, the module and the offset identify the function

@@ -53,7 +53,8 @@ func newGroup(id string, c *v1alpha1.PodCrash) *Group {
 	g := &Group{Crashes: []string{id}, Hours: map[string]uint32{}}
 	workload := c.Workload()
 	signature := crash.GroupSignature(c)
-	g.Namespace, g.Name = c.Namespace, name(workload, signature)
+	g.Namespace = c.Namespace
+	g.Name = name(workload, signature)
 	g.Labels = commonLabels(c.Labels)
 	g.Spec = v1alpha1.CrashGroupSpec{
 		Workload: workload, Program: path.Base(c.Spec.Process.Executable), SignalName: c.Spec.Process.SignalName, Signature: signature,
@@ -73,7 +74,8 @@ func newGroup(id string, c *v1alpha1.PodCrash) *Group {
 		s.Days = append(s.Days, v1alpha1.CrashDay{Date: date, Count: m.count})
 		g.Hours[date] |= 1 << m.at.Hour()
 	}
-	s.FirstTime, s.LastTime = metav1.NewTime(first), metav1.NewTime(last)
+	s.FirstTime = metav1.NewTime(first)
+	s.LastTime = metav1.NewTime(last)
 	g.setExample(c)
 	s.Versions = []v1alpha1.CrashVersion{{
 		Image: c.Spec.Image, ImageID: c.Spec.ImageID, Version: c.Labels[versionLabel], Revision: revision(c.Labels),

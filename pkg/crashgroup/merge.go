@@ -83,7 +83,8 @@ func (c *counter) add(g *Group) {
 
 // extend extends a period by another one.
 func extend(first, last *metav1.Time, otherFirst, otherLast metav1.Time) {
-	first.Time, last.Time = earlier(first.Time, otherFirst.Time), later(last.Time, otherLast.Time)
+	first.Time = earlier(first.Time, otherFirst.Time)
+	last.Time = later(last.Time, otherLast.Time)
 }
 
 // group returns the group with lists that are sorted and limited.

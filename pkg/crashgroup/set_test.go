@@ -186,7 +186,8 @@ func TestGroupsHaveValidNames(t *testing.T) {
 }
 
 func TestNewestDumpIsThatOfTheNewestCrash(t *testing.T) {
-	older, newer := newCrash(noon, 0), newCrash(noon.Add(time.Hour), 0)
+	older := newCrash(noon, 0)
+	newer := newCrash(noon.Add(time.Hour), 0)
 	var s Set
 	add(&s, older, newer)
 	s.AddDump(idOf(newer.Name), newer.Name)

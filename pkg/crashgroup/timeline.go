@@ -87,7 +87,9 @@ func addRun(runs map[version]*run, v *v1alpha1.CrashVersion, start, seen time.Ti
 		r = &run{version: id, images: map[string]v1alpha1.CrashVersion{}, start: start, seen: seen}
 		runs[id] = r
 	}
-	r.start, r.seen, r.label = earlier(r.start, start), later(r.seen, seen), max(r.label, v.Version)
+	r.start = earlier(r.start, start)
+	r.seen = later(r.seen, seen)
+	r.label = max(r.label, v.Version)
 	repository := repository(v.Image)
 	if known, ok := r.images[repository]; !ok || compareVersions(versionOf(v), versionOf(&known)) > 0 {
 		r.images[repository] = *v

@@ -34,7 +34,8 @@ func TestCopyStartsAgainAfterFailures(t *testing.T) {
 
 func copyOf(t *testing.T, s *server, maxTotal int64) ([]byte, Options, error) {
 	t.Helper()
-	path, o := filepath.Join(t.TempDir(), "file"), testOptions()
+	path := filepath.Join(t.TempDir(), "file")
+	o := testOptions()
 	file, err := os.Create(path)
 	if err != nil {
 		t.Fatal(err)

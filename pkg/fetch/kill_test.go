@@ -61,7 +61,8 @@ func TestKilledDownloadResumes(t *testing.T) {
 	const kills, sent, frame = 3, 12 << 20, 256 << 10
 	content := randomBytes(40<<20, 4)
 	object := compress(t, content, frame)
-	s, dir := newServer(t, object), newDir(t)
+	s := newServer(t, object)
+	dir := newDir(t)
 	encoded, err := json.Marshal(dumpOf(content, object, true))
 	if err != nil {
 		t.Fatal(err)

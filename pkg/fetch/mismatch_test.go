@@ -37,7 +37,8 @@ func TestChangeDuringTheDownload(t *testing.T) {
 
 	// A server that ignores If-Match.
 	s = newServer(t, object)
-	s.beforeWrite, s.cutAfter = change(s), func(_, n int64) int64 { return min(n, 300<<10) }
+	s.beforeWrite = change(s)
+	s.cutAfter = func(_, n int64) int64 { return min(n, 300<<10) }
 	s.respond = func(_ int64, _ http.ResponseWriter, r *http.Request) bool { r.Header.Del("If-Match"); return false }
 	_, err = dir.fetch(s, dumpOf(content, object, true), o)
 	wantError(t, err, ErrChanged, `"\"two\""`)

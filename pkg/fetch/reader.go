@@ -162,6 +162,7 @@ func (r *Reader) store(number int64, data []byte) {
 	}
 	for ; len(data) > 0; number++ {
 		n := min(blockSize, len(data))
-		r.blocks[number], data = data[:n], data[n:]
+		r.blocks[number] = data[:n]
+		data = data[n:]
 	}
 }

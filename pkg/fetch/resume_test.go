@@ -24,7 +24,9 @@ func TestInterruptedDownloadResumes(t *testing.T) {
 	object := compress(t, content, frame)
 	d := dumpOf(content, object, true)
 	for _, keep := range []bool{false, true} {
-		s, dir, o := newServer(t, object), newDir(t), testOptions()
+		s := newServer(t, object)
+		dir := newDir(t)
+		o := testOptions()
 		o.KeepCompressed = keep
 		dir.interrupt(s, d, o, sent)
 		o.Meter = &Meter{}
@@ -78,7 +80,8 @@ func TestDamagedPartIsDownloadedAgain(t *testing.T) {
 		"zeros in the middle": func(f *os.File, size int64) error { return overwrite(f, size/2) },
 		"zeros at the end":    func(f *os.File, size int64) error { return overwrite(f, size-1000) },
 	} {
-		s, dir := newServer(t, object), newDir(t)
+		s := newServer(t, object)
+		dir := newDir(t)
 		dir.interrupt(s, d, o, 6<<20)
 		f, err := os.OpenFile(filepath.Join(dir.path, "x.core.part"), os.O_RDWR, 0)
 		if err != nil {
@@ -103,7 +106,9 @@ func TestUnexpectedAnswerKeepsPart(t *testing.T) {
 	content := randomBytes(4<<20, 5)
 	object := compress(t, content, 256<<10)
 	d := dumpOf(content, object, true)
-	s, dir, o := newServer(t, object), newDir(t), testOptions()
+	s := newServer(t, object)
+	dir := newDir(t)
+	o := testOptions()
 	o.Workers = 1
 	dir.interrupt(s, d, o, 3<<20)
 	s.set(func() {
@@ -125,7 +130,8 @@ func TestFileRemovesPartsOfEarlyVersion(t *testing.T) {
 	dump := dumpOf(content, object, true)
 	for _, keep := range []bool{false, true} {
 		for _, sha256 := range []string{dump.SHA256, "of another core"} {
-			s, dir := newServer(t, object), newDir(t)
+			s := newServer(t, object)
+			dir := newDir(t)
 			state := fmt.Sprintf(`{"version":1,"object":"ID","etag":"\"one\"","size":%d,"sha256":%q}`+"\n+ 0 1000\n", len(object), sha256)
 			preallocated := make([]byte, len(object)) // the early version received the parts in any order
 			copy(preallocated, object[:1000])

@@ -49,7 +49,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.mu.Lock()
-	object, etag, noRanges, cutAfter, beforeWrite := s.object, s.etag, s.noRanges, s.cutAfter, s.beforeWrite
+	object := s.object
+	etag := s.etag
+	noRanges := s.noRanges
+	cutAfter := s.cutAfter
+	beforeWrite := s.beforeWrite
 	s.mu.Unlock()
 	rep := httprange.Representation{Size: int64(len(object)), ETag: etag, Seekable: true}
 	if noRanges {

@@ -82,7 +82,13 @@ func withKind(r register, kind string) register {
 // vectorFeatures returns the registers that are only in the note NT_X86_XSTATE. Its layout is that
 // of the instruction XSAVE. Linux writes the enabled features (XCR0) at offset 464.
 func vectorFeatures(xstate []byte) (all []feature) {
-	const xcr0, header, avx, avx512, pkru = 464, 576, 1 << 2, 7 << 5, 1 << 9
+	const (
+		xcr0   = 464
+		header = 576
+		avx    = 1 << 2
+		avx512 = 7 << 5
+		pkru   = 1 << 9
+	)
 	if len(xstate) < header {
 		return nil
 	}

@@ -74,7 +74,8 @@ func addAVX512(path string) error {
 			continue
 		}
 		for notes := core[p.Off:][:p.Filesz]; len(notes) > 12; {
-			size, kind := binary.LittleEndian.Uint32(notes[4:]), binary.LittleEndian.Uint32(notes[8:])
+			size := binary.LittleEndian.Uint32(notes[4:])
+			kind := binary.LittleEndian.Uint32(notes[8:])
 			header := 12 + (binary.LittleEndian.Uint32(notes)+3)&^3
 			if kind == description {
 				notes[8]++ // gdb would use it instead of the enabled features

@@ -56,7 +56,8 @@ type registers struct {
 func newRegisters(machine elf.Machine, note func(kind uint32) []byte) *registers {
 	r := &registers{architecture: "i386:x86-64"}
 	if machine == elf.EM_AARCH64 {
-		r.architecture, r.features = "aarch64", arm64Features()
+		r.architecture = "aarch64"
+		r.features = arm64Features()
 	} else {
 		r.features = amd64Features(note(ntX86Xstate))
 	}

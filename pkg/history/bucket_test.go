@@ -30,7 +30,10 @@ func newBucket(t *testing.T) *bucket { return &bucket{t: t} }
 // newCrash returns a crash of the pod "checkout" at a time.
 func newCrash(uid string, at time.Time) *v1alpha1.PodCrash {
 	c := &v1alpha1.PodCrash{}
-	c.Spec.PodName, c.Spec.ContainerName, c.Spec.NamespaceUID, c.Spec.ClusterUID = "checkout", "app", uid, "cluster"
+	c.Spec.PodName = "checkout"
+	c.Spec.ContainerName = "app"
+	c.Spec.NamespaceUID = uid
+	c.Spec.ClusterUID = "cluster"
 	c.Spec.Process = v1alpha1.Process{Executable: "/app/server", SignalName: "SIGSEGV", Time: metav1.NewTime(at)}
 	c.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CoreMissing, Reason: "suppressed"}
 	return c

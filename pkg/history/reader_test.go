@@ -29,7 +29,8 @@ func groups(t *testing.T, b storage.Bucket, namespace, uid string) []*crashgroup
 // A crash has a record and perhaps a dump. Released versions stored only dumps.
 func TestGroupsCountEachCrashOfNamespaceOnce(t *testing.T) {
 	b := newBucket(t)
-	both, old := newCrash("uid", now.Add(-2*day)), newCrash("uid", now.Add(-9*day))
+	both := newCrash("uid", now.Add(-2*day))
+	old := newCrash("uid", now.Add(-9*day))
 	b.crash("shop", both, now.Add(-2*day))
 	b.dump("shop", both, now.Add(-2*day))
 	newest := newCrash("uid", now.Add(-day))

@@ -88,7 +88,8 @@ func (a *Archive) describe() {
 		return
 	}
 	a.Record.Spec.ContainerName = ps.Containers[0].Metadata.Name
-	a.Record.Spec.Image, a.Record.Spec.ImageID = first(image.RepoTags), first(image.RepoDigests)
+	a.Record.Spec.Image = first(image.RepoTags)
+	a.Record.Spec.ImageID = first(image.RepoDigests)
 }
 
 func (a *Archive) describeProcess(dump dumpInfo) {
@@ -97,7 +98,8 @@ func (a *Archive) describeProcess(dump dumpInfo) {
 	p.Comm = dump.Exe
 	p.PID, _ = strconv.ParseInt(dump.PID, 10, 32)
 	if signal, err := strconv.ParseInt(dump.Signal, 10, 8); err == nil {
-		p.Signal, p.SignalName = int32(signal), corefile.SignalName(int(signal))
+		p.Signal = int32(signal)
+		p.SignalName = corefile.SignalName(int(signal))
 	}
 	if seconds, err := strconv.ParseInt(dump.Timestamp, 10, 64); err == nil {
 		p.Time = metav1.NewTime(time.Unix(seconds, 0).UTC())

@@ -39,7 +39,8 @@ func TestGDBPrintsTheSameStacks(t *testing.T) {
 	whole, err := os.ReadFile(core)
 	must(t, err)
 	_, files := stacktest.Files(t, core)
-	r, size := bytes.NewReader(whole), int64(len(whole))
+	r := bytes.NewReader(whole)
+	size := int64(len(whole))
 	pages, err := Select(r, size, func(*corefile.Core) []stacktrace.File { return files })
 	must(t, err)
 	var b bytes.Buffer

@@ -116,7 +116,9 @@ func headers(machine elf.Machine, segments []elf.ProgHeader) []byte {
 		Ehsize: headerSize, Phentsize: segmentSize, Phnum: uint16(len(segments)),
 	}
 	copy(h.Ident[:], elf.ELFMAG)
-	h.Ident[elf.EI_CLASS], h.Ident[elf.EI_DATA], h.Ident[elf.EI_VERSION] = byte(elf.ELFCLASS64), byte(elf.ELFDATA2LSB), byte(elf.EV_CURRENT)
+	h.Ident[elf.EI_CLASS] = byte(elf.ELFCLASS64)
+	h.Ident[elf.EI_DATA] = byte(elf.ELFDATA2LSB)
+	h.Ident[elf.EI_VERSION] = byte(elf.EV_CURRENT)
 	_ = binary.Write(&b, binary.LittleEndian, h) // a bytes.Buffer returns no errors
 	offset := uint64(headerSize + len(segments)*segmentSize)
 	for _, s := range segments {

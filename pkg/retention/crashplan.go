@@ -122,5 +122,6 @@ func (p *CrashPlan) removeSome(percent int) {
 		p.Actions = append(p.Actions, now)
 	}
 	empty := func(a CrashAction) bool { return len(a.Records) == 0 }
-	p.Actions, p.Postponed = slices.DeleteFunc(p.Actions, empty), slices.DeleteFunc(p.Postponed, empty)
+	p.Actions = slices.DeleteFunc(p.Actions, empty)
+	p.Postponed = slices.DeleteFunc(p.Postponed, empty)
 }

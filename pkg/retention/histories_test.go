@@ -238,7 +238,8 @@ func TestUnreadableObjectStopsOnlyHistoryOfItsNamespace(t *testing.T) {
 // A node can upload a dump again after gc has removed it.
 func TestRepeatedUploadIsNotCountedAgain(t *testing.T) {
 	inDecember(t, func(t *testing.T) {
-		b, later := &storagetest.Memory{}, &storagetest.Memory{}
+		b := &storagetest.Memory{}
+		later := &storagetest.Memory{}
 		crashNow(t, b, "shop", "s-1", "here", true)
 		crashNow(t, later, "shop", "s-1", "here", true)
 		cluster := &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "s-1"}}}
@@ -297,7 +298,8 @@ func TestReaderCountsCrashesThatGCMovesMeanwhile(t *testing.T) {
 // there are less requests.
 func gcDuringRead(t *testing.T, earlier, request int) bool {
 	t.Helper()
-	b, p := &storagetest.Memory{}, Policy{Limits: Limits{MaxAge: day}, MaxCountedAge: 3 * day}
+	b := &storagetest.Memory{}
+	p := Policy{Limits: Limits{MaxAge: day}, MaxCountedAge: 3 * day}
 	gc := func() {
 		if _, err := collect(t.Context(), b, p, &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "s-1"}}}); err != nil {
 			t.Error(err)

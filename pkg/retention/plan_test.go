@@ -33,7 +33,8 @@ func moduleKey(namespace, uid string, buildID int) Key {
 // moduleDump returns a complete module.
 func moduleDump(namespace, uid string, buildID int, age time.Duration, bytes int64) *Dump {
 	d := dump(namespace+"/p/c/0", age, bytes, nil)
-	d.Key, d.Crashed = moduleKey(namespace, uid, buildID), time.Time{}
+	d.Key = moduleKey(namespace, uid, buildID)
+	d.Crashed = time.Time{}
 	return d
 }
 
@@ -184,8 +185,10 @@ func TestPlan(t *testing.T) {
 }
 
 func TestPlanForDeletedNamespaces(t *testing.T) {
-	old, cur := &Origin{NamespaceUID: "old", ClusterUID: "east"}, &Origin{NamespaceUID: "cur", ClusterUID: "east"}
-	unknown, west := &Origin{ClusterUID: "east"}, &Origin{NamespaceUID: "old", ClusterUID: "west"}
+	old := &Origin{NamespaceUID: "old", ClusterUID: "east"}
+	cur := &Origin{NamespaceUID: "cur", ClusterUID: "east"}
+	unknown := &Origin{ClusterUID: "east"}
+	west := &Origin{NamespaceUID: "old", ClusterUID: "west"}
 	cluster := &Cluster{
 		UID: "east", Namespaces: map[string]Namespace{"a": {UID: "cur", Created: now.Add(-10 * day)}},
 		Missing: map[string]time.Time{"a/old": now.Add(-8 * day), "b/": now.Add(-8 * day), "b/old": now.Add(-6 * day), "c/old": now.Add(-8 * day)},

@@ -43,9 +43,12 @@ func random(r *rand.Rand) (*Inventory, *Cluster) {
 		d.Crashed = d.Stored.Add(-time.Duration(r.IntN(10)-2) * day) // a tenant can forge a time in the future
 		file := firstBody + r.IntN(3)
 		if r.IntN(5) == 0 {
-			d.Namespace, d.Dir = storage.UnknownNamespace, pick(r, "_unknown/p/unknown/", "_unknown/p-1/unknown/")
+			d.Namespace = storage.UnknownNamespace
+			d.Dir = pick(r, "_unknown/p/unknown/", "_unknown/p-1/unknown/")
 		} else if r.IntN(4) == 0 {
-			d.Key, d.Crashed, file = moduleKey(d.Namespace, pick(r, "uid-1", "uid-2"), i), time.Time{}, len(suffixes)-1
+			d.Key = moduleKey(d.Namespace, pick(r, "uid-1", "uid-2"), i)
+			d.Crashed = time.Time{}
+			file = len(suffixes) - 1
 		}
 		d.objects = objects{record: r.IntN(5) > 0, 1: !d.Module && r.IntN(2) > 0}
 		d.objects[file] = r.IntN(5) > 0

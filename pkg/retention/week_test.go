@@ -182,7 +182,8 @@ func TestDaysOfCrashLoopAreCountedOnce(t *testing.T) {
 		defer s.Close()
 		b := &storagetest.Memory{}
 		w := &week{t: t, bucket: b, reader: history.NewReader(storage.NewDumps(b)), spool: s, stop: func() {}}
-		start, crashes := time.Now(), int64(0)
+		start := time.Now()
+		crashes := int64(0)
 		for minute := 0; minute < days*24*60; minute += interval {
 			if minute%(24*60) == 0 {
 				w.restart()

@@ -22,7 +22,8 @@ func TestFieldsCoversNestedStrings(t *testing.T) {
 		hidden string
 	}
 	now := time.Now()
-	bad, good := "a\x1b[2J", `a\x1b[2J`
+	bad := "a\x1b[2J"
+	good := `a\x1b[2J`
 	v := value{Text: bad, List: []string{bad}, Items: []inner{{bad}}, Next: &value{Text: bad}, Time: now, Number: 7, hidden: bad}
 	want := value{Text: good, List: []string{good}, Items: []inner{{good}}, Next: &value{Text: good}, Time: now, Number: 7, hidden: bad}
 	if Fields(&v, 100); !reflect.DeepEqual(v, want) {

@@ -54,7 +54,8 @@ func TestReaderDetectsMovedFrames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, second := table.Frame(0), table.Frame(1)
+	first := table.Frame(0)
+	second := table.Frame(1)
 	if first.StoredSize != second.StoredSize {
 		t.Fatalf("frames are %+v and %+v", first, second)
 	}

@@ -101,7 +101,8 @@ func TestAnyRangeOfAnyContent(t *testing.T) {
 					ranges = append(ranges, [2]int{offset, rand.IntN(size - offset + 1)})
 				}
 				for _, r := range ranges {
-					src.calls, src.bytes = 0, 0
+					src.calls = 0
+					src.bytes = 0
 					got, err := readRange(table, src.Open, int64(r[0]), int64(r[1]), workers)
 					if err != nil || !bytes.Equal(got, content[r[0]:r[0]+r[1]]) {
 						t.Fatalf("%d bytes at %d: got %d, %v", r[1], r[0], len(got), err)

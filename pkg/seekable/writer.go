@@ -164,7 +164,8 @@ func (z *Writer) add(n int) {
 // send starts to compress the current frame. The number of frames limits the number of goroutines.
 func (z *Writer) send() {
 	f := z.current
-	z.current, f.ready = nil, make(chan struct{})
+	z.current = nil
+	f.ready = make(chan struct{})
 	z.pending <- f
 	go func() {
 		defer close(f.ready)

@@ -70,7 +70,8 @@ func TestCheckBodyComparesChecksumOfStore(t *testing.T) {
 		{"crc32c:AAA=-2", "crc32c:AAA=-2", true}, {"crc32c:AAA=-2", "crc32c:AAA=", true},
 		{"crc64nvme:AAA=", "", true}, {"", "crc64nvme:AAA=", true}, {"md5:x", "crc32c:y", true},
 	} {
-		rec.Status.Checksum, b.checksum = test.record, test.store
+		rec.Status.Checksum = test.record
+		b.checksum = test.store
 		_, err := storage.NewDumps(b).CheckBody(t.Context(), rec)
 		if test.ok && err != nil || !test.ok && !errors.Is(err, storage.ErrCorrupt) {
 			t.Errorf("record %q, store %q: %v", test.record, test.store, err)

@@ -18,7 +18,8 @@ import (
 
 func TestFailedCommitLeavesNoDumpAndCanBeRepeated(t *testing.T) {
 	failure := errors.New("failure")
-	body, rec := app.Body(storage.CodecNone), app.Record()
+	body := app.Body(storage.CodecNone)
+	rec := app.Record()
 	on := func(op storagetest.Op, key string) func(storagetest.Op, string) error {
 		return func(o storagetest.Op, k string) error {
 			if o == op && k == key {
@@ -44,12 +45,14 @@ func TestFailedCommitLeavesNoDumpAndCanBeRepeated(t *testing.T) {
 			t.Run(fmt.Sprint(c.name, ", then ", len(next.Files), " files"), func(t *testing.T) {
 				b := newBucket(t)
 				d := storage.NewDumps(b)
-				b.Before, b.After = c.before, c.after
+				b.Before = c.before
+				b.After = c.after
 				first := newContext(t, "first, of another length")
 				if err := commitWith(t.Context(), d, app, "core", first); !errors.Is(err, failure) {
 					t.Fatalf("got %v, want %v", err, failure)
 				}
-				b.Before, b.After = nil, nil
+				b.Before = nil
+				b.After = nil
 				if got := list(t, d, storage.Scope{}, ""); len(got) == 1 != c.exists {
 					t.Errorf("listed %q", got)
 				}

@@ -15,7 +15,9 @@ import (
 
 func newCrash(namespaceUID string) *v1alpha1.PodCrash {
 	c := &v1alpha1.PodCrash{}
-	c.Spec.PodName, c.Spec.ContainerName, c.Spec.NamespaceUID = "checkout-0", "app", namespaceUID
+	c.Spec.PodName = "checkout-0"
+	c.Spec.ContainerName = "app"
+	c.Spec.NamespaceUID = namespaceUID
 	c.Status.Core.State = v1alpha1.CorePending
 	return c
 }

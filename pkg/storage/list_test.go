@@ -194,7 +194,8 @@ func TestListUpToRequestsNoMoreRecords(t *testing.T) {
 
 func TestScopeOfOneDump(t *testing.T) {
 	d := storage.NewDumps(newBucket(t))
-	one, other := key("shop", "web-0", "app", 0), key("shop", "web-0", "app", 1)
+	one := key("shop", "web-0", "app", 0)
+	other := key("shop", "web-0", "app", 1)
 	mustCommit(t, d, one, storage.CodecZstd, []byte("core"))
 	mustCommit(t, d, other, storage.CodecZstd, []byte("core"))
 	scope := storage.ScopeOf(one)

@@ -88,7 +88,8 @@ func TestCanceledCallerDoesNotWaitForTheReadOfAnother(t *testing.T) {
 		listed = l
 		break
 	}
-	reading, hold := make(chan struct{}), make(chan struct{})
+	reading := make(chan struct{})
+	hold := make(chan struct{})
 	b.Before = func(op storagetest.Op, _ string) error {
 		if op == storagetest.OpOpen {
 			close(reading)

@@ -14,7 +14,8 @@ import (
 )
 
 func TestObjectReaderReadsAnyRange(t *testing.T) {
-	memory, data := &storagetest.Memory{}, storagetest.Bytes(1<<20)
+	memory := &storagetest.Memory{}
+	data := storagetest.Bytes(1 << 20)
 	storagetest.Put(t, memory, "key", data)
 	obj, err := memory.Stat(t.Context(), "key")
 	if err != nil {

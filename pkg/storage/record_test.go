@@ -157,14 +157,19 @@ func TestDecodeRecordIgnoresForgedMetadata(t *testing.T) {
 	identify(aKey, d)
 	uid := d.UID
 	now := metav1.Now()
-	d.UID, d.CreationTimestamp, d.DeletionTimestamp, d.ResourceVersion = "forged", now, &now, "-1"
-	d.Generation, d.GenerateName = 7, "x"
+	d.UID = "forged"
+	d.CreationTimestamp = now
+	d.DeletionTimestamp = &now
+	d.ResourceVersion = "-1"
+	d.Generation = 7
+	d.GenerateName = "x"
 	if err := json.Unmarshal([]byte(`{"metadata": {"selfLink": "y"}}`), d); err != nil { // the field is deprecated
 		t.Fatal(err)
 	}
-	d.Finalizers, d.OwnerReferences = []string{"x/y"}, []metav1.OwnerReference{{Kind: "Node", Name: "x", UID: "y"}}
-	d.Annotations, d.ManagedFields = map[string]string{"kubectl.kubernetes.io/last-applied-configuration": "{}"},
-		[]metav1.ManagedFieldsEntry{{Manager: "x"}}
+	d.Finalizers = []string{"x/y"}
+	d.OwnerReferences = []metav1.OwnerReference{{Kind: "Node", Name: "x", UID: "y"}}
+	d.Annotations = map[string]string{"kubectl.kubernetes.io/last-applied-configuration": "{}"}
+	d.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "x"}}
 	data, err := json.Marshal(d)
 	if err != nil {
 		t.Fatal(err)

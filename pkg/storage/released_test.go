@@ -26,7 +26,8 @@ func TestBucketsOfReleasesStayReadable(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			dumps, records := storage.NewDumps(b), map[string]bool{}
+			dumps := storage.NewDumps(b)
+			records := map[string]bool{}
 			for obj, err := range dumps.Records(t.Context(), storage.Scope{}, "") {
 				if err != nil {
 					t.Fatal(err)

@@ -51,7 +51,11 @@ type chart struct {
 
 // The layout of a chart in pixels. Horizontal positions are percentages, so that a chart fits any
 // screen without smaller letters. chartBase is the bottom of the columns.
-const chartHeight, chartTop, chartBase = 170, 36, 150
+const (
+	chartHeight = 170
+	chartTop    = 36
+	chartBase   = 150
+)
 
 // minDistance is the distance between the names of two versions, in percent of the width.
 const minDistance = 12

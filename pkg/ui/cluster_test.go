@@ -122,8 +122,15 @@ func init() {
 	// A broken machine crashes in many functions.
 	for i, f := range strings.Fields("sha_update utf8_next json_value list_del heap_sift tree_insert inflate route_match sort_rows crc32_z") {
 		b := []bug{bugs[0], bugs[1], bugs[4]}[i%3]
-		b.stack, b.code, b.address = f+" /src/"+f+".c:90\nmain /src/main.c:91", "address not mapped", fmt.Sprintf("0x7f%d400", i)
-		b.signal, b.node, b.from, b.to, b.count, b.repeats = "SIGSEGV", "worker-09", 6.5-float64(i)/2, 0.3, 1+i%4, 0
+		b.stack = f + " /src/" + f + ".c:90\nmain /src/main.c:91"
+		b.code = "address not mapped"
+		b.address = fmt.Sprintf("0x7f%d400", i)
+		b.signal = "SIGSEGV"
+		b.node = "worker-09"
+		b.from = 6.5 - float64(i)/2
+		b.to = 0.3
+		b.count = 1 + i%4
+		b.repeats = 0
 		bugs = append(bugs, b)
 	}
 }
@@ -133,14 +140,16 @@ func parseFrames(stack, program string) (all []v1alpha1.CrashFrame) {
 	for line := range strings.Lines(stack) {
 		function, at, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if i := strings.LastIndex(line, " "); strings.HasPrefix(at, "new ") {
-			function, at = line[:i], strings.TrimSpace(line[i+1:])
+			function = line[:i]
+			at = strings.TrimSpace(line[i+1:])
 		}
 		f := v1alpha1.CrashFrame{Function: function, Module: program, Address: fmt.Sprintf("0x55d0%08x", digest(line)), Offset: fmt.Sprintf("0x%x", digest(line)>>12)}
 		file, number, hasLine := strings.Cut(at, ":")
 		n, _ := strconv.Atoi(number)
 		switch {
 		case hasLine:
-			f.File, f.Line = file, int32(n)
+			f.File = file
+			f.Line = int32(n)
 		case !strings.HasPrefix(at, "/"):
 			f.Module = "/usr/lib/x86_64-linux-gnu/" + at
 		}
@@ -186,14 +195,17 @@ func (b bug) crash(at time.Time, r *rand.Rand) v1alpha1.PodCrash {
 		name, age, _ := strings.Cut(v, "@")
 		days, _ := strconv.ParseFloat(age, 64)
 		if begin := ago(days); version == "" || !at.Before(begin) {
-			version, start = name, begin
+			version = name
+			start = begin
 		}
 	}
 	kind, workload, _ := strings.Cut(b.workload, "/")
-	revision, ordinal := fmt.Sprintf("%08x", digest(workload+version)), r.IntN(6)
+	revision := fmt.Sprintf("%08x", digest(workload+version))
+	ordinal := r.IntN(6)
 	pod := fmt.Sprintf("%s-%s-%05x", workload, revision, digest(fmt.Sprint(version, ordinal, b.node))>>12)
 	c := v1alpha1.PodCrash{}
-	c.Namespace, c.CreationTimestamp = b.namespace, metav1.NewTime(at)
+	c.Namespace = b.namespace
+	c.CreationTimestamp = metav1.NewTime(at)
 	c.Name = fmt.Sprintf("%s.app.%s-%010x", pod, at.Format("20060102t150405z"), r.Uint64N(1<<40))
 	c.Spec = v1alpha1.CoreDumpSpec{
 		PodName: pod, PodUID: pod, PodStartTime: &metav1.Time{Time: start}, ContainerName: "app", ClusterName: "prod-eu",
@@ -219,7 +231,8 @@ func (b bug) crash(at time.Time, r *rand.Rand) v1alpha1.PodCrash {
 		c.Status.Repeats = &v1alpha1.CrashRepeats{}
 		for i := range b.repeats {
 			if t := at.Add(time.Duration(i+1) * time.Minute); t.Before(now) {
-				c.Status.Repeats.Count, c.Status.Repeats.LastTime = c.Status.Repeats.Count+1, metav1.NewTime(t)
+				c.Status.Repeats.Count = c.Status.Repeats.Count + 1
+				c.Status.Repeats.LastTime = metav1.NewTime(t)
 				c.Status.Repeats.Times = append(c.Status.Repeats.Times, metav1.NewTime(t))
 			}
 		}

@@ -95,8 +95,10 @@ func TestNodeOfAlertIsSuspicious(t *testing.T) {
 	groups := make([]v1alpha1.CrashGroup, 5)
 	for i := range groups {
 		g := &groups[i]
-		g.Name, g.Spec.Workload = fmt.Sprint("w", i), fmt.Sprint("deployment/w", i)
-		g.Status.FirstTime, g.Status.LastTime = metav1.NewTime(ago(20)), metav1.NewTime(ago(0.1))
+		g.Name = fmt.Sprint("w", i)
+		g.Spec.Workload = fmt.Sprint("deployment/w", i)
+		g.Status.FirstTime = metav1.NewTime(ago(20))
+		g.Status.LastTime = metav1.NewTime(ago(0.1))
 		g.Status.Nodes = []v1alpha1.CrashNode{{Name: "worker-1"}}
 	}
 	groups[4].Status.Nodes = []v1alpha1.CrashNode{{Name: "worker-2"}, {Name: "worker-3"}}

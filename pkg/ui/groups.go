@@ -15,7 +15,12 @@ import (
 
 // The limits of the first page, so that it stays below 100 KB. A section can use the rows that the
 // others leave, but reservedRows of each less urgent section remain.
-const maxRows, reservedRows, maxLinks, maxText = 55, 8, 12, 80
+const (
+	maxRows      = 55
+	reservedRows = 8
+	maxLinks     = 12
+	maxText      = 80
+)
 
 // row is a line in a section: a crash group, or all groups of a suspicious node.
 type row struct{ groups []assessedGroup }

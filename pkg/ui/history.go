@@ -83,7 +83,9 @@ func (v View) overTime(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, vers
 		}
 		return c
 	}
-	c.title, c.step, c.counts = "Crashes per day (UTC)", day, make([]int64, days)
+	c.title = "Crashes per day (UTC)"
+	c.step = day
+	c.counts = make([]int64, days)
 	c.begin = v.Now.UTC().Truncate(day).Add(-(days - 1) * day)
 	for _, d := range g.Status.Days {
 		if t, err := time.Parse(time.DateOnly, d.Date); err == nil {

@@ -73,7 +73,8 @@ func elements(t *testing.T, page []byte) map[string]int {
 
 // TestHostileTexts renders pages in which all texts from outside are hostile.
 func TestHostileTexts(t *testing.T) {
-	crashes, files := shop().crashes, []contextarchive.File{{Name: "log.txt", Data: []byte(strings.Repeat("x\n", 50))}, {Name: "pod.json"}}
+	crashes := shop().crashes
+	files := []contextarchive.File{{Name: "log.txt", Data: []byte(strings.Repeat("x\n", 50))}, {Name: "pod.json"}}
 	known := map[string]int{}
 	for i, g := range shop().groups {
 		own := crashes[g.Namespace+"/"+g.Name]
@@ -92,7 +93,8 @@ func TestHostileTexts(t *testing.T) {
 			t.Errorf("%q is not escaped", s)
 		}
 		c := newCluster(bugs[0], bugs[9])
-		g, own := &c.groups[0], c.crashes[c.groups[0].Namespace+"/"+c.groups[0].Name]
+		g := &c.groups[0]
+		own := c.crashes[c.groups[0].Namespace+"/"+c.groups[0].Name]
 		for i := range c.groups {
 			fill(reflect.ValueOf(&c.groups[i]), s)
 		}

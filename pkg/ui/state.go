@@ -80,7 +80,9 @@ func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
 		a.label = "ended with " + s.EndedWith
 		a.text = "Ended with version " + s.EndedWith + "."
 	case quiet > quietFor && quiet > 3*s.LastTime.Sub(s.FirstTime.Time)/time.Duration(max(1, s.Incidents-1)):
-		a.state, a.label, a.text = hasEnded, "quiet for "+duration.Words(quiet), "No crash for "+duration.Words(quiet)+"."
+		a.state = hasEnded
+		a.label = "quiet for " + duration.Words(quiet)
+		a.text = "No crash for " + duration.Words(quiet) + "."
 	case s.NewIn != "" && age < newFor:
 		a.state = isNew
 		a.label = "new in " + s.NewIn
@@ -90,7 +92,8 @@ func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
 		a.label = "new"
 		a.text = "Never seen before."
 	case a.recent >= worseCount && s.FirstTime.Time.Before(v.yesterday()) && float64(a.recent) >= worseFactor*before:
-		a.state, a.label = getsWorse, fmt.Sprintf("%.0f × more", float64(a.recent)/max(before, 1))
+		a.state = getsWorse
+		a.label = fmt.Sprintf("%.0f × more", float64(a.recent)/max(before, 1))
 		a.text = fmt.Sprintf("Getting worse: %s since yesterday, usually %s in that time.", words.Count(a.recent, "crash"), about(before))
 	case s.NewIn != "":
 		a.label = "since " + s.NewIn

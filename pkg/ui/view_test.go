@@ -74,7 +74,8 @@ func TestCrashesAreSortedByUrgency(t *testing.T) {
 // TestFirstPageNeedsNoStacks checks that lists without stacks, which are much shorter, are
 // sufficient for the first page.
 func TestFirstPageNeedsNoStacks(t *testing.T) {
-	all, short := shop().groups, shop().groups
+	all := shop().groups
+	short := shop().groups
 	for i := range short {
 		short[i] = *crashgroup.Short(&short[i], now)
 	}
@@ -149,7 +150,8 @@ func TestCrash(t *testing.T) {
 
 func TestInvalidNamesAreNotInCommands(t *testing.T) {
 	c := newCluster(bugs[0])
-	c.groups[0].Name, c.groups[0].Status.NewestDump = "x; rm -rf ~", "x; rm -rf ~"
+	c.groups[0].Name = "x; rm -rf ~"
+	c.groups[0].Status.NewestDump = "x; rm -rf ~"
 	if page := string(view.Group(&c.groups[0], nil, nil, nil)); strings.Contains(page, "kubectl") {
 		t.Error("the page shows a command with an invalid name")
 	}
@@ -192,7 +194,8 @@ func TestDeadlock(t *testing.T) {
 func TestCrashWithoutStack(t *testing.T) {
 	c := newCluster(bugs[0])
 	g, crashes := c.find(t, "shop::Cart::total")
-	g.Status.Frames, crashes[0].Status.Summary = nil, nil
+	g.Status.Frames = nil
+	crashes[0].Status.Summary = nil
 	contains(t, string(view.Group(g, nil, nil, nil)), "SIGSEGV in /app/checkout", "The stack is unknown.")
 	contains(t, string(view.Crash(&crashes[0], nil, nil)), "unknown function in checkout", "invalid memory access", "The stack is unknown.")
 	g.Status.Text = ""
@@ -204,7 +207,8 @@ func TestSnapshot(t *testing.T) {
 	c := newCluster(bugs[0])
 	_, crashes := c.find(t, "shop::Cart::total")
 	snapshot := &crashes[0]
-	snapshot.Spec.Process.Snapshot, snapshot.Spec.Process.SignalName = true, ""
+	snapshot.Spec.Process.Snapshot = true
+	snapshot.Spec.Process.SignalName = ""
 	snapshot.Status.Summary.Hang = "Deadlock: thread 12 waits for thread 13"
 	page := string(view.Crash(snapshot, nil, nil))
 	contains(t, page, "snapshot of a running process", "Deadlock: thread 12", ">Stack<", "shop::Checkout::price")

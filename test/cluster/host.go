@@ -64,7 +64,8 @@ func prepare(dir string) error {
 	}
 	// An earlier run was killed and its state is lost. The program in its pattern no longer exists.
 	if pattern := s.Sysctls["kernel/core_pattern"]; strings.Contains(pattern, "coredump") || strings.Contains(pattern, os.TempDir()+"/") {
-		s.Sysctls["kernel/core_pattern"], s.Sysctls["kernel/core_pipe_limit"] = "core", "0"
+		s.Sysctls["kernel/core_pattern"] = "core"
+		s.Sysctls["kernel/core_pipe_limit"] = "0"
 	}
 	for _, d := range hostDirs {
 		entries, err := os.ReadDir(d)

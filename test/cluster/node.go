@@ -118,7 +118,8 @@ const (
 func (n *Node) write(name string, t *template.Template, values map[string]string) (string, error) {
 	file := n.Cluster.file(name)
 	var b bytes.Buffer
-	values["Dir"], values["Socket"] = n.Cluster.Dir, criSocket
+	values["Dir"] = n.Cluster.Dir
+	values["Socket"] = criSocket
 	if err := t.Execute(&b, values); err != nil {
 		return "", err
 	}

@@ -96,7 +96,8 @@ func copying(ns, name string, command ...string) *corev1.Pod {
 	pod.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
 	pod.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "dumps", MountPath: dumps}}
 	reader := pod.Spec.Containers[0]
-	reader.Name, reader.Command = "reader", []string{"/reader", dumps + "/core-*"}
+	reader.Name = "reader"
+	reader.Command = []string{"/reader", dumps + "/core-*"}
 	pod.Spec.Containers = append(pod.Spec.Containers, reader)
 	return pod
 }

@@ -44,7 +44,8 @@ func (f *fixture) checkCrashes(t *testing.T, m mode, user string, tests []crashT
 // and the correct bytes, whatever the restrictions of the pod are.
 func testCrashes(t *testing.T, m mode) {
 	f := &shared
-	ns, other := f.namespace(t, string(m.mode)+"-crashes"), f.namespace(t, string(m.mode)+"-others")
+	ns := f.namespace(t, string(m.mode)+"-crashes")
+	other := f.namespace(t, string(m.mode)+"-others")
 	user, otherUser := f.user(t, ns), f.user(t, other)
 
 	loop := crashing(ns, "loop", "/crash", "-s", "1")

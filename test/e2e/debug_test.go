@@ -92,7 +92,8 @@ func TestDebuggersOpenDumpsInPods(t *testing.T) {
 func (f *fixture) debugInterrupted(t *testing.T, s syscall.Signal, ns, user, printed string, args []string) {
 	cmd := f.pluginCommand(t.Context(), user, args...)
 	var out output
-	cmd.Stdout, cmd.Stderr = &out, &out
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -192,7 +193,8 @@ func (f *fixture) runPlugin(t *testing.T, config string, args ...string) (stdout
 	defer cancel()
 	cmd := f.pluginCommand(ctx, config, args...)
 	var outBuffer, errBuffer strings.Builder
-	cmd.Stdout, cmd.Stderr = &outBuffer, &errBuffer
+	cmd.Stdout = &outBuffer
+	cmd.Stderr = &errBuffer
 	err := cmd.Run()
 	if cmd.ProcessState == nil {
 		t.Fatal(err)

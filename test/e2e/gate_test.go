@@ -113,7 +113,8 @@ func (f *fixture) oldCrash(t *testing.T, ns string) {
 		t.Fatalf("%d pods, %v", len(pods.Items), err)
 	}
 	crash, key := oldCrashOf(&pods.Items[0], time.Now().Add(-41*24*time.Hour-time.Hour))
-	key.Owner, crash.Spec.NamespaceUID = string(namespace.UID), string(namespace.UID)
+	key.Owner = string(namespace.UID)
+	crash.Spec.NamespaceUID = string(namespace.UID)
 	for _, env := range f.store.RootEnv() {
 		name, value, _ := strings.Cut(env, "=")
 		t.Setenv(name, value)
@@ -132,8 +133,12 @@ func oldCrashOf(pod *corev1.Pod, at time.Time) (*v1alpha1.PodCrash, storage.Cras
 	key := storage.Key{Namespace: pod.Namespace, Pod: pod.Name, Container: "gate", ID: storage.NewID(at, pod.Name)}
 	c := &v1alpha1.PodCrash{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: key.Name(), Labels: pod.Labels}}
 	started := metav1.NewTime(at.Add(-time.Hour))
-	c.Spec.PodName, c.Spec.PodUID, c.Spec.ContainerName, c.Spec.PodStartTime = pod.Name, "old", key.Container, &started
-	c.Spec.Image, c.Spec.NodeName = pod.Spec.Containers[0].Image, pod.Spec.NodeName
+	c.Spec.PodName = pod.Name
+	c.Spec.PodUID = "old"
+	c.Spec.ContainerName = key.Container
+	c.Spec.PodStartTime = &started
+	c.Spec.Image = pod.Spec.Containers[0].Image
+	c.Spec.NodeName = pod.Spec.NodeName
 	c.Spec.Owner = &v1alpha1.OwnerReference{APIVersion: owner.APIVersion, Kind: owner.Kind, Name: owner.Name, UID: string(owner.UID)}
 	c.Spec.Process = v1alpha1.Process{Executable: "/app/server", Signal: 6, SignalName: "SIGABRT", Time: metav1.NewTime(at)}
 	c.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CoreMissing, Reason: "rate-limit"}

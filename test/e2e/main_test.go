@@ -94,7 +94,8 @@ func (f *fixture) start(ctx context.Context) (err error) {
 	}
 	f.bin = env("COREDUMP_BIN")
 	f.helm = env("COREDUMP_HELM")
-	controlplane, s3 := env("COREDUMP_CONTROLPLANE"), env("COREDUMP_S3SERVER")
+	controlplane := env("COREDUMP_CONTROLPLANE")
+	s3 := env("COREDUMP_S3SERVER")
 	assets := cluster.NodeAssets{Node: env("COREDUMP_NODE"), Containerd: env("COREDUMP_CONTAINERD"), Runc: env("COREDUMP_RUNC"), CNI: env("COREDUMP_CNI")}
 	if missing != nil {
 		return fmt.Errorf("%v must be set; make e2e sets them", missing)
@@ -128,7 +129,8 @@ func (f *fixture) start(ctx context.Context) (err error) {
 	if err = errors.Join(os.MkdirAll(hostCores, 0o755), setPattern(hostPattern)); err != nil { // replaces the pattern of the machine
 		return err
 	}
-	f.before, f.beforeFiles = hostSettings(), hostFiles()
+	f.before = hostSettings()
+	f.beforeFiles = hostFiles()
 	f.deployment, err = cluster.Deploy(ctx, f.node, f.store, f.bin, f.repo, pipe.overlay())
 	step("coredump is deployed")
 	return err

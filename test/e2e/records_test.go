@@ -98,7 +98,8 @@ func (f *fixture) extract(t *testing.T, config string, d v1alpha1.CoreDump) stri
 		t.Fatal(err)
 	}
 	var stderr strings.Builder
-	cmd.Stderr, tar.Stderr = &stderr, &stderr
+	cmd.Stderr = &stderr
+	tar.Stderr = &stderr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,10 @@ func newShell(t *testing.T, home, path string) *shell {
 	cmd := exec.CommandContext(t.Context(), "bash", "--norc", "--noprofile", "-c", shellScript)
 	cmd.Dir = home
 	cmd.Env = []string{"HOME=" + home, "PATH=" + home + "/bin:" + path, "TERM=xterm", "LC_ALL=C"}
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = program, program, program, []*os.File{r}
+	cmd.Stdin = program
+	cmd.Stdout = program
+	cmd.Stderr = program
+	cmd.ExtraFiles = []*os.File{r}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

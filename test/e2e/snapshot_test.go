@@ -101,7 +101,8 @@ func testSnapshotWhenUnready(t *testing.T, ns, user string, program hang) {
 	address := f.awaitHealth(t, pod)
 	cmd := f.pluginCommand(t.Context(), user, "snapshot", pod.Name, "-n", ns, "--when-unready")
 	var out output
-	cmd.Stdout, cmd.Stderr = &out, &out
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +138,8 @@ func (f *fixture) testSnapshotsAtMemoryLimit(t *testing.T, m mode, ns, user stri
 		pod.Spec.Containers[0].Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: *resource.NewQuantity(mib<<20, resource.BinarySI)}
 		return f.create(t, m, pod)
 	}
-	full, rewriting := limited("full", 200, "/deadlock", "180"), limited("rewriting", 400, "/deadlock", "230", "rewrite")
+	full := limited("full", 200, "/deadlock", "180")
+	rewriting := limited("rewriting", 400, "/deadlock", "230", "rewrite")
 	f.awaitHealth(t, full)
 	f.awaitHealth(t, rewriting)
 	if _, errs, code := f.runPlugin(t, user, "snapshot", full.Name, "-n", ns); code != 1 || !strings.Contains(errs, "not enough free memory") {

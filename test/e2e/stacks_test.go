@@ -128,7 +128,8 @@ func testStacks(t *testing.T, m mode) {
 			pod.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "GOTRACEBACK", Value: "crash"}}
 			for i := range 5 {
 				c := *pod.Spec.Containers[0].DeepCopy()
-				c.Name, c.Command = fmt.Sprintf("more-%d", i), append(slices.Clone(command), "load_name")
+				c.Name = fmt.Sprintf("more-%d", i)
+				c.Command = append(slices.Clone(command), "load_name")
 				pod.Spec.Containers = append(pod.Spec.Containers, c)
 			}
 			created := f.create(t, m, pod)

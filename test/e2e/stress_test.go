@@ -109,7 +109,8 @@ func emptySpool() error {
 // the test ends. The function returns the number of kills. Before each kill, it checks the memory
 // of the node handler.
 func killAtRandom(t *testing.T) (stop func() int) {
-	end, killed := make(chan struct{}), make(chan int)
+	end := make(chan struct{})
+	killed := make(chan int)
 	go func() {
 		for n := 0; ; {
 			select {

@@ -37,7 +37,8 @@ func TestUnidentifiedDumpsAreStoredButNotServed(t *testing.T) {
 		return podRunning(pod)
 	})
 	_, id, _ := strings.Cut(victim.Status.ContainerStatuses[0].ContainerID, "://")
-	before, counted := f.admin(t, "get", "coredumps", "-A", "-o", "name"), f.metrics(t)
+	before := f.admin(t, "get", "coredumps", "-A", "-o", "name")
+	counted := f.metrics(t)
 
 	group, err := cluster.Cgroup("kubepods", "podaaaaaaaa-bbbb-4ccc-8ddd-eeeeeeeeeeee", id)
 	if err != nil {

@@ -25,7 +25,8 @@ func TestCompareFindsTheCauseOfAGroup(t *testing.T) {
 	required.Programs(t, "gcc", "gdb")
 	f := &shared
 	ns := f.namespace(t, "compare")
-	alice, bob := f.user(t, "compare-alice", ns, "coredump-downloader"), f.user(t, "compare-bob", ns, "view")
+	alice := f.user(t, "compare-alice", ns, "coredump-downloader")
+	bob := f.user(t, "compare-bob", ns, "view")
 	dir := t.TempDir()
 	program, err := comparetest.Compile(t.Context(), dir, "shop.c")
 	if err != nil {

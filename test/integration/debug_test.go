@@ -38,8 +38,10 @@ func TestDebugThroughRestartsOfTheServers(t *testing.T) {
 	required.Programs(t, "gcc", "gdb")
 	t.Parallel()
 	f := newFixture(t, cluster.Options{})
-	ns, other := f.namespace(t, "shop"), f.namespace(t, "other")
-	alice, mallory := f.user(t, "debug-alice", ns, "coredump-downloader"), f.user(t, "debug-mallory", other, "coredump-downloader")
+	ns := f.namespace(t, "shop")
+	other := f.namespace(t, "other")
+	alice := f.user(t, "debug-alice", ns, "coredump-downloader")
+	mallory := f.user(t, "debug-mallory", other, "coredump-downloader")
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "server.c"), []byte(crashedProgram), 0o600); err != nil {
 		t.Fatal(err)

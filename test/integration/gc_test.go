@@ -17,7 +17,8 @@ import (
 // gc reads the namespaces and the bucket with its own accounts.
 func TestGCRemovesOnlySelectedDumps(t *testing.T) {
 	f := &shared
-	ns, missing := f.namespace(t, "prune"), f.namespace(t, "missing")
+	ns := f.namespace(t, "prune")
+	missing := f.namespace(t, "missing")
 	old := f.dump(t, core{namespace: ns, pod: "web-0", container: "app", seed: 1, time: time.Now().Add(-48 * time.Hour)})
 	recent := f.dump(t, core{namespace: ns, pod: "web-0", container: "app", seed: 2})
 	gone := f.dump(t, core{namespace: missing, pod: "web-0", container: "app", seed: 3})

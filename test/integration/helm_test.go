@@ -94,7 +94,8 @@ func TestHelmChart(t *testing.T) {
 		for _, commit := range []string{"first", "second"} {
 			shell(t, repo, "", "git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m "+commit)
 			out := shell(t, repo, "", "ARCH=amd64 VERSION= make push REGISTRY="+strings.TrimPrefix(server.URL, "http://")+"/coredump")
-			pushed, set := digest.FindStringSubmatch(out), values.FindStringSubmatch(out)
+			pushed := digest.FindStringSubmatch(out)
+			set := values.FindStringSubmatch(out)
 			if pushed == nil || set == nil {
 				t.Fatal(out)
 			}

@@ -29,7 +29,8 @@ func TestPushedImagesAreReproducible(t *testing.T) {
 	t.Setenv("VERSION", "v1.2.3")
 	t.Setenv("SOURCE_DATE_EPOCH", "1700000000")
 	const build = "go build -ldflags '$(LDFLAGS)' -o $(BIN)/corepipe ./cmd/corepipe"
-	one, other := copyRepository(t, build), copyRepository(t, build)
+	one := copyRepository(t, build)
+	other := copyRepository(t, build)
 	pushed := strings.Fields(shell(t, one, "", "make push 2>/dev/null REGISTRY="+names))
 	archives := strings.Fields(shell(t, other, "", "make images 2>/dev/null"))
 	if len(pushed) != 4 || len(archives) != 4 {

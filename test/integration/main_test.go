@@ -73,7 +73,9 @@ func (f *fixture) start(dir string) error {
 }
 
 func (f *fixture) environment(dir string) (err error) {
-	f.dir, f.assets, f.s3 = dir, os.Getenv("COREDUMP_CONTROLPLANE"), os.Getenv("COREDUMP_S3SERVER")
+	f.dir = dir
+	f.assets = os.Getenv("COREDUMP_CONTROLPLANE")
+	f.s3 = os.Getenv("COREDUMP_S3SERVER")
 	if f.assets == "" || f.s3 == "" || os.Getenv("COREDUMP_BIN") == "" {
 		return fmt.Errorf("COREDUMP_BIN, COREDUMP_CONTROLPLANE and COREDUMP_S3SERVER must be set; make test-integration sets them")
 	}
@@ -132,7 +134,8 @@ func newFixture(t *testing.T, o cluster.Options, args ...string) *fixture {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	o.Dir, o.Assets = dir, shared.assets
+	o.Dir = dir
+	o.Assets = shared.assets
 	if err := f.environment(dir); err != nil {
 		t.Fatal(err)
 	}

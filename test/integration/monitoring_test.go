@@ -48,7 +48,8 @@ func TestDashboardAndAlertsUseExistingMetrics(t *testing.T) {
 				continue
 			}
 			expr = fmt.Sprintf(`label_replace(%s, "has_%s", "yes", %[2]q, ".+")`, expr, l[1])
-			used, want = append(used, "has_"+l[1]), append(want, "has_"+l[1]+`="yes"`)
+			used = append(used, "has_"+l[1])
+			want = append(want, "has_"+l[1]+`="yes"`)
 		}
 		tests = append(tests, object{"name": q.name, "interval": "5m", "input_series": series, "promql_expr_test": []object{{
 			"expr": "group by (" + strings.Join(used, ", ") + ") (" + expr + ")", "eval_time": "1h",

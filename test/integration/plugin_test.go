@@ -34,7 +34,8 @@ func (f *fixture) runPlugin(t *testing.T, code int, config, dir string, args ...
 	t.Helper()
 	cmd := f.pluginCommand(t.Context(), config, dir, args...)
 	var out, err bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &err
+	cmd.Stdout = &out
+	cmd.Stderr = &err
 	_ = cmd.Run()
 	if got := cmd.ProcessState.ExitCode(); got != code {
 		t.Errorf("kubectl coredump %v exits with %d, want %d:\n%s%s", args, got, code, out.String(), err.String())
@@ -46,7 +47,8 @@ func (f *fixture) runPlugin(t *testing.T, code int, config, dir string, args ...
 func TestPluginExplainsMissingPermissions(t *testing.T) {
 	f := &shared
 	ns := f.namespace(t, "plugin")
-	bob, mallory := f.user(t, "plugin-bob", ns, "coredump-viewer"), f.user(t, "plugin-mallory", "", "")
+	bob := f.user(t, "plugin-bob", ns, "coredump-viewer")
+	mallory := f.user(t, "plugin-mallory", "", "")
 	f.dump(t, core{namespace: ns, pod: "web-0", container: "app", seed: 1, size: 1 << 20})
 	_, errs := f.runPlugin(t, 3, bob, t.TempDir(), "download", "-n", ns, "web-0")
 	contains(t, errs, "you (plugin-bob) cannot get coredumps/dump in namespace plugin", "coredump-downloader")

@@ -18,14 +18,16 @@ import (
 func TestPluginShowsACrashWithoutADump(t *testing.T) {
 	f := &shared
 	ns := f.namespace(t, "plugin-crash")
-	alice, bob := f.user(t, "plugin-crash-alice", ns, "coredump-downloader"), f.user(t, "plugin-crash-bob", "", "")
+	alice := f.user(t, "plugin-crash-alice", ns, "coredump-downloader")
+	bob := f.user(t, "plugin-crash-bob", "", "")
 	f.admin(t, "create", "role", "-n", ns, "release", "--verb=get,list,watch", "--resource=coredumps") // of a release without podcrashes
 	f.admin(t, "create", "rolebinding", "-n", ns, "release", "--role=release", "--user=plugin-crash-bob")
 	dump := f.dump(t, core{namespace: ns, pod: "web-0", container: "app", seed: 1, size: 1 << 20})
 	c := f.newCrash(t, ns, dump.Spec.Process.Time.Add(time.Minute))
 	c.Status.Core.Size = 50 << 30
 	f.storeCrash(t, c)
-	name, dir := c.Name, t.TempDir()
+	name := c.Name
+	dir := t.TempDir()
 
 	out, _ := f.runPlugin(t, 0, alice, dir, "info", "-n", ns, "web-0")
 	contains(t, out, name+"\ncore: not uploaded yet, 50.0Gi\n", "#0  parse_header at /src/http.c:212")

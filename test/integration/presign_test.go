@@ -19,7 +19,8 @@ import (
 func TestPresignedURLsRequireDownloadPermission(t *testing.T) {
 	f := &shared
 	ns := f.namespace(t, "presign")
-	alice, bob := f.user(t, "presign-alice", ns, "coredump-downloader"), f.user(t, "presign-bob", ns, "coredump-presigner")
+	alice := f.user(t, "presign-alice", ns, "coredump-downloader")
+	bob := f.user(t, "presign-bob", ns, "coredump-presigner")
 	carol := f.user(t, "presign-carol", ns, "coredump-downloader")
 	f.admin(t, "create", "rolebinding", "-n", ns, "presigner", "--clusterrole=coredump-presigner", "--user=presign-carol")
 	c := core{namespace: ns, pod: "web-0", container: "app", seed: 1, size: 4 << 20}

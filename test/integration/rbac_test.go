@@ -15,7 +15,8 @@ import (
 // TestRBACMatrix sends each request as users with different permissions.
 func TestRBACMatrix(t *testing.T) {
 	f := &shared
-	ns, other := f.namespace(t, "rbac"), f.namespace(t, "rbac-other")
+	ns := f.namespace(t, "rbac")
+	other := f.namespace(t, "rbac-other")
 	c := core{namespace: ns, pod: "web-0", container: "app", seed: 1, size: 1 << 20}
 	d := f.dump(t, c)
 	second := f.dump(t, core{namespace: ns, pod: "web-1", container: "app", seed: 2, size: 1 << 20})

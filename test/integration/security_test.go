@@ -57,7 +57,8 @@ func fetch(t *testing.T, c *http.Client, url string, header map[string]string) (
 
 func TestNamesCannotReachOtherNamespaces(t *testing.T) {
 	f := &shared
-	mine, theirs := f.namespace(t, "names-mine"), f.namespace(t, "names-theirs")
+	mine := f.namespace(t, "names-mine")
+	theirs := f.namespace(t, "names-theirs")
 	mallory := f.user(t, "names-mallory", mine, "coredump-downloader")
 	victim := f.dump(t, core{namespace: theirs, pod: "web-0", container: "app", seed: 1})
 	f.dump(t, core{namespace: mine, pod: "web-0", container: "app", seed: 2})

@@ -26,7 +26,8 @@ func (f *fixture) ui(t *testing.T, config, namespace string) string {
 func TestBrowserShowsCrashes(t *testing.T) {
 	f := &shared
 	ns := f.namespace(t, "ui")
-	alice, bob := f.user(t, "ui-alice", ns, "coredump-downloader"), f.user(t, "ui-bob", ns, "view")
+	alice := f.user(t, "ui-alice", ns, "coredump-downloader")
+	bob := f.user(t, "ui-bob", ns, "view")
 	f.storeDump(t, f.newCrash(t, ns, time.Now()), "ready\ncart 81723 has no currency\n")
 
 	crashes := browser.Open(t, f.ui(t, alice, ns))

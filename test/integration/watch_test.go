@@ -20,8 +20,10 @@ func TestTenantWatchesCrashesAndDumps(t *testing.T) {
 	watch := func(resource string) (expect func(want ...string)) {
 		return follow(t, f.cluster.Command(t.Context(), alice, "get", resource, "-n", ns, "--watch", "--no-headers", "--output-watch-events"))
 	}
-	crashes, groups := watch("podcrashes"), watch("crashgroups")
-	dumps, endpoints := watch("coredumps"), watch("coredumpendpoints")
+	crashes := watch("podcrashes")
+	groups := watch("crashgroups")
+	dumps := watch("coredumps")
+	endpoints := watch("coredumpendpoints")
 
 	c := f.newCrash(t, ns, time.Now())
 	f.storeCrash(t, c)

@@ -49,7 +49,16 @@ func SlowMount(t testing.TB, name string, mode uint32, size int64) (end func()) 
 // serveSlowly responds to all requests except lookups and reads, until the file system is
 // unmounted.
 func serveSlowly(dev int, mode uint32, size int64) {
-	const opLookup, opForget, opGetattr, opOpen, opRead, opInit, opInterrupt, opBatchForget = 1, 2, 3, 14, 15, 26, 36, 42
+	const (
+		opLookup      = 1
+		opForget      = 2
+		opGetattr     = 3
+		opOpen        = 14
+		opRead        = 15
+		opInit        = 26
+		opInterrupt   = 36
+		opBatchForget = 42
+	)
 	request := make([]byte, 1<<17)
 	for {
 		n, err := unix.Read(dev, request)

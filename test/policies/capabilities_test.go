@@ -54,7 +54,8 @@ func TestNodeHandlerHasNeededCapabilities(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	store, dir := t.TempDir(), t.TempDir()
+	store := t.TempDir()
+	dir := t.TempDir()
 	for _, err := range []error{os.Chown(store, 0, gid), os.Chmod(store, 0o770|os.ModeSetgid)} {
 		if err != nil {
 			t.Fatal(err)
@@ -68,7 +69,8 @@ func TestNodeHandlerHasNeededCapabilities(t *testing.T) {
 		binary, "--capture=file", "--store=file://"+store, "--kubernetes=off", "--listen-address=", "--node-name=node-1", dir)
 	var log bytes.Buffer
 	cmd.Env = append(os.Environ(), asNodeHandler+"=1")
-	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.Stdout = &log
+	cmd.Stderr = &log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -49,7 +49,8 @@ func TestPoliciesOfReleasesAllowCrashRecords(t *testing.T) {
 // until their maximum age.
 func (s *store) crashes(t *testing.T, history bool) {
 	t.Helper()
-	ctx, id := t.Context(), storage.NewID(time.Now(), t.Name())
+	ctx := t.Context()
+	id := storage.NewID(time.Now(), t.Name())
 	identified := storage.CrashKey{Namespace: "shop", Owner: "1", ID: id, PodHash: storage.HashPod("web-0")}
 	unidentified := storage.CrashKey{Namespace: storage.UnknownNamespace, Owner: "node-1", ID: id}
 	crashes := storage.NewCrashes(s.as(t, nodehandler).Bucket())

@@ -21,7 +21,8 @@ func (s *store) deniesOthers(t *testing.T) {
 	root := s.client(s.AccessKey, s.SecretKey)
 	archive := prefix + "shop/web-0/app/20261101t000000z-0123456789.context.tar.zst"
 	unidentified := prefix + "_unknown/node-1/unknown/20261101t000000z-0123456789"
-	body, record := prefix+"shop/web-0/app/20261101t000000z-0123456789.core.zst", prefix+"shop/web-0/app/20261101t000000z-0123456789.json"
+	body := prefix + "shop/web-0/app/20261101t000000z-0123456789.core.zst"
+	record := prefix + "shop/web-0/app/20261101t000000z-0123456789.json"
 	const crash, unidentifiedCrash = prefix + "_crashes/shop/1/20261101t000000z-0123456789.01234567.json",
 		prefix + "_unknown/_crashes/node-1/20261101t000000z-0123456789.json"
 	const module = prefix + "_modules/shop/1/00ff.zst"

@@ -63,7 +63,8 @@ func meaning(t *testing.T, setting, value string) string {
 	config := admission.Config{Capture: setting != admission.KeyCapture || value != "enabled", MaxSize: math.MaxInt64, MaxPerHour: 10, MaxConcurrent: 10}
 	admitter := admission.New(config)
 	pod := admission.Pod{Namespace: "shop", Name: "web-0", Annotations: map[string]string{setting: value}}
-	first, second := admitter.Admit(pod), admitter.Admit(pod)
+	first := admitter.Admit(pod)
+	second := admitter.Admit(pod)
 	switch {
 	case first.Action != capture.Keep:
 		return "not captured"

@@ -15,7 +15,8 @@ const document = "# Title\n\n$ not a command\n\n<!-- run as: alice -->\n```conso
 func TestCommands(t *testing.T) {
 	got := Commands(document)
 	for i := range got {
-		got[i].start, got[i].end = 0, 0
+		got[i].start = 0
+		got[i].end = 0
 	}
 	want := []Command{
 		{As: "alice", Line: "one 'x\ny'", Output: "first\n\n"},
@@ -31,7 +32,8 @@ func TestCommands(t *testing.T) {
 func TestRewrite(t *testing.T) {
 	var same, other []string
 	for _, c := range Commands(document) {
-		same, other = append(same, c.Output), append(other, "new: "+c.Line[:3]+"\n")
+		same = append(same, c.Output)
+		other = append(other, "new: "+c.Line[:3]+"\n")
 	}
 	if got := Rewrite(document, same); got != document {
 		t.Errorf("Rewrite with unchanged output changed the document:\n%s", got)

@@ -164,7 +164,8 @@ func TestNamespaceRuleIsSkippedWithoutAPIServer(t *testing.T) {
 func TestCrashRecordsAreReportedSeparately(t *testing.T) {
 	e := newEnvironment(t)
 	e.dump("a/pod/main", day, 10)
-	old, young := e.crash("a", "1", 366*day), e.crash("a", "1", 364*day)
+	old := e.crash("a", "1", 366*day)
+	young := e.crash("a", "1", 364*day)
 	textfile := filepath.Join(t.TempDir(), "gc.prom")
 	e.want(e.run("--max-crash-age=0"), exitDone, "pod")
 	if e.files()[old.Record()] == "" {

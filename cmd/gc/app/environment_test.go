@@ -91,7 +91,8 @@ func (e *environment) runContext(ctx context.Context, args ...string) int {
 	}
 	ctx = klog.NewContext(ctx, textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&log))))
 	code := a.Run(ctx, args)
-	e.out, e.log = out.String(), log.String()
+	e.out = out.String()
+	e.log = log.String()
 	return code
 }
 

@@ -28,7 +28,8 @@ func (e *environment) podCrash(namespace string, age time.Duration) storage.Cras
 
 func TestCrashRecordIsRemovedAfterEarlierRunHasCountedIt(t *testing.T) {
 	e := newEnvironment(t, "shop")
-	old, young := e.podCrash("shop", 31*day), e.podCrash("shop", 28*day)
+	old := e.podCrash("shop", 31*day)
+	young := e.podCrash("shop", 28*day)
 	e.want(e.run(), exitDone)
 	if files := e.files(); files[old.Record()] == "" || files[firstHistory] == "" {
 		t.Fatalf("after the first run: %q", slices.Sorted(maps.Keys(files)))

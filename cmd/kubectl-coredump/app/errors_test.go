@@ -84,7 +84,8 @@ func TestMissingPermissionsNameTheRole(t *testing.T) {
 	c.Denied = map[string]bool{"dump": true} // the role was removed after the access review
 	c.Expect(3, []string{"cannot get coredumps/dump", "coredump-downloader"}, "download", d.Name, "-o", c.Dir)
 	// If the access review fails, the command continues.
-	c.Denied, c.ReviewsFail = map[string]bool{"list coredumps": true}, true
+	c.Denied = map[string]bool{"list coredumps": true}
+	c.ReviewsFail = true
 	c.Expect(0, []string{d.Name}, "list")
 }
 

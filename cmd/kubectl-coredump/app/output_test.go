@@ -31,10 +31,17 @@ func TestMaliciousRecordsAreSafeForTerminals(t *testing.T) {
 	c := clustertest.New(t, Command)
 	evil := "\x1b[2J\x1b]0;owned\x07\u202e\u009b2J\x7f\n\r../../etc/passwd"
 	d := c.Dump("checkout", time.Hour, []byte("core"))
-	d.Spec.Process.Executable, d.Spec.Process.Comm, d.Spec.Process.SignalName = evil, evil, evil
-	d.Spec.Image, d.Spec.ImageID, d.Spec.NodeName, d.Spec.PodUID, d.Spec.Capture.File = evil, evil, evil, evil, evil
+	d.Spec.Process.Executable = evil
+	d.Spec.Process.Comm = evil
+	d.Spec.Process.SignalName = evil
+	d.Spec.Image = evil
+	d.Spec.ImageID = evil
+	d.Spec.NodeName = evil
+	d.Spec.PodUID = evil
+	d.Spec.Capture.File = evil
 	d.Labels = map[string]string{"k" + evil: evil}
-	d.Status.Truncated, d.Status.TruncatedReason = true, evil
+	d.Status.Truncated = true
+	d.Status.TruncatedReason = evil
 	d.Status.Context = &v1alpha1.StoredContext{Files: []v1alpha1.ContextFile{{Name: evil, Size: 1}}}
 	frame := v1alpha1.CrashFrame{Address: evil, Module: evil, Offset: evil, BuildID: evil}
 	d.Status.Summary = &v1alpha1.CrashSummary{Text: evil, Signature: evil, BuildID: evil, Architecture: evil,
@@ -56,7 +63,9 @@ func TestMaliciousGroupsAreSafeForTerminals(t *testing.T) {
 	c.RollOut(3)
 	g := c.Group("checkout-1", "parse", 1, time.Minute)
 	const evil = "\x1b[2J\u202e\u009b2J\x7f\n\r"
-	g.Spec.Program, g.Spec.SignalName, g.Status.Text = evil, evil, evil
+	g.Spec.Program = evil
+	g.Spec.SignalName = evil
+	g.Status.Text = evil
 	g.Status.Frames = []v1alpha1.CrashFrame{{Function: evil, File: evil, Module: evil}}
 	g.Status.Versions[0] = v1alpha1.CrashVersion{Revision: "v2", Version: evil, Image: evil, Count: 1, LastTime: g.Status.LastTime}
 	g.Status.Nodes[0].Name = evil

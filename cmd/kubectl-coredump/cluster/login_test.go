@@ -26,7 +26,9 @@ func credentialPlugin(c *clustertest.Cluster, expired, validUntil string) (runs 
 	c.Helper()
 	c.UseTLS()
 	dir := c.TempDir()
-	count, program, config := filepath.Join(dir, "runs"), filepath.Join(dir, "login"), filepath.Join(dir, "config")
+	count := filepath.Join(dir, "runs")
+	program := filepath.Join(dir, "login")
+	config := filepath.Join(dir, "config")
 	script := fmt.Sprintf(`#!/bin/sh
 if [ -e %[2]s ]; then echo failed >>%[1]s; exit 1; fi
 echo ok >>%[1]s
@@ -70,7 +72,9 @@ func TestExpiredLoginEndsADownload(t *testing.T) {
 			d := c.Dump("checkout", time.Hour, clustertest.Noise(32<<20))
 			expired := filepath.Join(t.TempDir(), "expired")
 			runs := credentialPlugin(c, expired, test.validUntil)
-			hasExpired, pieces, refused := false, 0, 0
+			hasExpired := false
+			pieces := 0
+			refused := 0
 			c.Serve = func(rw http.ResponseWriter, r *http.Request) bool {
 				if hasExpired && test.refuses {
 					refused++
@@ -111,7 +115,8 @@ func TestRefusedTokenIsRenewed(t *testing.T) {
 	c := clustertest.New(t, download.Command)
 	d := c.Dump("checkout", time.Hour, clustertest.Noise(32<<20))
 	runs := credentialPlugin(c, filepath.Join(t.TempDir(), "expired"), "")
-	pieces, before := 0, 0
+	pieces := 0
+	before := 0
 	c.Serve = func(rw http.ResponseWriter, r *http.Request) bool {
 		if strings.HasSuffix(r.URL.Path, "/dump") {
 			if pieces++; pieces == 4 {

@@ -131,7 +131,8 @@ func (c *Cluster) Dump(pod string, age time.Duration, content []byte) *v1alpha1.
 	c.Lock()
 	defer c.Unlock()
 	c.Dumps = append(c.Dumps, d)
-	c.Bodies[d.Name], c.Cores[d.Name] = b.Bytes(), content
+	c.Bodies[d.Name] = b.Bytes()
+	c.Cores[d.Name] = content
 	return &c.Dumps[len(c.Dumps)-1]
 }
 

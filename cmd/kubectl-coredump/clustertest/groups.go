@@ -17,7 +17,8 @@ import (
 // Group adds a crash group of deployment/checkout.
 func (c *Cluster) Group(name, function string, count int64, last time.Duration) *v1alpha1.CrashGroup {
 	g := v1alpha1.CrashGroup{}
-	g.Namespace, g.Name = "shop", name
+	g.Namespace = "shop"
+	g.Name = name
 	g.Spec = v1alpha1.CrashGroupSpec{Workload: "deployment/checkout", Program: "server", SignalName: "SIGSEGV", Signature: function}
 	first := metav1.NewTime(Now.Add(-20 * 24 * time.Hour))
 	g.Status = v1alpha1.CrashGroupStatus{
@@ -45,7 +46,9 @@ func (c *Cluster) RollOut(pods int32) *appsv1.Deployment {
 		return map[string]string{"app": "checkout", "pod-template-hash": hash}
 	}
 	d := &appsv1.Deployment{}
-	d.Namespace, d.Name, d.UID = "shop", "checkout", "uid"
+	d.Namespace = "shop"
+	d.Name = "checkout"
+	d.UID = "uid"
 	d.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "checkout"}}
 	d.Spec.Template.Labels = map[string]string{"app": "checkout"}
 	d.Spec.Template.Spec.Containers = []corev1.Container{{Image: "v2"}}

@@ -175,7 +175,8 @@ func (c *Cluster) podCrashes() []v1alpha1.PodCrash {
 
 // get serves a dump, its content or a file of its process.
 func (c *Cluster) get(w http.ResponseWriter, r *http.Request) {
-	name, query := r.PathValue("name"), r.URL.Query()
+	name := r.PathValue("name")
+	query := r.URL.Query()
 	i := slices.IndexFunc(c.Dumps, func(d v1alpha1.CoreDump) bool {
 		return d.Name == name && d.Namespace == r.PathValue("namespace")
 	})
@@ -236,7 +237,8 @@ func Refuse(w http.ResponseWriter, err error) {
 		panic(err)
 	}
 	body := status.Status()
-	body.APIVersion, body.Kind = "v1", "Status"
+	body.APIVersion = "v1"
+	body.Kind = "Status"
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(int(body.Code))
 	_ = json.NewEncoder(w).Encode(body)

@@ -101,7 +101,8 @@ func TestCompareExplainsWhatIsMissing(t *testing.T) {
 	c.Expect(1, []string{"gdb did not print the variables: out of memory"}, "compare", group)
 
 	damaged := c.Dump("checkout-3", 0, []byte("no core")).Name
-	c.Dumps[3].Spec.Image, c.Dumps[2].Spec.Image = "", ""
+	c.Dumps[3].Spec.Image = ""
+	c.Dumps[2].Spec.Image = ""
 	c.Dumps[2].Status.Summary.BuildID = ""
 	c.Expect(1, []string{damaged + " cannot be compared: the whole core must be downloaded", "kubectl coredump debug " + damaged}, "compare", damaged, c.Dumps[2].Name)
 
@@ -119,7 +120,8 @@ func TestCompareExplainsWhatIsMissing(t *testing.T) {
 // A dump can be deleted after the list was read, or while gdb reads it.
 func TestCompareWithoutDeletedDumps(t *testing.T) {
 	c, group := newShop(t, 3, shopCrash)
-	deleted, part := c.Dumps[0].Name, ""
+	deleted := c.Dumps[0].Name
+	part := ""
 	c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
 		if strings.HasSuffix(r.URL.Path, deleted+part) {
 			clustertest.Refuse(w, apierrors.NewNotFound(v1alpha1.Resource("coredumps"), deleted))
@@ -139,7 +141,8 @@ func TestCompareNeedsTwoDumps(t *testing.T) {
 	c.Expect(4, []string{"only one core dump of this version", "kubectl coredump debug " + c.Dumps[0].Name}, "compare", group)
 	crash := *c.Dumps[0].PodCrash()
 	crash.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CoreMissing}
-	c.Dumps, c.Crashes = nil, []v1alpha1.PodCrash{crash}
+	c.Dumps = nil
+	c.Crashes = []v1alpha1.PodCrash{crash}
 	c.Expect(4, []string{"has no core dumps that can be downloaded"}, "compare", group)
 }
 

@@ -12,7 +12,10 @@ import (
 
 func TestSelectDumps(t *testing.T) {
 	crash := func(name, pod, buildID string, state v1alpha1.CoreState) (c v1alpha1.PodCrash) {
-		c.Name, c.Spec.PodName, c.Status.Core.State, c.Status.Summary = name, pod, state, &v1alpha1.CrashSummary{BuildID: buildID}
+		c.Name = name
+		c.Spec.PodName = pod
+		c.Status.Core.State = state
+		c.Status.Summary = &v1alpha1.CrashSummary{BuildID: buildID}
 		return c
 	}
 	const stored = v1alpha1.CoreStored

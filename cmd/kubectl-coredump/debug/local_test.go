@@ -95,7 +95,8 @@ func TestDebugWarnsAboutATruncatedCore(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Exec = func(context.Context, cli.Program) error { return nil }
 	d := c.Dump("checkout", time.Hour, []byte("core"))
-	d.Status.Truncated, d.Status.TruncatedReason = true, "the dump exceeds the size limit"
+	d.Status.Truncated = true
+	d.Status.TruncatedReason = "the dump exceeds the size limit"
 	c.Expect(0, []string{"a part of the memory is missing, because the dump exceeds the size limit"}, "debug", "checkout", "--dir="+c.Dir)
 }
 

@@ -47,7 +47,9 @@ func TestDebugInATerminal(t *testing.T) {
 			user, program := pty.Open(t, 200)
 			cmd := exec.Command(os.Args[0], "--server="+c.HTTP.URL, "--namespace=shop", "debug", "checkout")
 			cmd.Env = append(os.Environ(), pluginEnv+"=1", "TMPDIR="+dir, "TERM=dumb")
-			cmd.Stdin, cmd.Stdout, cmd.Stderr = program, program, program
+			cmd.Stdin = program
+			cmd.Stdout = program
+			cmd.Stderr = program
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 			err := cmd.Start()
 			program.Close()

@@ -88,7 +88,8 @@ func TestErrorsOfTheStoreEndADownload(t *testing.T) {
 		{&storage.Error{Kind: storage.ErrCorrupt, Err: errors.New("it has 1 bytes")}, 6, "it has 1 bytes\nThe download was deleted"},
 		{&storage.Error{Kind: storage.ErrArchived}, 1, "x.core.zst is archived; an administrator must restore it"},
 	} {
-		test.err.Op, test.err.Key = "read", "shop/checkout/app/x.core.zst"
+		test.err.Op = "read"
+		test.err.Key = "shop/checkout/app/x.core.zst"
 		requests := 0
 		c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
 			if !strings.HasSuffix(r.URL.Path, "/dump") {

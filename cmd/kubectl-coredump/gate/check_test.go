@@ -74,14 +74,17 @@ func (s scenario) check() *Result {
 // crashOf returns a crash of a pod. Without a function, the program was stripped.
 func crashOf(revision, function string, pod int, at time.Time) *v1alpha1.PodCrash {
 	c := &v1alpha1.PodCrash{}
-	c.Namespace, c.Name = "shop", fmt.Sprintf("checkout-%s-%d.app.%s%s", revision, pod, at.Format(time.RFC3339), function)
+	c.Namespace = "shop"
+	c.Name = fmt.Sprintf("checkout-%s-%d.app.%s%s", revision, pod, at.Format(time.RFC3339), function)
 	c.Labels = map[string]string{"pod-template-hash": revision}
 	c.Spec.Owner = &v1alpha1.OwnerReference{Kind: "ReplicaSet", Name: "checkout-" + revision}
-	c.Spec.Image, c.Spec.PodUID = "registry.example.com/checkout:"+revision, fmt.Sprint(revision, pod)
+	c.Spec.Image = "registry.example.com/checkout:" + revision
+	c.Spec.PodUID = fmt.Sprint(revision, pod)
 	c.Spec.Process = v1alpha1.Process{Executable: "/app/server", SignalName: "SIGSEGV", Time: metav1.NewTime(at)}
 	frame := v1alpha1.CrashFrame{Function: function, File: "/src/http.c", Line: 212, Module: "/app/server", Offset: "0x1f2c", Address: "0x401f2c"}
 	if function == "" {
-		frame.File, frame.BuildID = "", revision
+		frame.File = ""
+		frame.BuildID = revision
 	}
 	c.Status.Summary = &v1alpha1.CrashSummary{Code: "address not mapped", Address: "0x8", Frames: []v1alpha1.CrashFrame{frame}}
 	return c

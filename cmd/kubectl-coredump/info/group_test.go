@@ -24,8 +24,10 @@ func TestInfoGroup(t *testing.T) {
 	for i := range 6 {
 		g.Status.Versions = append(g.Status.Versions, v1alpha1.CrashVersion{Version: fmt.Sprint("1.15.", i), Revision: fmt.Sprint(i), Count: 1})
 	}
-	g.Status.NewIn, g.Status.EndedWith = "1.14.1", "1.14.3"
-	g.Status.Dumps, g.Status.NewestDump = 3, dump
+	g.Status.NewIn = "1.14.1"
+	g.Status.EndedWith = "1.14.3"
+	g.Status.Dumps = 3
+	g.Status.NewestDump = dump
 	c.Expect(0, []string{
 		"checkout-1\nSIGSEGV in parse (http.c:212)\n", "New in:       version 1.14.1\n", "Crashes:      576\n", "First crash:  20 days ago (2026-11-01T04:20:00Z)\n",
 		"Last crash:   60 minutes ago (2026-11-21T03:20:00Z)\n", "Ended with:   version 1.14.3\n", "Versions:     1.15.5 (1), 1.15.4 (1), 1.15.3 (1), 1.15.2 (1), 1.15.1 (1), and 2 more\n", "Nodes:        worker-17 (576)\n",

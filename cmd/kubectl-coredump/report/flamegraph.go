@@ -87,7 +87,9 @@ func newProfile(crashes []v1alpha1.PodCrash) *profile.Profile {
 			id := uint64(len(locations) + 1)
 			f := &profile.Function{ID: id, Name: l.function, Filename: l.file}
 			known = &profile.Location{ID: id, Line: []profile.Line{{Function: f, Line: int64(l.line)}}}
-			locations[l], p.Function, p.Location = known, append(p.Function, f), append(p.Location, known)
+			locations[l] = known
+			p.Function = append(p.Function, f)
+			p.Location = append(p.Location, known)
 		}
 		return known
 	}

@@ -47,7 +47,9 @@ func TestPageData(t *testing.T) {
 	if d.Rollback(t.Context(), g) != nil {
 		t.Error("the bug has ended")
 	}
-	g.Status.EndedWith, g.Status.NewIn, g.Status.Versions[0].Revision = "", "v2", "v2"
+	g.Status.EndedWith = ""
+	g.Status.NewIn = "v2"
+	g.Status.Versions[0].Revision = "v2"
 	if back := d.Rollback(t.Context(), g); back == nil || back.Version != "v1" || !strings.HasPrefix(back.Command, "kubectl rollout undo deployment/checkout -n shop ") {
 		t.Errorf("%+v", back)
 	}
@@ -55,7 +57,9 @@ func TestPageData(t *testing.T) {
 	if err != nil || len(crashes) != 2 || crashes[0].Spec.PodName != "checkout-v2-a" {
 		t.Errorf("%v, %v", crashes, err)
 	}
-	g.Status.FirstTime, g.Name, g.Status.NewestCrash = metav1.NewTime(clustertest.Now), "other", crashes[1].Name
+	g.Status.FirstTime = metav1.NewTime(clustertest.Now)
+	g.Name = "other"
+	g.Status.NewestCrash = crashes[1].Name
 	if crashes, err := d.Crashes(t.Context(), g); err != nil || len(crashes) != 1 || crashes[0].Spec.PodName != "checkout-v2-b" {
 		t.Errorf("without the details of the crashes: %v, %v", crashes, err)
 	}

@@ -30,7 +30,8 @@ func browse(c *clustertest.Cluster, args ...string) (url, page string) {
 		}
 		defer resp.Body.Close()
 		content, err := io.ReadAll(resp.Body)
-		url, page = resp.Request.URL.String(), string(content)
+		url = resp.Request.URL.String()
+		page = string(content)
 		return err
 	}
 	if code := c.RunIn(ctx, append([]string{"ui"}, args...)...); code != 0 {

@@ -47,7 +47,8 @@ func (d *dumps) add(t *testing.T, n, size int) {
 		must(t, err)
 		_, err = z.Write(core)
 		must(t, errors.Join(err, z.Close()))
-		core, name = b.Bytes(), name+".gz"
+		core = b.Bytes()
+		name = name + ".gz"
 	}
 	dir := filepath.Join(d.dir, "team", pod, "app")
 	must(t, os.MkdirAll(dir, 0o755))

@@ -156,7 +156,8 @@ func TestSettingsAreRestoredIfSpoolCannotBeOpened(t *testing.T) {
 	t.Cleanup(func() { os.RemoveAll(host) })
 	corepipe := filepath.Join(t.TempDir(), "corepipe")
 	must(t, os.WriteFile(corepipe, nil, 0o755))
-	dir, settings := t.TempDir(), fakeHost(t)
+	dir := t.TempDir()
+	settings := fakeHost(t)
 	start := func(more ...string) *process {
 		return startProcess(t, nil, append(more, "--store=file://"+t.TempDir(), "--capture=pipe", "--host-dir="+host, "--corepipe="+corepipe, settings, dir)...)
 	}

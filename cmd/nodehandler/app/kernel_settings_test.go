@@ -92,7 +92,8 @@ func (m *machine) get(t *testing.T, setting string) string {
 func (m *machine) start(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	m.cancel, m.done = cancel, make(chan error, 1)
+	m.cancel = cancel
+	m.done = make(chan error, 1)
 	m.applied = false // like after a restart
 	go func() { m.installCorepipe(ctx); m.done <- nil }()
 	t.Cleanup(cancel)

@@ -37,12 +37,17 @@ func testKills(t *testing.T, url string, env []string, size int) {
 	}
 	// Kill the node handler within twice the duration of an upload.
 	d.add(t, 0, size)
-	h, started := start(), time.Now()
+	h := start()
+	started := time.Now()
 	h.eventually(t, "the dump is uploaded", func() bool { return len(d.remaining(t)) == 0 })
 	duration := time.Since(started)
 	h.kill()
 
-	rnd, kills, hits, existed, before := newRand(t), 0, 0, 0, 0
+	rnd := newRand(t)
+	kills := 0
+	hits := 0
+	existed := 0
+	before := 0
 	for ; hits < interruptions && kills < 20*interruptions; kills++ {
 		d.add(t, kills+1, size/2+rnd.IntN(size/2))
 		h := start()

@@ -166,7 +166,8 @@ func readCheck(name string) string {
 // dumps, and ends the old one only when the new one is ready.
 func TestSecondNodeHandlerWaitsForDirectory(t *testing.T) {
 	t.Parallel()
-	dir, check := t.TempDir(), filepath.Join(t.TempDir(), "check")
+	dir := t.TempDir()
+	check := filepath.Join(t.TempDir(), "check")
 	args := []string{"--store=file://" + t.TempDir(), "--check-file=" + check, dir}
 	first := startProcess(t, nil, args...)
 	first.eventually(t, "the node handler is ready", func() bool { return readCheck(check) == "alive" })

@@ -127,7 +127,8 @@ func otherSamples() (all []Sample) {
 		waiting(p)
 		p.ProcessNotes = AfterThreads
 		p.Signals = true
-		p.Threads[0].Signal, p.Threads[0].SiginfoSignal = 11, 19
+		p.Threads[0].Signal = 11
+		p.Threads[0].SiginfoSignal = 19
 	})
 	add("delve", func(p *Process) {
 		p.HeadersLast = true
@@ -207,14 +208,17 @@ func crashSamples() []Sample {
 
 	// strlen has no frame record and pushes nothing, so the return address is on top of the stack.
 	leaf := crashedProcess(elf.EM_X86_64, 64, false)
-	leaf.Threads[0].PC, leaf.Threads[0].SP, leaf.Threads[0].FP = library+0x100, stackAt+8, stackAt+0x18
+	leaf.Threads[0].PC = library + 0x100
+	leaf.Threads[0].SP = stackAt + 8
+	leaf.Threads[0].FP = stackAt + 0x18
 	copy(leaf.Mappings[3].Bytes[8:], Words(program+0x1300, 0, 0, program+0x1400))
 	called := sample("without-a-frame", leaf)
 	called.Text = "SIGSEGV (address not mapped) at 0x8 in /lib/c.so+0x100, called from /app/x+0x1300, thread 2 of 2"
 
 	// On arm64 the return address is in the link register.
 	link := crashedProcess(elf.EM_AARCH64, 64, false)
-	link.Threads[0].PC, link.Threads[0].LR = library+0x100, program+0x1300
+	link.Threads[0].PC = library + 0x100
+	link.Threads[0].LR = program + 0x1300
 	linked := sample("without-a-frame-arm64", link)
 	linked.Text = called.Text
 	linked.Architecture = "arm64"
@@ -232,12 +236,18 @@ func withoutFiles() Sample {
 	p.Path = path
 	p.Phnum = 4
 	p.NoFiles = true
-	p.Threads[0].PC, p.Threads[0].SP = library+0x100, stackAt+8
+	p.Threads[0].PC = library + 0x100
+	p.Threads[0].SP = stackAt + 8
 	p.Mappings[0].Bytes = p.ImagePage("/app/x", bytes.Repeat([]byte{0xe1}, 20), data)
 	p.Mappings[2].Bytes = p.ImagePage("/lib/c.so", bytes.Repeat([]byte{0x1b}, 20), 0)
 	stack := p.Mappings[3].Bytes
 	put := func(at uint64, b []byte) { copy(stack[at-stackAt:], b) }
-	const debug, first, second, name = data + 0x100, data + 0x200, data + 0x300, data + 0x400
+	const (
+		debug  = data + 0x100
+		first  = data + 0x200
+		second = data + 0x300
+		name   = data + 0x400
+	)
 	put(stackAt+8, Words(program+0x1300))
 	put(data, Words(1, 1, 21, debug))                // DT_NEEDED, DT_DEBUG
 	put(debug, Words(1, first))                      // struct r_debug

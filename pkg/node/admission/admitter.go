@@ -81,7 +81,11 @@ func (p *Pod) Workload() Workload {
 }
 
 // Limits of the number of counters.
-const maxWorkloads, maxNamespaces, maxReported = 4096, 1024, 4096
+const (
+	maxWorkloads  = 4096
+	maxNamespaces = 1024
+	maxReported   = 4096
+)
 
 // Admitter decides whether a dump is captured, and within which limits. It is safe for concurrent
 // use.

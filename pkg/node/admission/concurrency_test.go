@@ -41,7 +41,9 @@ func TestConcurrencyLimitAppliesToTheNode(t *testing.T) {
 
 func TestCountersAreExactWithConcurrentCrashes(t *testing.T) {
 	c := config
-	c.MaxPerHour, c.MaxPerNamespace, c.MaxPerLocation = 100, 0, 0
+	c.MaxPerHour = 100
+	c.MaxPerNamespace = 0
+	c.MaxPerLocation = 0
 	a := New(c)
 	var wg sync.WaitGroup
 	for range 8 {

@@ -51,8 +51,11 @@ func TestCrashesOfOneBugDoNotDisplaceTheDumpOfAnother(t *testing.T) {
 
 func TestRejectedDumpOfAnotherBugIsKeptWhenACaptureEnds(t *testing.T) {
 	a := New(config)
-	first, second := a.Admit(web), a.Admit(web)
-	repeat, other, unknown := a.Admit(web), a.Admit(web), a.Admit(web)
+	first := a.Admit(web)
+	second := a.Admit(web)
+	repeat := a.Admit(web)
+	other := a.Admit(web)
+	unknown := a.Admit(web)
 	for _, d := range []*Decision{repeat, other, unknown} {
 		wantDrop(t, d, spool.ReasonConcurrency)
 	}

@@ -17,7 +17,9 @@ func TestMissingFieldsHaveDefaults(t *testing.T) {
 	c, err := DecodeConfig([]byte(`{"spool": "/var/coredump/.spool", "deadline": "30s", "procFiles": ["maps"]}`))
 	must(t, err)
 	want := DefaultConfig()
-	want.Spool, want.Deadline, want.ProcFiles = "/var/coredump/.spool", Duration(30*time.Second), []string{"maps"}
+	want.Spool = "/var/coredump/.spool"
+	want.Deadline = Duration(30 * time.Second)
+	want.ProcFiles = []string{"maps"}
 	if !reflect.DeepEqual(*c, want) {
 		t.Errorf("%+v", c)
 	}
@@ -31,7 +33,9 @@ func TestMissingFieldsHaveDefaults(t *testing.T) {
 // corepipe can have another version than the node handler.
 func TestFieldNamesOfConfigStay(t *testing.T) {
 	c := DefaultConfig()
-	c.Spool, c.EnvironValues, c.Forward = "/spool", true, "core"
+	c.Spool = "/spool"
+	c.EnvironValues = true
+	c.Forward = "core"
 	b, err := c.Encode()
 	must(t, err)
 	fields := map[string]any{}

@@ -36,8 +36,10 @@ func copyOwnMemory(t testing.TB, size int, fill func(memory []byte)) func() (*sp
 	binary.LittleEndian.PutUint64(head[address:], uint64(uintptr(unsafe.Pointer(&memory[0]))))
 	return func() (*spool.Writer, spool.Outcome) {
 		s, w := newSession(t)
-		s.Process, s.FromMemory = open(t, os.Getpid()), true
-		s.Config.MaxSize, s.Config.MaxConcurrent = 2<<30, 1
+		s.Process = open(t, os.Getpid())
+		s.FromMemory = true
+		s.Config.MaxSize = 2 << 30
+		s.Config.MaxConcurrent = 1
 		send(w, bytes.NewReader(head))
 		return s.Entry, s.copyCore(t.Context(), keep)
 	}

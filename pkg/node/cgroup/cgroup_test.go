@@ -138,7 +138,9 @@ func TestInvalidCgroupsAreNotTreatedAsTheHost(t *testing.T) {
 }
 
 func TestContradictoryHierarchiesAreRejected(t *testing.T) {
-	a, b, c := "/kubepods/pod"+uid+"/"+ctr, "/kubepods/pod"+otherUID+"/"+ctr, "/kubepods/pod"+uid+"/"+otherCtr
+	a := "/kubepods/pod" + uid + "/" + ctr
+	b := "/kubepods/pod" + otherUID + "/" + ctr
+	c := "/kubepods/pod" + uid + "/" + otherCtr
 	for _, other := range []string{b, c} {
 		if id, err := Parse("2:pids:" + a + "\n1:memory:" + other + "\n"); !errors.Is(err, ErrUnclear) {
 			t.Errorf("%+v, %v", id, err)

@@ -117,7 +117,8 @@ func (s *Settings) Prune(patterns ...string) error {
 		keep := map[string]bool{}
 		for _, p := range append(patterns, active) {
 			corepipe := programIn(p)
-			keep[corepipe], keep[corestack.PathFor(corepipe)] = true, true
+			keep[corepipe] = true
+			keep[corestack.PathFor(corepipe)] = true
 		}
 		programs, _, err := s.list()
 		if err != nil {

@@ -165,7 +165,8 @@ func TestUninstallRestoresHostAfterKills(t *testing.T) {
 	was := tree(t, base)
 	seed := time.Now().UnixNano()
 	t.Log("seed", seed)
-	random, killed := rand.New(rand.NewPCG(uint64(seed), 0)), 0
+	random := rand.New(rand.NewPCG(uint64(seed), 0))
+	killed := 0
 	var duration time.Duration // of the last installation that was not killed
 	run := func(version string, wait time.Duration) {
 		cmd := exec.Command("/proc/self/exe")

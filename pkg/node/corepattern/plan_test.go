@@ -86,7 +86,8 @@ func (h *fakeHost) configure(what string) {
 		SuidDumpable:  []string{"0", "1"}[h.random.IntN(2)],
 	}
 	if what == "boot" && h.random.IntN(3) == 0 { // the host uses the same values as the installation
-		h.current[CorePipeLimit], h.current[SuidDumpable] = "16", "2"
+		h.current[CorePipeLimit] = "16"
+		h.current[SuidDumpable] = "2"
 	}
 	h.own = maps.Clone(h.current)
 	h.log = append(h.log, fmt.Sprint(what, " ", h.current))
@@ -154,7 +155,8 @@ var (
 
 func TestDriftIsReportedAndCorrected(t *testing.T) {
 	h := applied(t, before, want)
-	h.current[CorePattern], h.current[CorePipeLimit] = "core", "4"
+	h.current[CorePattern] = "core"
+	h.current[CorePipeLimit] = "4"
 	p, err := h.state().planApply(want, false)
 	if err != nil || p.save {
 		t.Fatalf("%+v, %v", p, err)

@@ -29,7 +29,8 @@ func (c *Crash) CoreDump() *v1alpha1.CoreDump {
 	}
 	if o := c.Outcome; o != nil {
 		d.Status.PromisedSize = o.PromisedSize
-		d.Status.Truncated, d.Status.TruncatedReason = o.Truncated != "", o.Truncated.Text()
+		d.Status.Truncated = o.Truncated != ""
+		d.Status.TruncatedReason = o.Truncated.Text()
 	}
 	return d
 }
@@ -57,7 +58,9 @@ func (c *Crash) PodCrash() *v1alpha1.PodCrash {
 	p := d.PodCrash()
 	p.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CorePending, Size: d.Status.PromisedSize}
 	if r := c.Suppressed(); r != "" {
-		p.Status.Core.State, p.Status.Core.Reason, p.Status.Core.Message = v1alpha1.CoreMissing, string(r), r.Text()
+		p.Status.Core.State = v1alpha1.CoreMissing
+		p.Status.Core.Reason = string(r)
+		p.Status.Core.Message = r.Text()
 	}
 	var info corefile.CrashInfo
 	if c.Trace != nil {
@@ -87,6 +90,7 @@ func FillProcess(p *v1alpha1.Process, info corefile.CrashInfo) {
 	p.Comm = cmp.Or(p.Comm, info.Comm)
 	p.PID = cmp.Or(p.PID, info.PID)
 	if p.Signal == 0 && info.Signal > 0 {
-		p.Signal, p.SignalName = info.Signal, corefile.SignalName(int(info.Signal))
+		p.Signal = info.Signal
+		p.SignalName = corefile.SignalName(int(info.Signal))
 	}
 }

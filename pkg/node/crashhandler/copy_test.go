@@ -32,7 +32,8 @@ func TestOnlyCompleteDumpsAreCopied(t *testing.T) {
 			must(t, os.Chmod(filepath.Join(root, "data"), 0o770))
 			f.identity.result.Annotations = map[string]string{podcopy.Annotation: "/data/core"}
 			w, crash := f.begin(t)
-			crash.Meta.UID, crash.Meta.GID = uid, gid
+			crash.Meta.UID = uid
+			crash.Meta.GID = gid
 			must(t, w.WriteFile(spool.ContextDir+"/proc/status", []byte("Groups:\t2000 \n")))
 			dir, err := os.OpenFile(root, unix.O_PATH|unix.O_DIRECTORY, 0)
 			must(t, err)

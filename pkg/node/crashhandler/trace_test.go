@@ -115,7 +115,8 @@ func TestOnlyDumpsWithTheSameStackAreRepeats(t *testing.T) {
 		{"load_name", false, false}, {"load_name", false, false}, {"load_name", false, true},
 		{"send_mail", false, false}, {"load_name", false, true}, {"load_name", true, false},
 	} {
-		f.tracer.function, f.tracer.incomplete = c.function, c.incomplete
+		f.tracer.function = c.function
+		f.tracer.incomplete = c.incomplete
 		e := f.crash(t)
 		o, err := e.Outcome()
 		must(t, err)

@@ -55,7 +55,8 @@ func TestW11_RecordContainsFieldsOfNameAsClaim(t *testing.T) {
 	o, err := f.expect(t, quoted)[quoted].Open()
 	must(t, err)
 	defer o.File.Close()
-	spec, p := o.Record.Spec, o.Record.Spec.Process
+	spec := o.Record.Spec
+	p := o.Record.Spec.Process
 	if o.Record.Namespace != "ns" || spec.PodName != "pod" || spec.ContainerName != "c" || spec.Capture.Mode != "file" || spec.Capture.Identity != "claimed" ||
 		spec.Capture.File != quoted || spec.Capture.Handler != "v1" {
 		t.Errorf("%+v", spec)

@@ -35,7 +35,8 @@ func TestTimeUntilFinished(t *testing.T) {
 			}
 			// First seen now, but with an earlier change time. If the file may have a writer, the
 			// clock may have been set forward since.
-			o.since, o.state.ctime = now, unix.NsecToTimespec(now.Add(-age).UnixNano())
+			o.since = now
+			o.state.ctime = unix.NsecToTimespec(now.Add(-age).UnixNano())
 			want := c.want
 			if o.writer == writerNone {
 				want -= age

@@ -55,7 +55,8 @@ func process(values corename.Values, crash time.Time) v1alpha1.Process {
 		p.UID = &uid
 	}
 	if n, ok := number(values['s'], 64); ok {
-		p.Signal, p.SignalName = int32(n), corefile.SignalName(int(n))
+		p.Signal = int32(n)
+		p.SignalName = corefile.SignalName(int(n))
 	}
 	return p
 }

@@ -33,7 +33,8 @@ func FuzzRecord(f *testing.F) {
 			return
 		}
 		s := state{ino: 1}
-		s.mtime.Sec, s.ctime.Sec = mtime, min(max(ctime, 0), 1<<34)
+		s.mtime.Sec = mtime
+		s.ctime.Sec = min(max(ctime, 0), 1<<34)
 		rec := rules.record(dir+"/"+name, values, c, s)
 		rec.Status.SHA256 = strings.Repeat("0", 64)
 		key := storage.Key{Namespace: c.Namespace, Pod: c.Pod, Container: c.Container, ID: rules.id(name, rec.Spec.Process.Time.Time, s)}

@@ -40,8 +40,10 @@ func TestProbes(t *testing.T) {
 		must(t, err)
 		var storeErr error
 		bucket := &storagetest.Faulty{Bucket: dir, Before: func(storagetest.Op, string) error { return storeErr }}
-		watcher, pool := &fakeWatcher{}, &fakePool{}
-		synced, stopping := false, make(chan struct{})
+		watcher := &fakeWatcher{}
+		pool := &fakePool{}
+		synced := false
+		stopping := make(chan struct{})
 		var componentErr error
 		events := 0
 		h := &Health{
@@ -106,9 +108,11 @@ func TestProbes(t *testing.T) {
 		pool.accessErr = nil
 		pool.err = errors.New("a worker is stuck")
 		expect("when a worker is stuck", "ok", "a worker is stuck", "ok")
-		pool.err, componentErr = nil, errors.New("/opt is full")
+		pool.err = nil
+		componentErr = errors.New("/opt is full")
 		expect("when a component has failed", "ok", "ok", "/opt is full")
-		componentErr, watcher.err = nil, errors.New("a loop is stuck")
+		componentErr = nil
+		watcher.err = errors.New("a loop is stuck")
 		expect("when a loop is stuck", "ok", "a loop is stuck", "ok")
 		watcher.err = nil
 		close(stopping)

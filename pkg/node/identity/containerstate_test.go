@@ -39,7 +39,8 @@ func TestContainerStoppedBeingReady(t *testing.T) {
 				pod.Status.Conditions[0] = corev1.PodCondition{Type: corev1.ContainersReady, Status: corev1.ConditionFalse, LastTransitionTime: tc.unready}
 			}
 			if tc.terminates {
-				pod.DeletionTimestamp, pod.Finalizers = &metav1.Time{Time: epoch}, []string{"example.com/x"}
+				pod.DeletionTimestamp = &metav1.Time{Time: epoch}
+				pod.Finalizers = []string{"example.com/x"}
 			}
 			c := newCluster(t, pod)
 			if s, ok := c.ContainerState("u1", "app"); !ok || s.ID != id || s.StoppedBeingReady != tc.want {

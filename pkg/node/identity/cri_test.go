@@ -36,7 +36,8 @@ func (f *fakeRuntime) Version(context.Context, *runtimeapi.VersionRequest) (*run
 func (f *fakeRuntime) ContainerStatus(ctx context.Context,
 	r *runtimeapi.ContainerStatusRequest) (*runtimeapi.ContainerStatusResponse, error) {
 	f.mu.Lock()
-	hangs, c := f.hangs, f.containers[r.ContainerId]
+	hangs := f.hangs
+	c := f.containers[r.ContainerId]
 	f.mu.Unlock()
 	if hangs {
 		<-ctx.Done()

@@ -108,7 +108,9 @@ func newPod(uid string, created metav1.Time) *corev1.Pod {
 // crash returns a record of a crash at the given time, before it is identified.
 func crash(t metav1.Time) *v1alpha1.CoreDump {
 	d := &v1alpha1.CoreDump{ObjectMeta: metav1.ObjectMeta{Namespace: "team"}}
-	d.Spec.PodName, d.Spec.ContainerName, d.Spec.Process.Time = "web-0", "app", t
+	d.Spec.PodName = "web-0"
+	d.Spec.ContainerName = "app"
+	d.Spec.Process.Time = t
 	return d
 }
 

@@ -38,7 +38,8 @@ func livePod(uid string, ids ...string) *corev1.Pod {
 	p := newPod(uid, at(5))
 	p.Annotations = map[string]string{AnnotationPrefix + "enabled": "true", "other": "x"}
 	s := &p.Status.ContainerStatuses[0]
-	s.State, s.LastTerminationState = corev1.ContainerState{}, corev1.ContainerState{}
+	s.State = corev1.ContainerState{}
+	s.LastTerminationState = corev1.ContainerState{}
 	if len(ids) > 0 {
 		s.ContainerID = "containerd://" + ids[0]
 		s.State.Running = &corev1.ContainerStateRunning{StartedAt: at(100)}
@@ -210,7 +211,8 @@ func TestP2_ContradictorySourcesAreRejected(t *testing.T) {
 // mirrorPod returns the mirror pod of a static pod, or a pod that claims to be one.
 func mirrorPod(namespace, name, uid string, ids ...string) *corev1.Pod {
 	p := livePod(uid, ids...)
-	p.Namespace, p.Name = namespace, name
+	p.Namespace = namespace
+	p.Name = name
 	p.Annotations[annotationMirror] = hash
 	return p
 }

@@ -186,7 +186,9 @@ func TestGatherReturnsOtherFilesAfterAFailure(t *testing.T) {
 
 // If a pod is too large, the summary contains only its identity.
 func TestSummaryReplacesLargePod(t *testing.T) {
-	many, long, words := pod(), pod(), pod()
+	many := pod()
+	long := pod()
+	words := pod()
 	many.Spec.Containers[0].Env = slices.Repeat([]corev1.EnvVar{{Name: "A"}}, 100_000)
 	long.Annotations["big"] = strings.Repeat("x", maxObject)
 	words.Spec.Containers[0].Args = slices.Repeat([]string{"a"},
@@ -258,8 +260,10 @@ func TestCommandsAreRedactedByDefault(t *testing.T) {
 		HTTPHeaders: []corev1.HTTPHeader{{Name: "Authorization", Value: secret}}}}
 	for _, list := range [][]corev1.Container{p.Spec.InitContainers, p.Spec.Containers} {
 		for i := range list {
-			list[i].Command, list[i].Args, list[i].LivenessProbe, list[i].Lifecycle = words(), words(), probe,
-				&corev1.Lifecycle{PreStop: hook}
+			list[i].Command = words()
+			list[i].Args = words()
+			list[i].LivenessProbe = probe
+			list[i].Lifecycle = &corev1.Lifecycle{PreStop: hook}
 		}
 	}
 	p.Spec.EphemeralContainers[0].Args = words()

@@ -113,7 +113,8 @@ func TestP10_DirectoryReplacedByLinkIsNotFollowed(t *testing.T) {
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		a, b := filepath.Join(path, "data/a"), filepath.Join(path, "data/b")
+		a := filepath.Join(path, "data/a")
+		b := filepath.Join(path, "data/b")
 		for !stop.Load() {
 			if err := unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE); err != nil {
 				t.Error(err)
@@ -121,7 +122,8 @@ func TestP10_DirectoryReplacedByLinkIsNotFollowed(t *testing.T) {
 			}
 		}
 	})
-	copied, refused := 0, 0
+	copied := 0
+	refused := 0
 	for i := 0; i < 1000 || (copied == 0 || refused == 0) && i < 50_000; i++ {
 		c.tmpfile = i%2 == 0
 		switch _, err := copyAs(t, c, root, small, fmt.Sprintf("/data/a/sub/core-%d", i), osthread.Credentials{}); {

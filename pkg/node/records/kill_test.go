@@ -106,7 +106,8 @@ func TestKilledRecorderCountsEachCrashOnce(t *testing.T) {
 	s, err := spool.Open(filepath.Join(dir, "spool"))
 	must(t, err)
 	defer s.Close()
-	created, interrupted := 0, 0
+	created := 0
+	interrupted := 0
 	for range rounds {
 		for range perRound {
 			created++
@@ -114,7 +115,8 @@ func TestKilledRecorderCountsEachCrashOnce(t *testing.T) {
 			e.Close()
 		}
 		cmd := exec.Command("/proc/self/exe")
-		cmd.Env, cmd.Stderr = []string{recorderEnv + "=" + dir}, os.Stderr
+		cmd.Env = []string{recorderEnv + "=" + dir}
+		cmd.Stderr = os.Stderr
 		out, err := cmd.StdoutPipe()
 		must(t, err)
 		must(t, cmd.Start())

@@ -24,7 +24,8 @@ func TestLongCommandIsOmitted(t *testing.T) {
 	c := newTestCrash()
 	whole := "kubectl get --raw /apis/coredump.example.io/v1alpha1/namespaces/shop/coredumps/%[1]s/proxy > coredump.tar.gz"
 	for _, n := range []int{60, 260, 310, 350} {
-		c.Container.Pod, c.Container.PodUID = strings.Repeat("n", n), fmt.Sprint(n)
+		c.Container.Pod = strings.Repeat("n", n)
+		c.Container.PodUID = fmt.Sprint(n)
 		c.Meta.Exe = strings.Repeat("e", 128)
 		r.CaptureEnded(t.Context(), c, admission.Counts{})
 		note := events.take()[0].note

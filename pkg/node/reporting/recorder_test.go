@@ -93,9 +93,11 @@ func TestEventsAreSentToAPIServer(t *testing.T) {
 	} {
 		report()
 		e := <-created
-		wantNamespace, wantKind := "shop", "Pod"
+		wantNamespace := "shop"
+		wantKind := "Pod"
 		if i == 1 {
-			wantNamespace, wantKind = "default", "Node"
+			wantNamespace = "default"
+			wantKind = "Node"
 		}
 		if e.Namespace != wantNamespace || e.Regarding.Kind != wantKind || e.ReportingController != reportingController || e.ReportingInstance == "" || e.Type != "Warning" || e.EventTime.IsZero() {
 			t.Errorf("%+v", e)

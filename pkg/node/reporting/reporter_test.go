@@ -144,7 +144,8 @@ func TestCapturesAreReported(t *testing.T) {
 			r, events := newReporter()
 			c := newTestCrash()
 			tc.change(c)
-			before, unanswered := value(t, tc.series), value(t, "unanswered_total")
+			before := value(t, tc.series)
+			unanswered := value(t, "unanswered_total")
 			r.CaptureEnded(t.Context(), c, admission.Counts{})
 			got := events.take()
 			if !slices.EqualFunc(got, tc.events, func(e event, want string) bool { return strings.HasPrefix(e.reason+" "+e.note, want) }) {
@@ -238,11 +239,13 @@ func TestTenantsCannotCreateSeriesWithoutLimit(t *testing.T) {
 	}
 	for i := range 10_000 {
 		c := newTestCrash()
-		c.Container.Namespace, c.Container.Pod = fmt.Sprint("n", i), fmt.Sprint("w", i)
+		c.Container.Namespace = fmt.Sprint("n", i)
+		c.Container.Pod = fmt.Sprint("w", i)
 		r.CaptureEnded(t.Context(), c, admission.Counts{})
 	}
 	c := newTestCrash()
-	c.Container.Namespace, c.Container.Pod = "n0", "w0"
+	c.Container.Namespace = "n0"
+	c.Container.Pod = "w0"
 	r.CaptureEnded(t.Context(), c, admission.Counts{})
 	if own, rest := count("n0", "pod/w0"), count(other, other); own != 2 || rest < 9800 {
 		t.Errorf("%v crashes of the first workload, %v of others", own, rest)

@@ -100,9 +100,13 @@ func TestDifficultProgramIsCopied(t *testing.T) {
 func limitedCgroup(t *testing.T, limit int) (procs, kills string) {
 	t.Helper()
 	name := fmt.Sprintf("coredump-test-%d", os.Getpid())
-	dir, file, kills := "/sys/fs/cgroup/memory/"+name, "memory.limit_in_bytes", "memory.oom_control"
+	dir := "/sys/fs/cgroup/memory/" + name
+	file := "memory.limit_in_bytes"
+	kills = "memory.oom_control"
 	if _, err := os.Stat("/sys/fs/cgroup/memory"); err != nil {
-		dir, file, kills = "/sys/fs/cgroup/"+name, "memory.max", "memory.events"
+		dir = "/sys/fs/cgroup/" + name
+		file = "memory.max"
+		kills = "memory.events"
 	}
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		required.Missing(t, err.Error())

@@ -34,7 +34,9 @@ func (t *thread) threadDescriptor() (from, size uint64) { return t.registers.Fs_
 // setCall lets the thread execute a system call at an address. -1 keeps the kernel from restarting
 // the system call that it has interrupted.
 func (r *registers) setCall(at, number uint64, args [5]uint64) {
-	r.Rip, r.Rax, r.Orig_rax = at, number, ^uint64(0)
+	r.Rip = at
+	r.Rax = number
+	r.Orig_rax = ^uint64(0)
 	r.Rdi = args[0]
 	r.Rsi = args[1]
 	r.Rdx = args[2]
@@ -104,5 +106,7 @@ func (r registers) frame(at, sigreturn, mask uint64, others [][]byte) []byte {
 
 // setReturn prepares the registers for a return from the function with syscallCode to a frame.
 func (r *registers) setReturn(syscall, frame, _ uint64) {
-	r.Rip, r.Rsp, r.Orig_rax = syscall+2, frame, ^uint64(0)
+	r.Rip = syscall + 2
+	r.Rsp = frame
+	r.Orig_rax = ^uint64(0)
 }

@@ -40,7 +40,8 @@ func (t *thread) threadDescriptor() (from, size uint64) {
 // ignores changes of x7 while a thread enters or leaves a system call; see report_syscall in
 // arch/arm64/kernel/ptrace.c.
 func (r *registers) setCall(at, number uint64, args [5]uint64) {
-	r.Pc, r.Regs[8] = at, number
+	r.Pc = at
+	r.Regs[8] = number
 	copy(r.Regs[:], args[:])
 }
 
@@ -83,5 +84,7 @@ func (r registers) frame(_, _, mask uint64, others [][]byte) []byte {
 
 // setReturn prepares the registers for a return from the function with syscallCode to a frame.
 func (r *registers) setReturn(syscall, frame, sigreturn uint64) {
-	r.Pc, r.Sp, r.Regs[30] = syscall+4, frame, sigreturn
+	r.Pc = syscall + 4
+	r.Sp = frame
+	r.Regs[30] = sigreturn
 }

@@ -27,7 +27,8 @@ var must = required.NoError
 // If a program is killed during the copy, the request must not be repeated: the process may be the
 // reason.
 func TestRequestIsSavedBeforeTheCopy(t *testing.T) {
-	s, began := newSpool(t), false
+	s := newSpool(t)
+	began := false
 	copyProcess := func(context.Context, string) error {
 		if state, err := Load(s, "uid"); err != nil || state.Value != "app,2" || state.Ended || !began {
 			t.Errorf("%+v, %v, began %t", state, err, began)

@@ -33,7 +33,8 @@ func FuzzRecordsOfTheSpool(f *testing.F) {
 	f.Add([]byte(`{"mode":"pipe","hostPID":1e3}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, pair := range [][2]record{{&Meta{}, &Meta{}}, {&Outcome{}, &Outcome{}}} {
-			r, again := pair[0], pair[1]
+			r := pair[0]
+			again := pair[1]
 			if err := decode("file", b, r); errors.Is(err, ErrRecord) {
 				continue
 			} else if err != nil {

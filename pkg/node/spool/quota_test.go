@@ -51,7 +51,9 @@ func TestP17_PodInCrashLoopLeavesSpaceForOthers(t *testing.T) {
 		m.Cgroup = "0::/kubepods/pod" + pod + "-89ab-cdef-0123-456789abcdef/" + strings.Repeat("a", 64) + "\n"
 		return m
 	}
-	loop, other, unknown := of("00000001"), of("00000002"), meta()
+	loop := of("00000001")
+	other := of("00000002")
+	unknown := meta()
 	unknown.Cgroup = "0::/../x\n"
 	quota := Quota{MaxBytes: 8 << 20, MaxEntries: 100}
 	crash := func(m *Meta) bool {

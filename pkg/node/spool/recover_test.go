@@ -109,7 +109,8 @@ func TestRecoverCompletesInterruptedRemoval(t *testing.T) {
 func TestRecoverRemovesOldTemporaryFiles(t *testing.T) {
 	s := open(t)
 	for _, prefix := range []string{incomingDir + "/" + newPrefix, atomicfile.Prefix} {
-		old, young := filepath.Join(s.Path(), prefix+"old"), filepath.Join(s.Path(), prefix+"young")
+		old := filepath.Join(s.Path(), prefix+"old")
+		young := filepath.Join(s.Path(), prefix+"young")
 		must(t, errors.Join(os.Mkdir(old, 0o700), os.Mkdir(young, 0o700), os.Chtimes(old, time.Time{}, time.Now().Add(-2*temporaryAge))))
 		_, err := s.Recover()
 		must(t, err)
@@ -125,7 +126,8 @@ func TestRecoverRemovesOldTemporaryFiles(t *testing.T) {
 // New entries are empty, like those that Recover removes.
 func TestRecoverDoesNotRemoveNewEntries(t *testing.T) {
 	s := open(t)
-	stop, stopped := make(chan struct{}), make(chan error)
+	stop := make(chan struct{})
+	stopped := make(chan error)
 	go func() {
 		var errs []error
 		for {

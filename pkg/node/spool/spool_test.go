@@ -173,7 +173,8 @@ func TestReadFileRefusesLinksAndLongFiles(t *testing.T) {
 
 func TestRemoveAndQuarantine(t *testing.T) {
 	s := open(t)
-	a, b := create(t, s, meta(), []byte("a")), create(t, s, meta(), []byte("b"))
+	a := create(t, s, meta(), []byte("a"))
+	b := create(t, s, meta(), []byte("b"))
 	must(t, a.Finish(Outcome{Size: 1}))
 	must(t, b.Finish(Outcome{Size: 1}))
 	must(t, s.Remove(a.Name()))

@@ -65,7 +65,8 @@ func TestContextSizeIsLimited(t *testing.T) {
 	must(t, err)
 	files, err := o.Context(t.Context())
 	must(t, errors.Join(err, o.File.Close()))
-	size, small := 0, false
+	size := 0
+	small := false
 	for _, file := range files {
 		size += len(file.Data)
 		small = small || file.Name == "status"

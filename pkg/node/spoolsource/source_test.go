@@ -113,7 +113,8 @@ func TestScanHasATimeLimitAndTheNextOneContinues(t *testing.T) {
 		}
 		names, err := f.spool.Ready()
 		must(t, err)
-		f.identity.err, f.identity.takes = identity.ErrUnavailable, 2*time.Second
+		f.identity.err = identity.ErrUnavailable
+		f.identity.takes = 2 * time.Second
 		for scan := range 4 {
 			f.identity.crashes = nil
 			f.reportAll(t.Context(), names)
@@ -230,7 +231,8 @@ func TestInvalidEntryIsQuarantined(t *testing.T) {
 func TestRunOffersNewEntriesUntilItsContextEnds(t *testing.T) {
 	f := newFixture(t, nil)
 	ctx, cancel := context.WithCancel(t.Context())
-	offered, done := make(chan upload.Dump, 8), make(chan error, 1)
+	offered := make(chan upload.Dump, 8)
+	done := make(chan error, 1)
 	go func() {
 		done <- f.Run(ctx, func(d upload.Dump) bool { offered <- d; return true })
 	}()

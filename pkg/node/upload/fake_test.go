@@ -59,7 +59,8 @@ func (d *fakeDump) Open() (*Opened, error) {
 	}
 	crash := time.Unix(1_700_000_000, 0)
 	rec := &v1alpha1.CoreDump{ObjectMeta: metav1.ObjectMeta{Namespace: "ns"}}
-	rec.Spec.PodName, rec.Spec.ContainerName = d.pod, "c"
+	rec.Spec.PodName = d.pod
+	rec.Spec.ContainerName = "c"
 	rec.Spec.Process = d.process
 	rec.Spec.Process.Time = metav1.NewTime(crash)
 	rec.Status.PromisedSize = d.promised

@@ -29,11 +29,14 @@ func blocking(begun chan<- string, release <-chan struct{}) func(storagetest.Op,
 }
 
 func TestWaitingDumpsAreUploadedAtShutdown(t *testing.T) {
-	begun, release := make(chan string, 10), make(chan struct{})
+	begun := make(chan string, 10)
+	release := make(chan struct{})
 	var unavailable atomic.Bool
 	unavailable.Store(true)
 	r := start(t, func(o *Options, b *storagetest.Faulty) {
-		o.Workers, o.Grace, o.MaxBackoff = 1, testTimeout, time.Hour
+		o.Workers = 1
+		o.Grace = testTimeout
+		o.MaxBackoff = time.Hour
 		block := blocking(begun, release)
 		b.Before = func(op storagetest.Op, key string) error {
 			if strings.Contains(key, "/failed/") && unavailable.Load() {
@@ -83,7 +86,8 @@ func TestUploadsAreCanceledAfterGracePeriod(t *testing.T) {
 }
 
 func TestDumpIsQueuedOnce(t *testing.T) {
-	begun, release := make(chan string, 10), make(chan struct{})
+	begun := make(chan string, 10)
+	release := make(chan struct{})
 	r := start(t, func(o *Options, b *storagetest.Faulty) { o.Grace = testTimeout; b.Before = blocking(begun, release) })
 	d := newDump("p")
 	for range 3 {

@@ -89,7 +89,8 @@ func TestRecordContainsCrashInfo(t *testing.T) {
 		t.Errorf("%d of %d dumps are stored", len(stored), len(dumps))
 	}
 	for pod, rec := range stored {
-		p, s := rec.Spec.Process, rec.Status.Summary
+		p := rec.Spec.Process
+		s := rec.Status.Summary
 		p.Time = metav1.Time{}
 		want := v1alpha1.Process{Executable: "/app/server", Comm: "server", PID: 7, Signal: 11, SignalName: "SIGSEGV"}
 		if pod == "known" {

@@ -123,7 +123,8 @@ func TestChangedDumpIsNotStored(t *testing.T) {
 		r := start(t, nil)
 		d := &fakeDump{pod: "p", data: corefiletest.Core(5000, 1), changed: true}
 		if codec == storage.CodecGzip {
-			d.codec, d.data = codec, gz(d.data)
+			d.codec = codec
+			d.data = gz(d.data)
 		}
 		r.Offer(d)
 		eventually(t, "the dump is forgotten", r.empty)

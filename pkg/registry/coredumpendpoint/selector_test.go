@@ -24,7 +24,8 @@ var begin = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 func example(rnd *rand.Rand, n int) *v1alpha1.CoreDump {
 	d := &v1alpha1.CoreDump{}
 	d.Name = fmt.Sprintf("web-0.app.%06d", n)
-	d.Spec.ContainerName, d.Spec.PodUID = fmt.Sprintf("c%d", rnd.IntN(3)), fmt.Sprintf("u%d", rnd.IntN(3))
+	d.Spec.ContainerName = fmt.Sprintf("c%d", rnd.IntN(3))
+	d.Spec.PodUID = fmt.Sprintf("u%d", rnd.IntN(3))
 	d.Spec.Process.Time = metav1.NewTime(begin.Add(time.Duration(rnd.IntN(40)) * time.Minute))
 	return d
 }
@@ -91,7 +92,8 @@ func TestSelectorMatchesTheQuery(t *testing.T) {
 func TestSelectorLimitsTheSizeOfRecords(t *testing.T) {
 	const size = 100 << 10
 	rnd := rand.New(rand.NewPCG(1, 2))
-	all, newest := newDumpSelector(download.Query{}, "web-0"), newDumpSelector(download.Query{Latest: 3}, "web-0")
+	all := newDumpSelector(download.Query{}, "web-0")
+	newest := newDumpSelector(download.Query{Latest: 3}, "web-0")
 	var err error
 	for i := range 10_000 {
 		d := example(rnd, i)

@@ -130,7 +130,8 @@ func (t *transfer) prepareContext(ctx context.Context, records []*v1alpha1.CoreD
 	if err != nil {
 		return content{}, err
 	}
-	t.dumps, t.size = 1, int64(len(data))
+	t.dumps = 1
+	t.size = int64(len(data))
 	archive, err := tarball.Single(tarball.Bytes(r.Name, r.Spec.Process.Time.Time, data))
 	return content{archive: archive}, err
 }

@@ -22,7 +22,9 @@ var (
 )
 
 func TestParseQuery(t *testing.T) {
-	tgz, tzst, plain := formats[0], formats[1], formats[2]
+	tgz := formats[0]
+	tzst := formats[1]
+	plain := formats[2]
 	for _, test := range []struct {
 		query, accept string
 		want          Query

@@ -85,7 +85,8 @@ type server struct {
 func newZeros(cores zeros) server {
 	dump := storage.PartialRecord(storage.Key{Namespace: "shop", Pod: "web-0", Container: "app",
 		ID: "20260701t120000z-0123456789"})
-	dump.Status.Size, dump.Status.SHA256 = 64<<20, strings.Repeat("0", 64)
+	dump.Status.Size = 64 << 20
+	dump.Status.SHA256 = strings.Repeat("0", 64)
 	return server{dump: dump, Server: NewServer(Config{
 		Cores: cores, Limits: inflight.Limits{Total: 2}, StallTimeout: 5 * time.Minute, Workers: 1, Now: time.Now,
 		Access: access.NewChecker(nil, authorizer.AuthorizerFunc(func(context.Context,

@@ -23,8 +23,14 @@ func header(fields ...string) http.Header {
 }
 
 func TestDecide(t *testing.T) {
-	empty, unknown, untagged, unseekable := all, all, all, all
-	empty.Size, unknown.Size, untagged.ETag, unseekable.Seekable = 0, -1, "", false
+	empty := all
+	unknown := all
+	untagged := all
+	unseekable := all
+	empty.Size = 0
+	unknown.Size = -1
+	untagged.ETag = ""
+	unseekable.Seekable = false
 	date := "Wed, 01 Jul 2026 12:00:00 GMT"
 	for _, test := range []struct {
 		name   string

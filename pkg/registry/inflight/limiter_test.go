@@ -50,7 +50,8 @@ func TestSlowRequestsEndIfOthersNeedTheirSlots(t *testing.T) {
 		var transfers sync.WaitGroup
 		defer transfers.Wait()
 		transfer := func(name, namespace string, rate int) {
-			slot, meter := acquire(t, l, name, namespace, nil), NewMeter()
+			slot := acquire(t, l, name, namespace, nil)
+			meter := NewMeter()
 			slot.EndIfSlow(meter, func() { ended = append(ended, name) })
 			meter.Resume()
 			transfers.Go(func() {

@@ -17,7 +17,8 @@ import (
 func TestMemoryOfConcurrentListsIsLimited(t *testing.T) {
 	m := NewListMemory(100 * pageBytes)
 	first, end := context.WithCancel(t.Context())
-	a, b := m.Begin(first), m.Begin(t.Context())
+	a := m.Begin(first)
+	b := m.Begin(t.Context())
 	for range 6 {
 		if err := a.Reserve(10 * pageBytes); err != nil {
 			t.Fatal(err)
@@ -59,7 +60,8 @@ func TestMemoryOfConcurrentListsIsLimited(t *testing.T) {
 
 func TestListsOfOneNamespaceDoNotBlockOthers(t *testing.T) {
 	m := NewListMemory(10 * pageBytes)
-	bank, shop := request.WithNamespace(t.Context(), "bank"), request.WithNamespace(t.Context(), "shop")
+	bank := request.WithNamespace(t.Context(), "bank")
+	shop := request.WithNamespace(t.Context(), "shop")
 	n := 0
 	for n < 100 && m.Begin(bank).Reserve(pageBytes) == nil {
 		n++

@@ -34,7 +34,8 @@ func (r *replica) now() time.Time { return time.Now().Add(r.offset) }
 func newReplica(b *bucket, offset time.Duration) *replica {
 	r := &replica{offset: offset}
 	_, r.Hub = newBucket()
-	r.config.Source, r.config.Now = b, r.now
+	r.config.Source = b
+	r.config.Now = r.now
 	return r
 }
 
@@ -62,7 +63,8 @@ func (c *client) note(format string, args ...any) {
 
 // list lists the bucket like a request to the replica.
 func (c *client) list(r *replica) {
-	c.view, c.lists = map[string]bool{}, c.lists+1
+	c.view = map[string]bool{}
+	c.lists = c.lists + 1
 	if c.streams {
 		c.version = ""
 		return
@@ -92,7 +94,8 @@ func (c *client) connect(r *replica) {
 	opts := metainternalversion.ListOptions{ResourceVersion: c.version, AllowWatchBookmarks: c.bookmarks}
 	if c.version == "" {
 		send := true
-		opts.SendInitialEvents, opts.AllowWatchBookmarks = &send, true
+		opts.SendInitialEvents = &send
+		opts.AllowWatchBookmarks = true
 	}
 	ctx, cancel := context.WithCancel(c.t.Context())
 	w, err := r.Watch(ctx, request(everything, opts))
@@ -105,7 +108,8 @@ func (c *client) connect(r *replica) {
 		c.t.Fatal(err)
 	default:
 		c.note("watch from %s", c.version)
-		c.w, c.cancel = w, cancel
+		c.w = w
+		c.cancel = cancel
 	}
 }
 
@@ -201,7 +205,8 @@ func TestClientsConvergeToTheStateOfTheBucket(t *testing.T) {
 			stop := make(chan struct{})
 			go churn(b, rand.New(rand.NewPCG(seed, 1)), stop) // also during lists
 			for range 80 {
-				c, r := clients[random.IntN(len(clients))], replicas[random.IntN(len(replicas))]
+				c := clients[random.IntN(len(clients))]
+				r := replicas[random.IntN(len(replicas))]
 				switch random.IntN(8) {
 				case 0:
 					time.Sleep(time.Duration(random.IntN(9000)) * time.Millisecond)

@@ -94,13 +94,15 @@ func equal(s stacktrace.Stack, name string, want []string) bool {
 	}
 	if last := len(want) - 1; want[last] == elided && len(got) > last { // compare the innermost functions
 		start := max(slices.Index(got, want[0]), 0)
-		got, want = got[start:min(start+last, len(got))], want[:last]
+		got = got[start:min(start+last, len(got))]
+		want = want[:last]
 	} else if len(got) > len(want) { // Go omits the functions that handle the crash.
 		got = got[len(got)-len(want):]
 	}
 	if (s.State != "" || strings.HasSuffix(name, " syscall")) && len(got) > 0 {
 		// Go prints the line of the call that parked the goroutine, or that before the system call.
-		got, want = got[1:], want[1:]
+		got = got[1:]
+		want = want[1:]
 	}
 	return slices.Equal(got, want)
 }
@@ -116,7 +118,9 @@ const elided = "..."
 
 // printed returns the goroutines in the output of Go by their IDs and states.
 func printed(output string) map[string][]string {
-	stacks, name, function := map[string][]string{}, "", ""
+	stacks := map[string][]string{}
+	name := ""
+	function := ""
 	for line := range strings.Lines(output) {
 		line = strings.TrimSuffix(line, "\n")
 		if m := printedGoroutine.FindStringSubmatch(line); m != nil {

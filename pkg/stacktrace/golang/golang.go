@@ -120,8 +120,13 @@ func (p *program) header(f *elf.File) (uint64, error) {
 				return 0, errors.New("the function table (pclntab) is damaged")
 			}
 			word := func(i int) uint64 { return binary.LittleEndian.Uint64(b[8*i:]) }
-			p.quantum, p.count = uint64(b[6]), int(min(word(1), maxFunctions))
-			p.names, p.fileOffsets, p.files, p.values, p.functions = at+word(4), at+word(5), at+word(6), at+word(7), at+word(8)
+			p.quantum = uint64(b[6])
+			p.count = int(min(word(1), maxFunctions))
+			p.names = at + word(4)
+			p.fileOffsets = at + word(5)
+			p.files = at + word(6)
+			p.values = at + word(7)
+			p.functions = at + word(8)
 			return at, nil
 		}
 	}
@@ -136,7 +141,9 @@ func (p *program) moduleData(at uint64) error {
 	}
 	// The words of moduledata in runtime/symtab.go: 22 text, 26 data, 27 edata, 28 bss, 29 ebss.
 	word := func(i int) uint64 { return binary.LittleEndian.Uint64(b[8*i:]) }
-	p.text, p.inlined = word(22), word(p.layout.inlined)
-	p.data, p.bss = section{word(26), word(27)}, section{word(28), word(29)}
+	p.text = word(22)
+	p.inlined = word(p.layout.inlined)
+	p.data = section{word(26), word(27)}
+	p.bss = section{word(28), word(29)}
 	return nil
 }

@@ -17,7 +17,13 @@ type layout struct {
 }
 
 // These offsets are the same in all versions: runtime.g.m and sched, runtime.gobuf.sp, pc and g.
-const thread, sched, schedSP, schedPC, schedG = 48, 56, 0, 8, 16
+const (
+	thread  = 48
+	sched   = 56
+	schedSP = 0
+	schedPC = 8
+	schedG  = 16
+)
 
 // layouts contains the layouts by minor version. They are from the debug information of Go
 // programs. Other versions of Go are not supported.

@@ -74,7 +74,12 @@ func (m *machine) inject(row *unwind.Row) {
 }
 
 // Operations of DWARF expressions. breg0 is followed by the other registers.
-const deref, minus, plus, breg0 = 0x06, 0x1c, 0x23, 0x70
+const (
+	deref = 0x06
+	minus = 0x1c
+	plus  = 0x23
+	breg0 = 0x70
+)
 
 // leaveC changes the row for runtime.asmcgocall, which calls C functions on the stack of the
 // thread. Its own frame is on the stack of the goroutine.

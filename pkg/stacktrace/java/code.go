@@ -8,7 +8,11 @@ import (
 )
 
 // Names of generated code. Other code has other names, and runs no methods itself.
-const interpreter, compiledMethod, nativeMethod = "Interpreter", "nmethod", "native nmethod"
+const (
+	interpreter    = "Interpreter"
+	compiledMethod = "nmethod"
+	nativeMethod   = "native nmethod"
+)
 
 // codeHeap is a part of the memory for generated code. It consists of segments of 1<<shift bytes.
 type codeHeap struct {
@@ -91,7 +95,11 @@ func (v *vm) readBlob(address uint64) blob {
 }
 
 // DWARF numbers of registers.
-const fp, sp, pc = 6, 7, 16
+const (
+	fp = 6
+	sp = 7
+	pc = 16
+)
 
 // interpreted is the row for interpreted methods. The third word from the return address is the
 // stack pointer of the caller, because a call can move arguments to the stack.

@@ -72,7 +72,11 @@ func (v *vm) owner(monitor uint64, threads []javaThread) int64 {
 // locks reports whether a thread has a lock of an object without a monitor. object is a reference
 // from the heap. Those of ZGC have up to 16 flags below the address; see gc/z/zAddress.hpp.
 func (v *vm) locks(t javaThread, object uint64) bool {
-	const maxLocks, minFlags, maxFlags = 8, 13, 16
+	const (
+		maxLocks = 8
+		minFlags = 13
+		maxFlags = 16
+	)
 	stack := t.address + v.offsets["JavaThread._lock_stack"]
 	base := stack + v.offsets["LockStack._base[0]"]
 	top := t.address + uint64(v.Int32(stack+v.offsets["LockStack._top"]))

@@ -15,7 +15,11 @@ import (
 // JSFunction.code is of no use, because it can change while the function runs. But the instructions
 // follow a header with a reference to their Code. In V8 10, the Code itself is the header.
 func (v *engine) findCode(pc uint64) (code uint64, offset int) {
-	const page, maxPages, maxHeader = 4 << 10, 256, 128
+	const (
+		page      = 4 << 10
+		maxPages  = 256
+		maxHeader = 128
+	)
 	if v.process.Module(pc) != nil {
 		return 0, 0
 	}
@@ -64,7 +68,11 @@ func (v *engine) codeKind(code uint64) int {
 func (v *engine) inlinedCalls(code uint64, offset int) (frames []stacktrace.Frame, at position) {
 	// A call is an InliningPosition in the source code of V8: the position of the call, and the
 	// index of the function.
-	const callSize, function, maxCalls = 16, 8, 64
+	const (
+		callSize = 16
+		function = 8
+		maxCalls = 64
+	)
 	at = findPosition(v.table(v.field(code, v.layout.codePositions)), offset, v.layout.positionFlags)
 	data := v.field(code, v.layout.codePositions-8) // DeoptimizationData
 	functions := v.element(data, v.layout.inlinedFunctions)

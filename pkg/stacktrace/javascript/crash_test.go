@@ -74,7 +74,8 @@ func compare(t *testing.T, results []string, output string) {
 	for _, frame := range results {
 		got = append(got, unqualified(frame))
 	}
-	got, want = slices.DeleteFunc(got, isInternal), slices.DeleteFunc(want, isInternal)
+	got = slices.DeleteFunc(got, isInternal)
+	want = slices.DeleteFunc(want, isInternal)
 	if len(want) == 0 || !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"), output)
 	}

@@ -34,7 +34,11 @@ func (v *engine) function(info uint64) (function, bool) {
 // scope returns the name and the start of a function from its ScopeInfo. The fields are described
 // in src/objects/scope-info.tq in the source code of V8. Many of them are optional.
 func (v *engine) scope(scope uint64) (name string, start int) {
-	const moduleScope, maxNames, positions = 3, 75, 3
+	const (
+		moduleScope = 3
+		maxNames    = 75
+		positions   = 3
+	)
 	field := func(i int) uint64 { return v.field(scope, 8+8*i) }
 
 	flags := field(0)

@@ -23,8 +23,19 @@ func (v *engine) text(word uint64) string {
 // It returns fewer if the string is shorter, and none if they are not available.
 func (v *engine) characters(text uint64, start, end int) []uint16 {
 	// The bits of the types of strings, see src/objects/instance-type.h in the source code of V8.
-	const noString, representation, oneByte, uncached = 0xff80, 7, 8, 16
-	const sequential, concatenated, external, sliced, thin = 0, 1, 2, 3, 5
+	const (
+		noString       = 0xff80
+		representation = 7
+		oneByte        = 8
+		uncached       = 16
+	)
+	const (
+		sequential   = 0
+		concatenated = 1
+		external     = 2
+		sliced       = 3
+		thin         = 5
+	)
 	const maxSteps = 16
 
 	for range maxSteps {

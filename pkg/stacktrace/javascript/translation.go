@@ -20,7 +20,13 @@ func (v *engine) translatedCalls(code uint64, offset int) (frames []stacktrace.F
 	}
 	// Indexes in DeoptimizationData, see src/objects/deoptimization-data.h in the source code of
 	// V8.
-	const translations, bytecodeArrays, entries, entrySize, start = 0, 2, 12, 3, 1
+	const (
+		translations   = 0
+		bytecodeArrays = 2
+		entries        = 12
+		entrySize      = 3
+		start          = 1
+	)
 	entry := v.deoptimizationEntry(code, offset)
 	if entry < 0 {
 		return nil
@@ -110,7 +116,12 @@ type instruction struct {
 // translation returns the instructions of a translation. Some of them are equal to those at the
 // same place in basis, which is the translation at a distance before this one.
 func translation(table []byte, start int, basis []instruction) (all []instruction, distance int) {
-	const begin, beginWithFeedback, repeat, maxInstructions = 14, 15, 44, 64 << 10
+	const (
+		begin             = 14
+		beginWithFeedback = 15
+		repeat            = 44
+		maxInstructions   = 64 << 10
+	)
 	if start < 0 || start > len(table) {
 		return nil, 0
 	}
@@ -124,7 +135,8 @@ func translation(table []byte, start int, basis []instruction) (all []instructio
 				if size <= 0 {
 					return all, distance
 				}
-				i.operands[n], table = int(uint32(value)), table[size:]
+				i.operands[n] = int(uint32(value))
+				table = table[size:]
 			}
 			repeated = i.operands[0]
 		}

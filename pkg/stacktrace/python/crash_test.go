@@ -62,7 +62,8 @@ func TestStacksAreThoseOfFaulthandler(t *testing.T) {
 					stacks[s.IDs[0]] = slices.DeleteFunc(s.Frames, func(f stacktrace.Frame) bool { return f.Function == stacktrace.SignalFrame })
 				}
 			}
-			want, printed := faulthandler(t, p, output), 3
+			want := faulthandler(t, p, output)
+			printed := 3
 			if version == "3.14t" {
 				printed = 1 // It only prints the crashing thread.
 			}
@@ -91,7 +92,8 @@ var (
 // faulthandler returns the stacks in the output of faulthandler, in the format of locations.
 func faulthandler(t *testing.T, p *stacktrace.Process, output string) map[int64][]string {
 	t.Helper()
-	all, tid := map[int64][]string{}, p.Threads[0].TID
+	all := map[int64][]string{}
+	tid := p.Threads[0].TID
 	for line := range strings.Lines(output) {
 		line = strings.TrimSuffix(line, "\n")
 		if m := faultThread.FindStringSubmatch(line); m != nil {

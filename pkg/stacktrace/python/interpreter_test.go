@@ -25,7 +25,8 @@ func TestMergeReplacesTheInterpreter(t *testing.T) {
 		var inlined []stacktrace.Frame
 		for _, f := range frames(c.native) {
 			if inlined = append(inlined, f); !f.Inlined {
-				stack, inlined = append(stack, language.Call{Functions: inlined}), nil
+				stack = append(stack, language.Call{Functions: inlined})
+				inlined = nil
 			}
 		}
 		var got []stacktrace.Frame

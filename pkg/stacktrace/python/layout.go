@@ -102,7 +102,9 @@ func (r *reader) layoutOf(runtime uint64, minor int) (layout, error) {
 		objectSize: object, asciiSize: object + 24, unicodeSize: object + 40, textKind: 2,
 	}
 	if freeThreaded := word(2) != 0; freeThreaded && minor > 13 {
-		l.codeIndex, l.codeCopies, l.textKind = word(at.frame+7), word(at.code+10), 8
+		l.codeIndex = word(at.frame + 7)
+		l.codeCopies = word(at.code + 10)
+		l.textKind = 8
 	}
 	return l, nil
 }

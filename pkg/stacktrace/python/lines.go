@@ -48,7 +48,13 @@ func rangeLine(table []byte, first, offset int) int {
 // An entry begins with a byte whose highest bit is set, and which contains the kind and the length
 // of a range of instructions.
 func locationLine(table []byte, first, offset int) int {
-	const shortLine0, shortLine2, noColumns, long, noLine = 10, 12, 13, 14, 15
+	const (
+		shortLine0 = 10
+		shortLine2 = 12
+		noColumns  = 13
+		long       = 14
+		noLine     = 15
+	)
 	line := first
 	end := 0
 	for len(table) > 0 {

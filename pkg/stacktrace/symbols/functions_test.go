@@ -41,7 +41,8 @@ func compareSymbols(t *testing.T, program string) {
 	}
 	want := strings.Split(stacktest.Run(t, "gdb", "-batch", "-nx", "-iex", "set debuginfod enabled off",
 		"-iex", "set debug-file-directory /nonexistent", "-x", script, program), "\n")
-	names, found := functions(m.File, addresses), 0
+	names := functions(m.File, addresses)
+	found := 0
 	for i, address := range addresses {
 		gdb, _, _ := strings.Cut(want[i], " ")
 		gdb, _, _ = strings.Cut(gdb, "@")

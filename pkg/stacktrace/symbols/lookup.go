@@ -50,7 +50,9 @@ func Lookup(m *stacktrace.Module, addresses []uint64) [][]stacktrace.Frame {
 				n.function, n.language = readable(f.Function)
 				names[f.Function] = n
 			}
-			f.Function, f.Language, f.File = n.function, cmp.Or(f.Language, n.language), safetext.Tail(f.File, maxFile)
+			f.Function = n.function
+			f.Language = cmp.Or(f.Language, n.language)
+			f.File = safetext.Tail(f.File, maxFile)
 		}
 	}
 	for i, address := range addresses {

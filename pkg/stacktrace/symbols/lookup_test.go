@@ -28,7 +28,8 @@ int main(int argc, char **argv) { return shop::checkout(argc); }
 	}
 	// The second instruction of checkout reads the total, after the one that loads its address.
 	const load = 7
-	inlined, plain := at["_ZN4shop8checkoutEi"]+load, at["_ZN4shop4sellEi"]+1
+	inlined := at["_ZN4shop8checkoutEi"] + load
+	plain := at["_ZN4shop4sellEi"] + 1
 	frames := Lookup(m, []uint64{inlined, plain, 0, inlined})
 	if len(frames) != 4 || len(frames[1]) != 1 || len(frames[2]) != 0 || !slices.Equal(frames[0], frames[3]) {
 		t.Fatalf("got %+v", frames)

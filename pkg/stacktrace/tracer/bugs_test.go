@@ -61,7 +61,8 @@ func TestBugsInTheSameInstructionAreDistinguished(t *testing.T) {
 			if c.compile != nil && c.compile[len(c.compile)-1] == "testdata/bugs.c" {
 				bugs = append(bugs, "copy_cart", "drop_cart", "drop_mail", "check_cart", "check_mail")
 			}
-			locations, groups := map[string]string{}, map[string]string{}
+			locations := map[string]string{}
+			groups := map[string]string{}
 			hold := kerneltest.HoldCrashes(t)
 			for _, bug := range bugs {
 				r := traceHeld(t, hold([]string{"GOTRACEBACK=crash"}, append(c.run, bug)...))

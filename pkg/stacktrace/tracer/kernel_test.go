@@ -18,7 +18,8 @@ import (
 // The Go runtime and many C programs end themselves in a signal handler. gdb writes a core before
 // the handler runs, so only a core of the kernel contains its frames.
 func TestFramesOfSignalHandlersAreRecognized(t *testing.T) {
-	c, golang := filepath.Join(t.TempDir(), "handler"), filepath.Join(t.TempDir(), "panic")
+	c := filepath.Join(t.TempDir(), "handler")
+	golang := filepath.Join(t.TempDir(), "panic")
 	stacktest.Run(t, "gcc", "-O1", "-g", "testdata/handler.c", "-o", c)
 	stacktest.Run(t, "go", "build", "-o", golang, "./testdata/panic.go")
 	for _, test := range []struct {

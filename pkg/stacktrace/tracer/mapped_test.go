@@ -21,7 +21,10 @@ func TestFunctionsHaveNamesHoweverTheirFileIsMapped(t *testing.T) {
 		stacktest.Run(t, "gcc", append(flags, "-O1", "-g", "-Wl,--build-id=0x1234", "testdata/mapped.c", "-o", name)...)
 		return name
 	}
-	program, library, fixed, moved := build("program"), build("library.so", "-shared", "-fPIC"), build("fixed", "-no-pie"), build("moved")
+	program := build("program")
+	library := build("library.so", "-shared", "-fPIC")
+	fixed := build("fixed", "-no-pie")
+	moved := build("moved")
 	for _, name := range []string{fixed, moved} { // moves the first sections, or the build ID
 		stacktest.Run(t, "patchelf", "--set-rpath", strings.Repeat("/long", 20), name)
 	}

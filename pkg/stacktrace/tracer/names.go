@@ -93,7 +93,10 @@ func (t *tracer) tailCall(f, inner unwind.Frame, functions map[uint64][]stacktra
 		}
 	}
 	function.Inlined = false
-	function.Address, function.Module, function.Offset, function.BuildID = f.Called, m.Path, m.FileOffset(f.Called), m.BuildID
+	function.Address = f.Called
+	function.Module = m.Path
+	function.Offset = m.FileOffset(f.Called)
+	function.BuildID = m.BuildID
 	return []stacktrace.Frame{function}
 }
 
@@ -128,7 +131,9 @@ func (t *tracer) inExecutable(f unwind.Frame) bool {
 func (t *tracer) describe(f unwind.Frame, functions []stacktrace.Frame) []stacktrace.Frame {
 	location := stacktrace.Frame{Address: f.PC}
 	if m := t.process.Module(f.LookupAddress()); m != nil {
-		location.Module, location.BuildID, location.Offset = m.Path, m.BuildID, m.FileOffset(f.LookupAddress())
+		location.Module = m.Path
+		location.BuildID = m.BuildID
+		location.Offset = m.FileOffset(f.LookupAddress())
 	}
 	if f.Signal {
 		location.Function = stacktrace.SignalFrame

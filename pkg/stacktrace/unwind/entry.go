@@ -92,7 +92,8 @@ func (s *section) cie(at uint64) (c cie, err error) {
 	if version >= 4 && (r.uint(1) != 8 || r.uint(1) != 0) {
 		return c, errors.New("unwind information is not for 64-bit addresses")
 	}
-	c.codeFactor, c.dataFactor = r.uleb128(), r.sleb128()
+	c.codeFactor = r.uleb128()
+	c.dataFactor = r.sleb128()
 	if version == 1 {
 		c.returnAddress = r.uint(1)
 	} else {

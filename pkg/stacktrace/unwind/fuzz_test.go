@@ -41,7 +41,9 @@ func FuzzFrames(f *testing.F) {
 		u := New(fuzzProcess(data, arm64, debug))
 		u.steps = limit
 		r := stacktrace.Registers{}
-		r[u.machine.pc], r[u.machine.sp], r[u.machine.fp] = pc, sp, fp
+		r[u.machine.pc] = pc
+		r[u.machine.sp] = sp
+		r[u.machine.fp] = fp
 		frames := 0
 		for range u.Frames(r) {
 			frames++
@@ -53,7 +55,8 @@ func FuzzFrames(f *testing.F) {
 }
 
 func fuzzProcess(data []byte, arm64, debug bool) *stacktrace.Process {
-	size, name := uint64(len(data)), ".eh_frame"
+	size := uint64(len(data))
+	name := ".eh_frame"
 	if debug {
 		name = ".debug_frame"
 	}

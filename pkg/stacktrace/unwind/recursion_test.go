@@ -28,9 +28,13 @@ int main(void) {
 }`, "-O1", "-fno-optimize-sibling-calls", "-static")
 	core, _ := stacktest.Crash(t, program)
 	p := stacktest.Open(t, core)
-	all, visited, last := 0, 0, unwind.Frame{}
+	all := 0
+	visited := 0
+	last := unwind.Frame{}
 	for f := range unwind.New(p).Frames(p.Threads[0].Registers) {
-		all, visited, last = all+1+f.Skipped, visited+1, f
+		all = all + 1 + f.Skipped
+		visited = visited + 1
+		last = f
 	}
 	const others = 4 // start and the functions that call it
 	if all < 2*depth+2 || all > 2*depth+1+others || visited > depth/4 || !last.Outermost {

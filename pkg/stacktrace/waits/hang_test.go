@@ -73,7 +73,8 @@ func TestHangsOfPython(t *testing.T) {
 
 // The locks of these languages do not contain their owner.
 func TestHangsOfGoAndRust(t *testing.T) {
-	golang, rust := filepath.Join(t.TempDir(), "golang"), filepath.Join(t.TempDir(), "rust")
+	golang := filepath.Join(t.TempDir(), "golang")
+	rust := filepath.Join(t.TempDir(), "rust")
 	stacktest.Run(t, "go", "build", "-o", golang, "./testdata/golang")
 	stacktest.Run(t, "rustc", "-O", "-g", "testdata/hang.rs", "-o", rust)
 	for program, want := range map[string]string{

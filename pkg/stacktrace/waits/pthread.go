@@ -89,13 +89,19 @@ const contended = 2
 
 // mutexOwner returns the ID in a pthread_mutex_t of glibc, or 0; see struct __pthread_mutex_s.
 func (f *Finder) mutexOwner(address uint64) uint32 {
-	const sharedKind, robust, knownKinds = 0x80, 0x10, 0x3ff
+	const (
+		sharedKind = 0x80
+		robust     = 0x10
+		knownKinds = 0x3ff
+	)
 	b := f.Bytes(address, 24)
 	if b == nil {
 		return 0
 	}
 	word := func(i int) uint32 { return binary.LittleEndian.Uint32(b[4*i:]) }
-	lock, owner, kind := word(0), word(2), word(4)
+	lock := word(0)
+	owner := word(2)
+	kind := word(4)
 	switch {
 	case lock == 0 || kind&^knownKinds != 0 || kind&sharedKind != 0:
 		return 0
@@ -111,7 +117,12 @@ func (f *Finder) writer(address uint64, expected uint32, function string) uint32
 	// See nptl/pthread_rwlock_common.c. Writers wait for other writers in __writers_futex, and for
 	// readers in __wrphase_futex, with another expected value. Readers wait for writers in
 	// __wrphase_futex.
-	const locked, phase, writers, current = 3, 8, 12, 24
+	const (
+		locked  = 3
+		phase   = 8
+		writers = 12
+		current = 24
+	)
 	switch {
 	case expected != locked:
 		return 0

@@ -68,7 +68,8 @@ func faults(t *testing.T, a *storagetest.Azurite) {
 		opts := options(t, a)
 		opts.Attempts = 2
 		return func(endpoint string, timeout time.Duration) storage.Bucket {
-			opts.Timeout, opts.Endpoint = timeout, endpoint+"/"+a.Account
+			opts.Timeout = timeout
+			opts.Endpoint = endpoint + "/" + a.Account
 			return open(t, opts)
 		}
 	})

@@ -60,7 +60,8 @@ func (s *store) PutParts(ctx context.Context, name string, data *httpstore.Uploa
 func (u *blocks) next(data []byte) func(context.Context) error {
 	n := uint32(len(u.ids))
 	id := base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(u.name[:], n))
-	u.ids, u.size = append(u.ids, id), u.size+int64(len(data))
+	u.ids = append(u.ids, id)
+	u.size = u.size + int64(len(data))
 	u.sum.Write(data)
 	return func(ctx context.Context) error {
 		sum := crc64nvme.Checksum(data)

@@ -67,7 +67,8 @@ func parseURL(u *url.URL) (Options, error) {
 			opts.Container))
 	}
 	prefix, err := storeurl.Prefix(path)
-	opts.Prefix, errs = prefix, append(errs, err)
+	opts.Prefix = prefix
+	errs = append(errs, err)
 	return opts, errors.Join(errs...)
 }
 

@@ -35,7 +35,8 @@ func TestBucket(t *testing.T) {
 }
 
 func TestBucketStaysInsideItsDirectory(t *testing.T) {
-	outside, dir := t.TempDir(), t.TempDir()
+	outside := t.TempDir()
+	dir := t.TempDir()
 	secret := filepath.Join(outside, "secret")
 	check(t, os.WriteFile(secret, []byte("secret"), 0o600))
 	check(t, os.Symlink(outside, filepath.Join(dir, "dir")))

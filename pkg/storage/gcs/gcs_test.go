@@ -51,7 +51,8 @@ func TestFaults(t *testing.T) {
 		opts := options(s)
 		opts.Attempts = 2
 		return func(endpoint string, timeout time.Duration) storage.Bucket {
-			opts.Timeout, opts.Endpoint = timeout, endpoint
+			opts.Timeout = timeout
+			opts.Endpoint = endpoint
 			return open(t, opts)
 		}
 	})

@@ -45,7 +45,8 @@ func TestUploadVerifiesResponse(t *testing.T) {
 			}
 			body, _ := io.ReadAll(resp.Body)
 			body = regexp.MustCompile(key+`:"[^"]*"`).ReplaceAll(body, []byte(field))
-			resp.Body, resp.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+			resp.Body = io.NopCloser(bytes.NewReader(body))
+			resp.ContentLength = int64(len(body))
 			resp.Header.Set("Content-Length", fmt.Sprint(len(body)))
 		})
 		for _, size := range []int{100, 6 * mib} {

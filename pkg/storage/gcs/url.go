@@ -58,6 +58,7 @@ func parseURL(u *url.URL) (Options, error) {
 			u.Host))
 	}
 	prefix, err := storeurl.Prefix(u.Path)
-	opts.Prefix, errs = prefix, append(errs, err)
+	opts.Prefix = prefix
+	errs = append(errs, err)
 	return opts, errors.Join(errs...)
 }

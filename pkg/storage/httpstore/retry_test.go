@@ -26,7 +26,8 @@ func TestUploadInPartsSurvivesOutage(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			start, sent := time.Now(), make([]int, 4)
+			start := time.Now()
+			sent := make([]int, 4)
 			n := 0
 			err = up.Send(t.Context(), func([]byte) func(context.Context) error {
 				part := n

@@ -145,7 +145,8 @@ func (up *Upload) Send(ctx context.Context, next func(data []byte) (send func(co
 			err = up.uploader.errTooLong()
 			break
 		}
-		part, send := data, next(data)
+		part := data
+		send := next(data)
 		group.Go(func() error {
 			defer up.uploader.release(part)
 			err := up.Repeat(reading, func() error { return send(sending) })

@@ -83,6 +83,7 @@ func (r *reloadingCredentials) retry(err error) bool {
 	if same && now.SessionToken == old.SessionToken {
 		return renewed
 	}
-	r.current, r.renewed = provider, time.Now()
+	r.current = provider
+	r.renewed = time.Now()
 	return true
 }

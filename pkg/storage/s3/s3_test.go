@@ -94,7 +94,8 @@ func TestFaults(t *testing.T) {
 		opts := options(t, s)
 		opts.Attempts = 2
 		return func(endpoint string, timeout time.Duration) storage.Bucket {
-			opts.Timeout, opts.Endpoint = timeout, endpoint
+			opts.Timeout = timeout
+			opts.Endpoint = endpoint
 			return open(t, opts)
 		}
 	})
@@ -109,7 +110,8 @@ func TestEveryChecksum(t *testing.T) {
 			opts.Checksum = name
 			b := open(t, opts)
 			for _, size := range []int{0, 100, 6 * mib} {
-				key, data := fmt.Sprintf("ns/%d", size), storagetest.Bytes(size)
+				key := fmt.Sprintf("ns/%d", size)
+				data := storagetest.Bytes(size)
 				obj, err := b.Put(t.Context(), key, storagetest.Stream(data), storage.PutOptions{})
 				if err != nil {
 					t.Fatal(err)
@@ -169,7 +171,8 @@ func TestRequestsContainOptions(t *testing.T) {
 	}
 	operations := map[string]int{}
 	for _, r := range requests() {
-		op, h := operation(r), r.Header
+		op := operation(r)
+		h := r.Header
 		operations[op]++
 		if !strings.HasPrefix(r.URL.Path, "/bucket/pre/ns/") {
 			t.Errorf("%s goes to %s", op, r.URL.Path)
@@ -184,8 +187,9 @@ func TestRequestsContainOptions(t *testing.T) {
 				"X-Amz-Checksum-Type": "FULL_OBJECT", "If-None-Match": "*"}
 		}
 		if op == "create" {
-			want["X-Amz-Checksum-Algorithm"], want["X-Amz-Checksum-Type"], want["Content-Type"] = "CRC64NVME",
-				"FULL_OBJECT", "application/x-core"
+			want["X-Amz-Checksum-Algorithm"] = "CRC64NVME"
+			want["X-Amz-Checksum-Type"] = "FULL_OBJECT"
+			want["Content-Type"] = "application/x-core"
 		} else if h.Get("X-Amz-Checksum-Crc64nvme") == "" {
 			t.Errorf("%s has no checksum", op)
 		}
@@ -205,7 +209,8 @@ func TestUnknownCertificateAuthorityIsRejected(t *testing.T) {
 	s := storagetest.StartS3With(t, storagetest.S3Options{TLS: true})
 	s.Setenv(t)
 	opts := options(t, s)
-	opts.CAFile, opts.Attempts = "", 1
+	opts.CAFile = ""
+	opts.Attempts = 1
 	if err := open(t, opts).Ping(t.Context()); !errors.Is(err, storage.ErrUnavailable) ||
 		!strings.Contains(err.Error(), "certificate") {
 		t.Errorf("got %v", err)

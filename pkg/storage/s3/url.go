@@ -80,7 +80,8 @@ func parseURL(u *url.URL) (Options, error) {
 			u.Host))
 	}
 	prefix, err := storeurl.Prefix(u.Path)
-	opts.Prefix, errs = prefix, append(errs, err)
+	opts.Prefix = prefix
+	errs = append(errs, err)
 	opts.PathStyle = opts.pathStyle == "true" || opts.pathStyle == "" && opts.Endpoint != ""
 	if opts.KMSKeyID != "" && !strings.HasPrefix(opts.SSE, "aws:kms") {
 		errs = append(errs, errors.New("parameter kms-key-id: needs sse=aws:kms or sse=aws:kms:dsse"))

@@ -55,7 +55,8 @@ func Record(k storage.Key, i int) *v1alpha1.CoreDump {
 	d := &v1alpha1.CoreDump{}
 	d.APIVersion = v1alpha1.SchemeGroupVersion.String()
 	d.Kind = "CoreDump"
-	d.Namespace, d.Name = k.Namespace, k.Name()
+	d.Namespace = k.Namespace
+	d.Name = k.Name()
 	d.Labels = map[string]string{
 		"app.kubernetes.io/name": name, "app.kubernetes.io/instance": name + "-production", "pod-template-hash": "5d8f7c9b4",
 	}

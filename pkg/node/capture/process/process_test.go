@@ -164,7 +164,8 @@ func TestDescribeWorksIfMainThreadHasEnded(t *testing.T) {
 }
 
 func TestP1_PidfdOfAnotherProcessIsRefused(t *testing.T) {
-	one, other := start(t, sleep()), start(t, sleep())
+	one := start(t, sleep())
+	other := start(t, sleep())
 	if _, err := Open(one.pid, 0, other.duplicate(t), time.Now()); !errors.Is(err, ErrGone) {
 		t.Errorf("%v", err)
 	}

@@ -77,7 +77,9 @@ func newCapturer(t *testing.T, d capture.Decision) (*Capturer, *fakeNodeHandler)
 	must(t, err)
 	t.Cleanup(func() { s.Close() })
 	config := capture.DefaultConfig()
-	config.Spool, config.Forward, config.MinFreeInodes = s.Path(), "core", 0
+	config.Spool = s.Path()
+	config.Forward = "core"
+	config.MinFreeInodes = 0
 	h := &fakeNodeHandler{d, capture.Decision{}, make(chan *ipc.Crash, 1)}
 	return &Capturer{
 		Spool: s, Config: &config, Handler: h, Namespaces: "/proc/self/ns", HostRoot: "/",

@@ -51,7 +51,9 @@ func startCapturer(t *testing.T, decision capture.Decision, forward string) (s *
 	must(t, err)
 	t.Cleanup(func() { s.Close() })
 	config := capture.DefaultConfig()
-	config.Spool, config.Forward, config.MinFreeBytes = s.Path(), forward, 1<<20
+	config.Spool = s.Path()
+	config.Forward = forward
+	config.MinFreeBytes = 1 << 20
 	h = &fakeNodeHandler{decision, decision, make(chan *ipc.Crash, 10)}
 	capturer := &Capturer{
 		Spool: s, Config: &config, Handler: h, Namespaces: osthread.HostNamespaces(), HostRoot: "/",

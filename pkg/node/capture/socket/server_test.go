@@ -82,7 +82,8 @@ func forCrashes(t *testing.T, handle func(*Crash), with ...func(*Server)) refusa
 }
 
 func TestCrashInOtherNamespacesIsReceivedCompletely(t *testing.T) {
-	crashes, cores := make(chan *Crash, 1), make(chan []byte, 1)
+	crashes := make(chan *Crash, 1)
+	cores := make(chan []byte, 1)
 	forCrashes(t, func(c *Crash) {
 		core, err := io.ReadAll(c)
 		// The process is held until the handler returns.
@@ -140,7 +141,8 @@ func TestP16_ProcessWithCoreLimitOfOneIsNotDumped(t *testing.T) {
 func TestP5_TooManyConcurrentCrashesAreRefused(t *testing.T) {
 	for name, waiting := range map[string]int{"immediately": 0, "after the timeout": 1} {
 		t.Run(name, func(t *testing.T) {
-			begun, end := make(chan int64, 2), make(chan struct{})
+			begun := make(chan int64, 2)
+			end := make(chan struct{})
 			refused := forCrashes(t, func(c *Crash) { begun <- c.Meta.HostPID; <-end },
 				func(s *Server) { s.MaxConcurrent, s.MaxWaiting, s.WaitTimeout = 1, waiting, time.Millisecond })
 			first := kerneltest.Shell("/", kerneltest.CrashScript)

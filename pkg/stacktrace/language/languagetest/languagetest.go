@@ -49,7 +49,12 @@ func Replay(t *testing.T, l language.Language) {
 // its index and an offset follow.
 func Fuzz(f *testing.F, l language.Language) {
 	f.Helper()
-	const size, inFile, maxFunctions, maxTasks = 7, 1 << 15, 256, 32
+	const (
+		size         = 7
+		inFile       = 1 << 15
+		maxFunctions = 256
+		maxTasks     = 32
+	)
 	all := stacktest.Recordings[Recording](f)
 	names := slices.Sorted(maps.Keys(all))
 	for i := range names {

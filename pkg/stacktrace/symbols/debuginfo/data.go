@@ -53,9 +53,15 @@ func newData(f *elf.File) *data {
 		}
 		return r
 	}
-	d.strings, d.lineStrings, d.stringOffsets = open(".debug_str"), open(".debug_line_str"), open(".debug_str_offsets")
-	d.addr, d.ranges, d.rangeLists = open(".debug_addr"), open(".debug_ranges"), open(".debug_rnglists")
-	d.abbrev, d.aranges, d.line = open(".debug_abbrev"), open(".debug_aranges"), open(".debug_line")
+	d.strings = open(".debug_str")
+	d.lineStrings = open(".debug_line_str")
+	d.stringOffsets = open(".debug_str_offsets")
+	d.addr = open(".debug_addr")
+	d.ranges = open(".debug_ranges")
+	d.rangeLists = open(".debug_rnglists")
+	d.abbrev = open(".debug_abbrev")
+	d.aranges = open(".debug_aranges")
+	d.line = open(".debug_line")
 	// Without all others, it is not useful.
 	d.info = open(".debug_info")
 	return d

@@ -46,7 +46,9 @@ func (u *unit) lines(addresses []uint64) (*lines, map[uint64]position) {
 	if version >= 4 {
 		r.skip(1) // operations of an instruction
 	}
-	p.statement, p.lineBase, p.lineRange = r.uint(1) != 0, int8(r.uint(1)), r.uint(1)
+	p.statement = r.uint(1) != 0
+	p.lineBase = int8(r.uint(1))
+	p.lineRange = r.uint(1)
 	p.operands = make([]uint8, max(1, r.uint(1)))
 	for i := range p.operands[1:] {
 		p.operands[i+1] = uint8(r.uint(1))
@@ -69,7 +71,8 @@ func (u *unit) lines(addresses []uint64) (*lines, map[uint64]position) {
 
 // readFiles reads the directories and files up to DWARF 4. The number of the first one is 1.
 func (l *lines) readFiles(r *reader) {
-	l.directories, l.files = make([]value, 1), make([]file, 1)
+	l.directories = make([]value, 1)
+	l.files = make([]file, 1)
 	for len(l.directories) < maxFiles {
 		directory := value{kindText, uint64(r.offset())}
 		r.skipString()

@@ -51,7 +51,10 @@ func compare(t *testing.T, program string) {
 	if os.WriteFile("addresses", []byte(text.String()), 0o600) != nil || os.WriteFile("script.py", []byte(printFrames), 0o600) != nil {
 		t.Fatal("cannot write files")
 	}
-	frames, i, found, otherLines := Lookup(f, nil, addresses), 0, 0, 0
+	frames := Lookup(f, nil, addresses)
+	i := 0
+	found := 0
+	otherLines := 0
 	for line := range strings.Lines(stacktest.Run(t, "gdb", "-batch", "-nx", "-iex", "set debuginfod enabled off", "-x", "script.py", program)) {
 		want := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		if want[0] != "FRAMES" {
@@ -152,11 +155,13 @@ func TestSharedDebugInformation(t *testing.T) {
 	for text, at := f.Section(".text"), uint64(0); at < text.Size; at += 4 {
 		addresses = append(addresses, text.Addr+at)
 	}
-	want, inlined := Lookup(f, nil, addresses), 0
+	want := Lookup(f, nil, addresses)
+	inlined := 0
 	stacktest.Run(t, "cp", program, program+"2")
 	stacktest.Run(t, "dwz", "-m", program+".shared", program, program+"2")
 	f = stacktest.Module(t, program).File
-	alone, complete := Lookup(f, nil, addresses), Lookup(f, stacktest.Module(t, program+".shared").File, addresses)
+	alone := Lookup(f, nil, addresses)
+	complete := Lookup(f, stacktest.Module(t, program+".shared").File, addresses)
 	for address, frames := range want {
 		if !slices.Equal(complete[address], frames) {
 			t.Errorf("%#x: got %+v, want %+v", address, complete[address], frames)

@@ -65,7 +65,8 @@ func (d *data) names(entries []int64) map[int64]string {
 	local := map[*data][]int64{}
 	for _, e := range entries {
 		f := d.function(e)
-		names[e], functions[e] = f.name, f
+		names[e] = f.name
+		functions[e] = f
 		if !f.symbol && f.name != "" {
 			local[f.data] = append(local[f.data], f.entry)
 		}

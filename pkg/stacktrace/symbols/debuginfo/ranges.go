@@ -76,7 +76,8 @@ func (u *unit) rangeList(list value, yield func(uint64, uint64) bool) {
 		case baseAddressx:
 			base = indexed()
 		case startxEndx:
-			low, high = indexed(), indexed()
+			low = indexed()
+			high = indexed()
 		case startxLength:
 			low = indexed()
 			high = low + r.uleb()

@@ -82,7 +82,8 @@ func (r *reader) fill() {
 	r.start = r.offset()
 	r.pos = 0
 	n, _ := r.section.ReadAt(r.buffer[:r.next], r.start)
-	r.buffer, r.next = r.buffer[:n], min(2*r.next, maxRead)
+	r.buffer = r.buffer[:n]
+	r.next = min(2*r.next, maxRead)
 }
 
 // uint reads an unsigned number of n bytes.
