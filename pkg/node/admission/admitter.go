@@ -45,41 +45,6 @@ type Config struct {
 	MaxConcurrent int
 }
 
-// Pod is the pod of a crashed process. The zero value stands for an unidentified pod.
-type Pod struct {
-	Namespace string
-	// OwnerKind and OwnerName identify the controller of the pod. They are empty without one.
-	OwnerKind, OwnerName string
-	Name, UID            string
-	// NamespaceLabels contains all labels of the namespace. Annotations contains the annotations of
-	// the pod with the prefix coredump.example.io/.
-	NamespaceLabels, Annotations map[string]string
-	// SettingsUnknown means that the labels and annotations could not be read yet. Admit then
-	// ignores whether the pod has opted out; the caller checks CaptureEnabled before the upload.
-	SettingsUnknown bool
-}
-
-// Workload identifies the controller of a pod, or a pod without a controller.
-type Workload struct {
-	Namespace string `json:"namespace"`
-	Kind      string `json:"kind,omitempty"`
-	Name      string `json:"name,omitempty"`
-}
-
-// UnidentifiedWorkload is the workload of all unidentified pods.
-var UnidentifiedWorkload = Workload{Namespace: "_unknown"}
-
-// Workload returns the workload of the pod.
-func (p *Pod) Workload() Workload {
-	switch {
-	case p.Namespace == "":
-		return UnidentifiedWorkload
-	case p.OwnerName != "":
-		return Workload{p.Namespace, p.OwnerKind, p.OwnerName}
-	}
-	return Workload{p.Namespace, "Pod", p.Name + "/" + p.UID}
-}
-
 // Limits of the number of counters.
 const (
 	maxWorkloads  = 4096

@@ -4,12 +4,9 @@
 package identity
 
 import (
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -61,87 +58,6 @@ type instance struct {
 	Started time.Time `json:"started"`
 }
 
-// annotationMirror is set on mirror pods, see k8s.io/kubelet/pkg/types.ConfigMirrorAnnotationKey.
-// Any user who can create pods can set it.
-const annotationMirror = "kubernetes.io/config.mirror"
-
-// maxMapBytes limits the labels, and the annotations, that are kept of an object, in bytes.
-const maxMapBytes = 16 << 10
-
-// limitEntries returns the labels or annotations that fit into maxMapBytes. Those with
-// AnnotationPrefix come first, so that others cannot displace them. With ownOnly, it omits the
-// others. This is for annotations, which can be large and contain secrets.
-func limitEntries(m map[string]string, ownOnly bool) map[string]string {
-	var kept map[string]string
-	size := 0
-	keys := slices.Sorted(maps.Keys(m))
-	for _, own := range []bool{true, false} {
-		for _, key := range keys {
-			if strings.HasPrefix(key, AnnotationPrefix) != own || ownOnly && !own {
-				continue
-			}
-			if size += len(key) + len(m[key]); size > maxMapBytes {
-				return kept
-			}
-			if kept == nil {
-				kept = map[string]string{}
-			}
-			kept[key] = m[key]
-		}
-	}
-	return kept
-}
-
-// Containers returns the containers of all types. Their names are unique.
-func Containers(s *corev1.PodSpec) (list []*corev1.Container) {
-	for i := range s.InitContainers {
-		list = append(list, &s.InitContainers[i])
-	}
-	for i := range s.Containers {
-		list = append(list, &s.Containers[i])
-	}
-	for i := range s.EphemeralContainers {
-		list = append(list, (*corev1.Container)(&s.EphemeralContainers[i].EphemeralContainerCommon))
-	}
-	return list
-}
-
-func convertPod(p *corev1.Pod) *pod {
-	converted := &pod{
-		Namespace:   p.Namespace,
-		Name:        p.Name,
-		UID:         string(p.UID),
-		Created:     p.CreationTimestamp.Time,
-		Terminating: p.DeletionTimestamp != nil,
-		StaticUID:   p.Annotations[annotationMirror],
-		Labels:      limitEntries(p.Labels, false),
-		Annotations: limitEntries(p.Annotations, true),
-	}
-	if p.Status.StartTime != nil {
-		converted.Started = p.Status.StartTime.Time
-	}
-	for _, c := range p.Status.Conditions {
-		if c.Type == corev1.ContainersReady && c.Status == corev1.ConditionFalse {
-			converted.Unready = c.LastTransitionTime.Time
-		}
-	}
-	if o := metav1.GetControllerOf(p); o != nil {
-		converted.Owner = &v1alpha1.OwnerReference{APIVersion: o.APIVersion, Kind: o.Kind, Name: o.Name, UID: string(o.UID)}
-	}
-	for _, c := range Containers(&p.Spec) {
-		converted.Containers = append(converted.Containers, container{Name: c.Name, Image: c.Image})
-	}
-	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses) {
-		if c := converted.container(s.Name); c != nil {
-			c.ImageID = s.ImageID
-			c.Running = s.State.Running != nil
-			c.Ready = s.Ready
-			c.Instances = append(instancesOf(s.State, s.ContainerID), instancesOf(s.LastTerminationState, "")...)
-		}
-	}
-	return converted
-}
-
 // container returns the container with the given name, or nil.
 func (p *pod) container(name string) *container {
 	i := slices.IndexFunc(p.Containers, func(c container) bool { return c.Name == name })
@@ -149,17 +65,6 @@ func (p *pod) container(name string) *container {
 		return nil
 	}
 	return &p.Containers[i]
-}
-
-// instancesOf returns the instance that a container state describes, if any.
-func instancesOf(s corev1.ContainerState, id string) []instance {
-	switch {
-	case s.Running != nil:
-		return []instance{{id, s.Running.StartedAt.Time}}
-	case s.Terminated != nil && s.Terminated.ContainerID != "":
-		return []instance{{s.Terminated.ContainerID, s.Terminated.StartedAt.Time}}
-	}
-	return nil
 }
 
 // instanceAt returns the ID of the instance that ran at the given time: the newest one that had

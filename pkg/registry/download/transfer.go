@@ -5,15 +5,11 @@ package download
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"time"
-
-	"k8s.io/apiserver/pkg/audit"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/registry/apistatus"
@@ -156,70 +152,4 @@ func (t *transfer) send(w http.ResponseWriter, req *http.Request, c content) err
 func (t *transfer) status(ctx context.Context, err error) error {
 	t.countCorruptDump(err)
 	return apistatus.FromError(ctx, err, t.Resource, t.name)
-}
-
-// writeHeader begins the response.
-func (t *transfer) writeHeader(w http.ResponseWriter) {
-	h := w.Header()
-	t.response.SetHeader(h)
-	h.Set("Cache-Control", "no-store")
-	if t.response.Code != http.StatusNotModified {
-		h.Set("Content-Type", t.format.MediaType)
-		// The name is safe in a header, because it is a DNS name.
-		h.Set("Content-Disposition", fmt.Sprintf(`attachment; filename="%s.%s"`, t.name, t.format.Name))
-		h.Set("X-Content-Type-Options", "nosniff")
-	}
-	t.committed = true
-	w.WriteHeader(t.response.Code)
-}
-
-// audit adds the content of the download to the audit log.
-func (t *transfer) audit(ctx context.Context) {
-	pairs := []string{
-		"coredump.example.io/dumps", strconv.Itoa(t.dumps),
-		"coredump.example.io/format", t.format.Name,
-		"coredump.example.io/bytes", strconv.FormatInt(t.size, 10),
-	}
-	if r := t.rangeText(); r != "" {
-		pairs = append(pairs, "coredump.example.io/range", r)
-	}
-	audit.AddAuditAnnotations(ctx, pairs...)
-}
-
-// rangeText returns the range of the response as <first byte>-<last byte>, or "" for a whole
-// download.
-func (t *transfer) rangeText() string {
-	if t.response.Code != http.StatusPartialContent {
-		return ""
-	}
-	return fmt.Sprintf("%d-%d", t.response.Offset, t.response.Offset+t.response.Length-1)
-}
-
-// copy sends the archive without compression. Its length is in the header, so that the client
-// detects an incomplete download.
-func (t *transfer) copy(in io.Reader, source *source) error {
-	if err := readAhead(t.client, in, source.length, func() { source.cancel(nil) }); err != nil {
-		t.client.abort()
-		return cmp.Or(t.client.failure(), err)
-	}
-	return t.client.flush()
-}
-
-// compress compresses and sends the archive. After an error it does not complete the compressed
-// stream, so that the client also detects the error when it decompresses the download.
-func (t *transfer) compress(c storage.Codec, in io.Reader) error {
-	out, err := c.NewWriter(t.client, t.Server.Workers)
-	if err != nil {
-		return err
-	}
-	if _, err = io.Copy(out, in); err == nil {
-		err = out.Close()
-	}
-	if err != nil {
-		t.client.abort()
-		out.Abort()
-		// If the client has failed, err can be a consequence.
-		return cmp.Or(t.client.failure(), err)
-	}
-	return t.client.flush()
 }

@@ -11,16 +11,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.io/coredump/pkg/node/procfs"
-	"example.io/coredump/pkg/node/spool"
 )
 
 // ErrGone is wrapped if the process may not be the one that crashed. Such a process was killed
@@ -123,24 +120,6 @@ func (p *Process) link(name string) (string, error) {
 	return string(buf[:n]), nil
 }
 
-// namespacePID returns the ID of the process in its own PID namespace, or 0 if it is unknown. It is
-// the last number of NStgid in /proc/<pid>/status.
-func (p *Process) namespacePID() int64 {
-	ids := p.status("NStgid")
-	if len(ids) == 0 {
-		return 0
-	}
-	id, _ := strconv.ParseInt(ids[len(ids)-1], 10, 64)
-	return id
-}
-
-// coreLimit returns RLIMIT_CORE, or -1 for unlimited. It returns 0 if it cannot be read.
-func (p *Process) coreLimit() int64 {
-	limits, _ := p.Read("limits", procfs.MaxLimitsFile)
-	limit, _ := procfs.SoftLimit(limits, procfs.CoreLimit)
-	return max(-1, int64(limit)) // unlimited is the largest unsigned number
-}
-
 // Read returns at most limit bytes of a file in /proc/<pid>/task/<tid>.
 func (p *Process) Read(name string, limit int64) ([]byte, error) {
 	return procfs.ReadFile(p.thread, name, limit)
@@ -167,57 +146,4 @@ func (p *Process) Wait() {
 	if p != nil {
 		p.reading.Wait()
 	}
-}
-
-// status returns the values of a field in /proc/<pid>/status, or nil if it cannot be read.
-func (p *Process) status(field string) []string {
-	b, _ := p.Read("status", procfs.MaxStatusFile)
-	return procfs.StatusField(b, field)
-}
-
-// isSnapshot reports whether the process is the copy of a running one. corepipe traces it until it
-// has ended. Another tracer can have the same name, but hides only a crash of its own pod.
-func (p *Process) isSnapshot() bool {
-	tracer := p.status("TracerPid")
-	if len(tracer) != 1 || tracer[0] == "0" {
-		return false
-	}
-	program, _ := os.Readlink("/proc/" + tracer[0] + "/exe")
-	return strings.HasPrefix(path.Base(program), "corepipe")
-}
-
-// Describe adds the information of /proc to m. It does not change what m contains from the kernel,
-// except for snapshots. Values that cannot be read stay empty. Describe returns an error that wraps
-// ErrGone if the values may belong to another process. Verified must then stay false.
-//
-// The process of a snapshot is the copy. Some of its values, such as oom_score_adj, differ from
-// those of the original; see package snapshot.
-func (p *Process) Describe(m *spool.Meta) error {
-	if m.Comm == "" {
-		comm, _ := p.Read("comm", 64)
-		m.Comm = strings.TrimSuffix(string(comm), "\n")
-	}
-	if m.CoreLimit == 0 {
-		m.CoreLimit = p.coreLimit()
-	}
-	m.StartTime, _ = p.readStartTime()
-	m.Exe, _ = p.link("exe")
-	m.Exe = strings.TrimSuffix(m.Exe, " (deleted)") // a program can be replaced while it runs
-	cgroup, err := p.Read("cgroup", 8<<10)
-	m.Cgroup = string(cgroup)
-	if m.PID == 0 {
-		m.PID = p.namespacePID()
-	}
-	// The original can crash while corepipe still traces it. Signal is 0 if it is unknown.
-	m.Snapshot = (m.Signal == 0 || m.Signal == int32(unix.SIGABRT)) && p.isSnapshot()
-	if m.Snapshot {
-		m.Signal = 0
-	}
-	if err := p.Verify(); err != nil {
-		return err
-	}
-	if err != nil || m.StartTime == 0 {
-		return fmt.Errorf("%w: its cgroup or start time cannot be read", ErrGone)
-	}
-	return nil
 }
