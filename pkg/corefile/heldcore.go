@@ -47,6 +47,10 @@ func OpenHeldCore(core io.ReaderAt, size int64, process HeldProcess) (*HeldCore,
 // Read reads at most len(b) bytes from an offset of the core on, and returns their number. They are
 // the bytes that the kernel writes; see dump_user_range in fs/coredump.c. Read returns 0 if only
 // the kernel can read the next byte.
+//
+// The exception is [vvar], where the kernel keeps its clock and the state of its random numbers for
+// the vDSO. Linux 6.18 writes zeros for it, and 7.3 the current values. Read returns zeros for the
+// pages that the process has not used, because only the kernel can load them.
 func (h *HeldCore) Read(b []byte, off int64) int {
 	i, found := slices.BinarySearchFunc(h.memory, off, func(s Segment, off int64) int { return cmp.Compare(s.Offset, off) })
 	if !found {
@@ -71,9 +75,9 @@ func (h *HeldCore) Read(b []byte, off int64) int {
 			return n
 		}
 	}
-	// The kernel writes zeros for pages that it cannot read either, such as guard pages and those
-	// of the vDSO with the time. Some kernels have a readable page for vsyscalls outside of the
-	// memory of the process; see vsyscall in Documentation/admin-guide/kernel-parameters.txt.
+	// The kernel writes zeros for pages that it cannot read either, such as guard pages. Some
+	// kernels have a readable page for vsyscalls outside of the memory of the process; see vsyscall
+	// in Documentation/admin-guide/kernel-parameters.txt.
 	if zeros == 0 || address > math.MaxInt64 && s.Flags&elf.PF_R != 0 || h.process.Killed() {
 		return 0
 	}

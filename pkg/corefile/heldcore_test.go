@@ -8,8 +8,10 @@ import (
 	"debug/elf"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"testing"
 
 	"example.io/coredump/pkg/corefile"
@@ -39,12 +41,17 @@ func TestHeldCoreHasTheBytesOfTheKernel(t *testing.T) {
 		got := map[int64][]byte{} // by offset
 		read := 0
 		total := int64(0)
+		vvar := vvarAddress(t, h.PID)
 		for _, s := range core.Segments() {
 			total += s.Size
 			for off := s.Offset; off < s.Offset+s.Size; {
 				b := make([]byte, 100_000)
 				n := held.Read(b, off)
-				got[off] = b[:n]
+				if s.Start != vvar {
+					got[off] = b[:n]
+				} else if n == 0 {
+					t.Errorf("the data of the vDSO at offset %#x is not read", off)
+				}
 				read += n
 				off += int64(max(n, os.Getpagesize()))
 			}
@@ -63,6 +70,17 @@ func TestHeldCoreHasTheBytesOfTheKernel(t *testing.T) {
 			t.Errorf("only %d of %d bytes are from the memory", read, total)
 		}
 	}
+}
+
+// vvarAddress returns the address of the data of the vDSO, which can differ; see HeldCore.Read.
+func vvarAddress(t *testing.T, pid int) uint64 {
+	t.Helper()
+	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
+	must(t, err)
+	var address uint64
+	_, err = fmt.Sscanf(string(regexp.MustCompile(`.* \[vvar\]`).Find(maps)), "%x-", &address)
+	must(t, err)
+	return address
 }
 
 // unreadable fails the test when it is read.
