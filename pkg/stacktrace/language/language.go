@@ -5,9 +5,10 @@
 //
 // To support another language with functions that are not in the symbols of files:
 //
-//   - Write a package with a Language, and test it with package languagetest.
-//   - Add it to the list in tracer.go of package tracer.
-//   - Add its name to stacktrace.Language (report.go).
+//   - Write a package with a Language, like pkg/stacktrace/python, and test it with package
+//     languagetest. hack/install-deps.sh installs the runtimes for the tests.
+//   - Add it to the list in pkg/stacktrace/tracer/tracer.go.
+//   - Add its name to Language in pkg/stacktrace/report.go.
 //   - Add it to the table and the patterns in pkg/crash/language.go. They determine the groups of
 //     crashes, so they cannot change later.
 //   - In test/e2e, add a program to languages_test.go, and its stack to stacks_test.go.

@@ -10,6 +10,8 @@
 //     others, see package file.
 //   - Read credentials from files that environment variables name. For all drivers, the manifests
 //     mount a Secret at /etc/coredump/s3.
+//   - If the store uses a port other than 443, accept it in the parameter endpoint, or describe the
+//     value networkPolicy.egressPorts of the Helm chart.
 //   - Test it with storagetest.Run, and with RunFaults, RunProxyResponses and RunPresign if it has
 //     an HTTP API, as gcs/gcs_test.go does. hack/build-tools.sh installs emulators, and
 //     hack/test-env.sh passes them to the tests.
