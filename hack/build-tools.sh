@@ -46,11 +46,13 @@ build() {
   echo "$dest"
 }
 
-# compile OUTPUT PACKAGE [LDFLAGS]: builds a static program. The tags are those of the project's own
-# programs, so that common packages are compiled only once.
+# compile OUTPUT PACKAGE [LDFLAGS]: builds a static program. The flags are those of the Makefile,
+# so that common packages are compiled only once. Without inlining, the largest programs compile in
+# two thirds of the time. The stores and etcd keep it, because benchmarks measure them.
 compile() {
   echo "Compiling ${1##*/}" >&2
-  CGO_ENABLED=0 go build -trimpath -tags grpcnotrace -ldflags "-s -w ${3:-}" -o "$1" "$2"
+  local large=(-gcflags={k8s.io/client-go,k8s.io/kubernetes,k8s.io/kubectl,helm.sh,github.com/containerd/containerd,github.com/go-delve}/...=-l)
+  GOGC=400 GOMEMLIMIT=2GiB CGO_ENABLED=0 go build -trimpath -tags grpcnotrace "${large[@]}" -ldflags "-s -w ${3:-}" -o "$1" "$2"
 }
 
 # kubernetes DESTINATION PROGRAM...: compiles programs of Kubernetes.
