@@ -19,7 +19,6 @@ export GOFLAGS := $(strip $(filter-out $(BUILDFLAGS) -tags=%,$(shell go env GOFL
 # With these settings of the garbage collector, compilers and linters need a fifth less CPU time.
 # Tests run without them, because some measure the memory of the programs.
 FAST := GOGC=400 GOMEMLIMIT=2GiB
-TEST := $(FAST) go test -exec 'env -u GOGC -u GOMEMLIMIT' -vet=off
 
 # hack/verify-<check>.sh reports problems, and hack/update-<check>.sh repairs them. Quick
 # checks come first.
@@ -71,18 +70,18 @@ test-packages:
 
 .PHONY: test-unit
 test-unit: install-deps ## Run unit tests. PKG=./pkg/tarball selects packages.
-	@. hack/test-env.sh stores runtimes; $(TEST) -p 2 -timeout 20m $(or $(PKG),./...)
+	@. hack/test-env.sh stores runtimes; go test -vet=off -p 2 -timeout 20m $(or $(PKG),./...)
 
 # The packages below pkg that start goroutines. pkg/apiserver only runs others, for minutes.
 CONCURRENT = $(sort $(dir $(shell grep -rlE '^\s+go |\.Go.func' ./pkg --include=*.go --exclude=*_test.go --exclude-dir={testdata,generated,apiserver})))
 
 .PHONY: test-race
 test-race: install-deps ## Run unit tests of concurrent code with the race detector. PKG selects packages.
-	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 GOFLAGS='$(filter-out -trimpath -tags=%,$(GOFLAGS))' $(TEST) -race -p 2 -timeout 20m $(or $(PKG),$(CONCURRENT))
+	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 GOFLAGS='$(filter-out -trimpath -tags=%,$(GOFLAGS))' go test -race -vet=off -p 2 -timeout 20m $(or $(PKG),$(CONCURRENT))
 
 .PHONY: test-integration
 test-integration: install-deps build ## Test the programs with a Kubernetes control plane and an S3 server.
-	@. hack/test-env.sh; $(TEST) -tags grpcnotrace,integration -count=1 -timeout 30m ./test/integration/...
+	@. hack/test-env.sh; go test -tags grpcnotrace,integration -vet=off -count=1 -timeout 30m ./test/integration/...
 
 # If the e2e tests cannot run, they are skipped. With COREDUMP_E2E=required, the default for root in
 # CI, they fail.
@@ -94,7 +93,7 @@ test-e2e: e2e
 .PHONY: e2e
 e2e: build ## Test the programs on a node with crashing pods. Needs root. E2E=NAME selects tests.
 	@hack/install-deps.sh test node
-	@. hack/test-env.sh node runtimes; $(TEST) -tags grpcnotrace,e2e -count=1 -timeout 30m -v -run='$(E2E)' ./test/e2e
+	@. hack/test-env.sh node runtimes; go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 30m -v -run='$(E2E)' ./test/e2e
 
 .PHONY: fuzz
 fuzz: ## Run each fuzz test for FUZZTIME (default 30s).
