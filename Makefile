@@ -16,7 +16,7 @@ export CGO_ENABLED := 0
 BUILDFLAGS := -trimpath -tags=grpcnotrace -gcflags=k8s.io/client-go/...=-l
 export GOFLAGS := $(strip $(filter-out $(BUILDFLAGS) -tags=%,$(shell go env GOFLAGS)) $(BUILDFLAGS))
 
-# With these settings of the garbage collector, compilers and linters need a fifth less CPU time.
+# With these settings of the garbage collector, compilers and linters trade memory for CPU time.
 # Tests run without them, because some measure the memory of the programs.
 FAST := GOGC=400 GOMEMLIMIT=2GiB
 

@@ -47,8 +47,8 @@ build() {
 }
 
 # compile OUTPUT PACKAGE [LDFLAGS]: builds a static program. The flags are those of the Makefile,
-# so that common packages are compiled only once. Without inlining, the largest programs compile in
-# two thirds of the time. The stores and etcd keep it, because benchmarks measure them.
+# so that common packages are compiled only once. The largest programs compile faster without
+# inlining. The stores and etcd keep it, because benchmarks measure them.
 compile() {
   echo "Compiling ${1##*/}" >&2
   local large=(-gcflags={k8s.io/client-go,k8s.io/kubernetes,k8s.io/kubectl,helm.sh,github.com/containerd/containerd,github.com/go-delve}/...=-l)
