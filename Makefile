@@ -9,16 +9,19 @@ BIN := $(CURDIR)/_output/bin
 VERSION ?= $(shell hack/version.sh)
 LDFLAGS := -s -w -X k8s.io/component-base/version.gitVersion=$(VERSION) -X example.io/coredump/pkg/version.version=$(VERSION)
 
-# Checks, programs and tests use the same compiler flags and grpcnotrace, so that they share the
-# build cache; so does hack/build-tools.sh. Only the race detector needs other flags. client-go is a
-# third of the compiled code, and waits for the network, so its calls are not inlined.
+# Checks, programs and tests use the same flags, so that they share the build cache; so does
+# hack/build-tools.sh. grpcnotrace removes the traces of gRPC, and a third of the size of each
+# program: they use html/template, which prevents the linker from removing unused methods.
 export CGO_ENABLED := 0
-BUILDFLAGS := -trimpath -tags=grpcnotrace -gcflags=k8s.io/client-go/...=-l
+BUILDFLAGS := -trimpath -tags=grpcnotrace
+# The linker discards debug information, so dependencies are compiled without it. Tests debug the
+# standard library, the project and single files. client-go waits for the network, so its calls are
+# not inlined.
+BUILDFLAGS += -gcflags=all=-dwarf=false -gcflags=std= -gcflags=work= -gcflags=
+BUILDFLAGS += '-gcflags=k8s.io/client-go/...=-l -dwarf=false'
+# Compilers and linters trade memory for CPU time. Tests do not, because some measure memory.
+BUILDFLAGS += '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'
 export GOFLAGS := $(strip $(filter-out $(BUILDFLAGS) -tags=%,$(shell go env GOFLAGS)) $(BUILDFLAGS))
-
-# With these settings of the garbage collector, compilers and linters trade memory for CPU time.
-# Tests run without them, because some measure the memory of the programs.
-FAST := GOGC=400 GOMEMLIMIT=2GiB
 
 # hack/verify-<check>.sh reports problems, and hack/update-<check>.sh repairs them. Quick
 # checks come first.
@@ -31,12 +34,10 @@ help: ## Print this help.
 	@awk 'BEGIN {FS = ":.*## "} /^##@/ {printf "\n%s\n", substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 	@printf '\nSingle checks: make verify-CHECK or make update-CHECK, where CHECK is one of\n$(CHECKS)\n'
 
-# grpcnotrace removes the traces of gRPC, and a third of the size of each program. They use
-# html/template, which prevents the linker from removing unused methods.
 .PHONY: build
 build: ## Build static programs in _output/bin.
 	@mkdir -p $(BIN)
-	$(FAST) go build -ldflags '$(LDFLAGS)' -o $(BIN)/ $(PROGRAMS:%=./cmd/%)
+	go build -ldflags '$(LDFLAGS)' -o $(BIN)/ $(PROGRAMS:%=./cmd/%)
 
 .PHONY: images
 images: ## Write container images to _output/images. ARCH=amd64 selects one architecture.
@@ -56,12 +57,13 @@ clean: ## Remove _output. The cache of hack/build-tools.sh remains.
 
 ##@ Tests
 
-# The tests with a cluster mostly wait, so the others run beside them. The end-to-end tests run
-# alone, because they change core_pattern, as unit tests do. make verify checks all packages, so the
-# tests run without vet, which would analyze all dependencies again.
+# The end-to-end tests run alone, because they change core_pattern, as unit tests do. They run
+# first, so that CI can compile the others while they wait. The integration tests also mostly wait.
+# make verify checks all packages, so the tests run without vet, which would analyze all
+# dependencies again.
 .PHONY: test
 test: install-deps build ## Run all tests. Installs missing dependencies.
-	@failed=0; $(MAKE) --jobs=2 --keep-going test-integration test-packages || failed=1; $(MAKE) test-e2e && exit $$failed
+	@failed=0; $(MAKE) test-e2e || failed=1; $(MAKE) --jobs=2 --keep-going test-integration test-packages && exit $$failed
 
 # Runs each unit test once: with the race detector if the package starts goroutines.
 .PHONY: test-packages
@@ -75,9 +77,19 @@ test-unit: install-deps ## Run unit tests. PKG=./pkg/tarball selects packages.
 # The packages below pkg that start goroutines. pkg/apiserver only runs others, for minutes.
 CONCURRENT = $(sort $(dir $(shell grep -rlE '^\s+go |\.Go.func' ./pkg --include=*.go --exclude=*_test.go --exclude-dir={testdata,generated,apiserver})))
 
+# The race detector needs all packages compiled again. It watches the project and the standard
+# library. Other packages compile faster without it, and all but the compressors without
+# optimization, which also lets the detector see their atomic operations.
+RACE := -race -gcflags='all=-race=false -N -l -dwarf=false' -gcflags={std,work}=-dwarf=false \
+	-gcflags='github.com/klauspost/...=-race=false -dwarf=false'
+
+.PHONY: compile-race
+compile-race: install-deps
+	@CGO_ENABLED=1 go list $(RACE) -test -export $(CONCURRENT) >/dev/null
+
 .PHONY: test-race
 test-race: install-deps ## Run unit tests of concurrent code with the race detector. PKG selects packages.
-	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 GOFLAGS='$(filter-out -trimpath -tags=%,$(GOFLAGS))' go test -race -vet=off -p 2 -timeout 20m $(or $(PKG),$(CONCURRENT))
+	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 go test $(RACE) -vet=off -p 2 -timeout 20m $(or $(PKG),$(CONCURRENT))
 
 .PHONY: test-integration
 test-integration: install-deps build ## Test the programs with a Kubernetes control plane and an S3 server.
@@ -115,7 +127,7 @@ update: $(patsubst hack/%.sh,%,$(wildcard hack/update-*.sh)) ## Repair formattin
 
 verify-%: hack/verify-%.sh
 	@echo "verify $*"
-	@MAKEFLAGS= $(FAST) $<
+	@MAKEFLAGS= $<
 
 update-%: hack/update-%.sh
 	@echo "update $*"

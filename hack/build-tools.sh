@@ -37,6 +37,7 @@ build() {
   if [ ! -d "$dest" ]; then
     tmp=$(mktemp -d "$cache/.$name.XXXXXX")
     trap 'rm -rf "$tmp"' EXIT
+    echo "Preparing $name" >&2
     (cd "$module" && "build_$name" "$tmp")
     chmod 755 "$tmp"
     mv -T "$tmp" "$dest"
@@ -46,27 +47,29 @@ build() {
   echo "$dest"
 }
 
-# compile OUTPUT PACKAGE [LDFLAGS]: builds a static program. The flags are those of the Makefile,
-# so that common packages are compiled only once. The largest programs compile faster without
-# inlining. The stores and etcd keep it, because benchmarks measure them.
+# compile OUTPUT [FLAG...] PACKAGE...: builds static programs. The modules of the project get the
+# flags of the Makefile, so that they are compiled only once. All others compile much faster without
+# optimization. The S3 server and etcd keep it, because benchmarks measure them.
 compile() {
-  echo "Compiling ${1##*/}" >&2
-  local large=(-gcflags={k8s.io/client-go,k8s.io/kubernetes,k8s.io/kubectl,helm.sh,github.com/containerd/containerd,github.com/go-delve}/...=-l)
-  GOGC=400 GOMEMLIMIT=2GiB CGO_ENABLED=0 go build -trimpath -tags grpcnotrace "${large[@]}" -ldflags "-s -w ${3:-}" -o "$1" "$2"
+  local output=$1 flags=(-gcflags={'all=-N -l -dwarf=false',std=}) module
+  shift
+  for module in $(grep -oE '\S+ v[0-9]\S*' go.mod | grep -Fwof - "$here/../go.mod" | cut -d' ' -f1) \
+    go.etcd.io github.com/{versity,gofiber,valyala}; do
+    flags+=(-gcflags="$module/...=-dwarf=false")
+  done
+  GOGC=400 GOMEMLIMIT=2GiB CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace "${flags[@]}" \
+    -gcflags='k8s.io/client-go/...=-l -dwarf=false' -ldflags='-s -w' -o "$output" "$@"
 }
 
 # kubernetes DESTINATION PROGRAM...: compiles programs of Kubernetes.
 kubernetes() {
-  local dest=$1 v="k8s.io/component-base/version" version minor name
+  local dest=$1 v="k8s.io/component-base/version" version minor
   shift
   version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
   minor=$(cut -d. -f2 <<<"$version")
-  for name in "$@"; do
-    # Without these flags, kube-apiserver reports v0.0.0, which breaks clients that compare
-    # versions.
-    compile "$dest/$name" "k8s.io/kubernetes/cmd/$name" \
-      "-X $v.gitVersion=$version -X $v.gitMajor=1 -X $v.gitMinor=$minor -X $v.gitTreeState=clean"
-  done
+  # Without these flags, kube-apiserver reports v0.0.0, which breaks clients that compare versions.
+  compile "$dest/" -ldflags="-s -w -X $v.gitVersion=$version -X $v.gitMajor=1 -X $v.gitMinor=$minor -X $v.gitTreeState=clean" \
+    "${@/#/k8s.io/kubernetes/cmd/}"
 }
 
 # download DESTINATION: downloads the release for this platform that the file releases lists with
@@ -90,36 +93,30 @@ build_controlplane() {
   compile "$1/etcd" go.etcd.io/etcd/server/v3
 }
 
+# The tests use these programs. They download only from the Go proxy.
 build_controllers() {
-  local controlplane
-  controlplane=$(build controlplane kubernetes)
-  cp -l "$controlplane"/* "$1"
-  kubernetes "$1" kube-controller-manager
+  kubernetes "$1" kubectl kube-apiserver kube-controller-manager
+  compile "$1/etcd" go.etcd.io/etcd/server/v3
 }
 
 build_node() {
   kubernetes "$1" kube-scheduler kubelet
 }
 
+# The tags remove plugins that the tests do not use.
 build_containerd() {
-  local name
-  for name in containerd containerd-shim-runc-v2 ctr; do
-    compile "$1/$name" "github.com/containerd/containerd/v2/cmd/$name"
-  done
+  compile "$1/" -tags=grpcnotrace,no_btrfs,no_devmapper,no_zfs,no_tracing \
+    github.com/containerd/containerd/v2/cmd/{ctr,containerd-shim-runc-v2,containerd}
 }
 
 # runc contains C code. kubelet sets a seccomp profile for each sandbox, which requires libseccomp.
 build_runc() {
-  echo "Compiling runc" >&2
-  CGO_ENABLED=1 go build -trimpath -tags 'seccomp netgo osusergo' -ldflags '-s -w -linkmode external -extldflags "-static"' \
-    -o "$1/runc" github.com/opencontainers/runc
+  CGO_ENABLED=1 go build -trimpath -tags 'seccomp netgo osusergo' -gcflags={'all=-N -l -dwarf=false',std=} \
+    -ldflags '-s -w -linkmode external -extldflags "-static"' -o "$1/runc" github.com/opencontainers/runc
 }
 
 build_cni() {
-  local plugin
-  for plugin in main/bridge main/loopback ipam/host-local; do
-    compile "$1/${plugin#*/}" "github.com/containernetworking/plugins/plugins/$plugin"
-  done
+  compile "$1/" github.com/containernetworking/plugins/plugins/{main/bridge,main/loopback,ipam/host-local}
 }
 
 build_s3server() {
@@ -134,8 +131,9 @@ build_delve() {
   compile "$1/dlv" github.com/go-delve/delve/cmd/dlv
 }
 
+# The tag removes the client of xDS, which is larger than the server.
 build_gcsserver() {
-  compile "$1/fake-gcs-server" github.com/fsouza/fake-gcs-server
+  compile "$1/fake-gcs-server" -tags=grpcnotrace,disable_grpc_modules github.com/fsouza/fake-gcs-server
 }
 
 build_minio() {

@@ -2,6 +2,7 @@
 # Generates deepcopy functions, OpenAPI definitions and the typed client from pkg/apis.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+export GOGC=400 # the generators trade memory for CPU time
 codegen=$(go list -m -f '{{.Dir}}' k8s.io/code-generator)
 # The generators are built from the module cache, with the versions of their own go.mod.
 # shellcheck source=/dev/null
