@@ -23,6 +23,7 @@ func (n *Node) LoadImage(ctx context.Context, name string, i image.Image) error 
 	if slices.Contains(n.images, name) {
 		return nil
 	}
+	i.Uncompressed = true
 	archive := n.Cluster.file("image.tar")
 	defer os.Remove(archive)
 	tag, err := reference.NewTag(name)

@@ -8,6 +8,7 @@ package image
 import (
 	"archive/tar"
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"io"
 	"maps"
@@ -42,6 +43,8 @@ type Image struct {
 	Created      time.Time
 	// SBOM is the bill of materials, if any.
 	SBOM *spdx.Document
+	// Uncompressed saves time if the image does not leave this machine.
+	Uncompressed bool
 }
 
 func (i Image) platform() *v1.Platform {
@@ -57,7 +60,12 @@ func (i Image) build() (v1.Image, error) {
 		return nil, err
 	}
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(files)), nil }
-	layer, err := tarball.LayerFromOpener(open, tarball.WithCompressedCaching, tarball.WithMediaType(types.OCILayer))
+	level := gzip.BestSpeed
+	if i.Uncompressed {
+		level = gzip.NoCompression
+	}
+	layer, err := tarball.LayerFromOpener(open, tarball.WithCompressionLevel(level), tarball.WithCompressedCaching,
+		tarball.WithMediaType(types.OCILayer))
 	if err != nil {
 		return nil, err
 	}
