@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -128,27 +127,9 @@ func TestProgramWith32BitsIsRefused(t *testing.T) {
 	if runtime.GOARCH != "amd64" {
 		t.Skip("only amd64 runs programs of another architecture")
 	}
-	const source = `package main
-
-import "fmt"
-
-func main() {
-	for answer := "ready"; ; answer = "running" {
-		fmt.Println(answer)
-		if _, err := fmt.Scanln(); err != nil && err.Error() == "EOF" {
-			return
-		}
-	}
-}`
-	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "main.go"), []byte(source), 0o600))
-	build := exec.Command("go", "build", "-o", "program", "main.go")
-	build.Dir = dir
-	build.Env = append(os.Environ(), "GOARCH=386", "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	p := start(t, filepath.Join(dir, "program"))
+	program := filepath.Join(t.TempDir(), "program")
+	stacktest.Run(t, "gcc", "-m32", "-static", "-nostdlib", "-fno-pic", "-fno-stack-protector", "-o", program, "testdata/i386.c")
+	p := start(t, program)
 	refuse(t, p.Process.Pid, limits, ErrUnsupported, "a 32-bit process")
 	p.running(t)
 }
