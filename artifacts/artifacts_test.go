@@ -33,6 +33,7 @@ var overlays = []string{"overlays/self-signed", "overlays/cert-manager"}
 var programs = []string{"nodehandler", "apiserver", "gc"}
 
 func TestOverlays(t *testing.T) {
+	t.Parallel()
 	for _, overlay := range overlays {
 		t.Run(overlay, func(t *testing.T) {
 			all := build(t, overlay)
@@ -47,6 +48,7 @@ func TestOverlays(t *testing.T) {
 }
 
 func TestSharedDirectoryIsReadOnlyForAPIServer(t *testing.T) {
+	t.Parallel()
 	all := build(t, "overlays/self-signed", "file-store")
 	for _, p := range programs {
 		spec := pod(t, all, p).Spec

@@ -18,6 +18,7 @@ import (
 )
 
 func TestAPIServiceVerifiesTheServingCertificate(t *testing.T) {
+	t.Parallel()
 	const name = "coredump-apiserver.coredump-system.svc"
 	t.Run("self-signed", func(t *testing.T) {
 		all := build(t, "overlays/self-signed")
@@ -67,6 +68,7 @@ func TestAPIServiceVerifiesTheServingCertificate(t *testing.T) {
 }
 
 func TestMakeCertsKeepsTheAuthority(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	read := func(name string) string {
 		data, err := os.ReadFile(filepath.Join(dir, name))

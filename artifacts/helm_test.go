@@ -50,12 +50,14 @@ func render(t *testing.T, args ...string) objects {
 }
 
 func TestChartPassesLint(t *testing.T) {
+	t.Parallel()
 	if out, err := helm(t, "lint", "--strict", "--set=image.registry=coredump.invalid,store.url=s3://coredumps", chart).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
 
 func TestUninstallSupportsUnusualDirectories(t *testing.T) {
+	t.Parallel()
 	all := render(t, "--show-only=templates/uninstall.yaml", "--set=capture.dumpDir=/core_dumps,capture.hostDir=/a/B_c/coredump")
 	spec := get[*appsv1.DaemonSet](t, all, "coredump-uninstall").Spec.Template.Spec
 	got := mounts(&spec, &spec.InitContainers[0])
@@ -72,6 +74,7 @@ func TestUninstallSupportsUnusualDirectories(t *testing.T) {
 }
 
 func TestChartCanBeInstalledFromRegistry(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
 	t.Cleanup(server.Close)
 	charts := "oci://" + strings.TrimPrefix(server.URL, "http://") + "/charts"
@@ -97,6 +100,7 @@ func TestChartCanBeInstalledFromRegistry(t *testing.T) {
 
 // quickStart.enabled replaces store.url, also when an upgrade sets only the latter.
 func TestNotesNameTheIgnoredStore(t *testing.T) {
+	t.Parallel()
 	out, err := helm(t, "install", "coredump", chart, "--dry-run=client",
 		"--set=image.registry=coredump.invalid,quickStart.enabled=true,store.url=s3://coredumps").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "coredump-quick-start, not in s3://coredumps.") {
@@ -105,6 +109,7 @@ func TestNotesNameTheIgnoredStore(t *testing.T) {
 }
 
 func TestChartRejectsInvalidValues(t *testing.T) {
+	t.Parallel()
 	missing := map[string]string{
 		"image.registry=coredump.invalid": "store.url is required, such as s3://",
 		"store.url=s3://coredumps":        "image.registry is required: the REGISTRY of \"make push\"",
@@ -160,6 +165,7 @@ func TestChartMountsOwnSecrets(t *testing.T) {
 
 // Helm reads the numbers in values files as floating-point numbers.
 func TestChartKeepsNumbersInEnvironment(t *testing.T) {
+	t.Parallel()
 	env := pod(t, render(t, `--set-json=gc.env={"LIMIT":10000000,"DEBUG":true}`), "gc").Spec.Containers[0].Env
 	for _, want := range []corev1.EnvVar{{Name: "LIMIT", Value: "10000000"}, {Name: "DEBUG", Value: "true"}} {
 		if !slices.Contains(env, want) {
@@ -169,6 +175,7 @@ func TestChartKeepsNumbersInEnvironment(t *testing.T) {
 }
 
 func TestChartAllowsConnectionsToStore(t *testing.T) {
+	t.Parallel()
 	for values, port := range map[string]int32{
 		"store.url=s3://coredumps?endpoint=https://minio.example.com:9000&path-style=true": 9000,
 		"quickStart.enabled=true": 7070,
@@ -181,6 +188,7 @@ func TestChartAllowsConnectionsToStore(t *testing.T) {
 }
 
 func TestChartPinsImages(t *testing.T) {
+	t.Parallel()
 	digest := "sha256:" + strings.Repeat("0a", 32)
 	all := render(t, "--set=image.registry=registry.example.com/x,image.tag=v2,image.digests.gc="+digest)
 	for program, want := range map[string]string{"gc": "registry.example.com/x/gc:v2@" + digest, "apiserver": "registry.example.com/x/apiserver:v2"} {
@@ -192,6 +200,7 @@ func TestChartPinsImages(t *testing.T) {
 
 // TestChartCanBeADependency enables and disables the chart with a value of a parent chart.
 func TestChartCanBeADependency(t *testing.T) {
+	t.Parallel()
 	parent := t.TempDir()
 	if err := os.CopyFS(filepath.Join(parent, "charts/coredump"), os.DirFS(chart)); err != nil {
 		t.Fatal(err)
@@ -213,6 +222,7 @@ func TestChartCanBeADependency(t *testing.T) {
 
 // Upgrades with --reuse-values keep the default of earlier versions, which anybody can register.
 func TestChartNeverUsesTheEarlierDefaultRegistry(t *testing.T) {
+	t.Parallel()
 	for _, obj := range render(t, "--set=image.registry=registry.example.io/coredump") {
 		text, err := json.Marshal(obj)
 		if err != nil {

@@ -45,7 +45,7 @@ func buildWith(t *testing.T, lines, dir string, components ...string) objects {
 	t.Helper()
 	assets := os.Getenv("COREDUMP_CONTROLPLANE")
 	if assets == "" {
-		required.Missing(t, `no kubectl; run with COREDUMP_CONTROLPLANE="$(hack/build-tools.sh controlplane)"`)
+		required.Missing(t, `no kubectl; run with COREDUMP_CONTROLPLANE="$(hack/build-tools.sh controllers)"`)
 	}
 	work := t.TempDir()
 	if err := os.CopyFS(work, os.DirFS(".")); err != nil {

@@ -147,6 +147,7 @@ func TestNodeComponents(t *testing.T) {
 }
 
 func TestChartMovesCorepipe(t *testing.T) {
+	t.Parallel()
 	const dir = "/home/kubernetes/bin/coredump"
 	spec := pod(t, render(t, "--set=capture.hostDir="+dir), "nodehandler").Spec
 	got := mounts(&spec, &spec.Containers[0])
@@ -159,6 +160,7 @@ func TestChartMovesCorepipe(t *testing.T) {
 }
 
 func TestDocumentedNodeConfigurationMatchesTheManifests(t *testing.T) {
+	t.Parallel()
 	document, err := os.ReadFile("../docs/nodes.md")
 	if err != nil {
 		t.Fatal(err)
@@ -182,6 +184,7 @@ func TestDocumentedNodeConfigurationMatchesTheManifests(t *testing.T) {
 
 // A directory can only be removed if its parent is mounted.
 func TestUninstallMountsTheParentsOfAllDirectories(t *testing.T) {
+	t.Parallel()
 	spec := get[*appsv1.DaemonSet](t, build(t, "uninstall"), "coredump-uninstall").Spec.Template.Spec
 	work := spec.InitContainers[0]
 	wait := spec.Containers[0]

@@ -20,6 +20,7 @@ import (
 // The default AppArmor profile denies access to the namespaces of the host. kube-apiserver rejects
 // manifests with fields that it does not know.
 func TestSocketModeRunsWithoutAppArmorProfile(t *testing.T) {
+	t.Parallel()
 	const annotation = "container.apparmor.security.beta.kubernetes.io/nodehandler"
 	for _, tc := range []struct {
 		version, mode     string
@@ -46,6 +47,7 @@ func TestSocketModeRunsWithoutAppArmorProfile(t *testing.T) {
 
 // With minAvailable, "kubectl drain" would wait forever for the only pod.
 func TestSinglePodOfAPIServerCanBeEvicted(t *testing.T) {
+	t.Parallel()
 	for version, want := range map[string]policyv1.UnhealthyPodEvictionPolicyType{oldest: "", "1.27.3-gke.100": policyv1.AlwaysAllow} {
 		budget := get[*policyv1.PodDisruptionBudget](t, render(t, "--kube-version="+version, "--set=apiserver.replicas=1"), "coredump-apiserver").Spec
 		if budget.MinAvailable != nil || budget.MaxUnavailable == nil || budget.MaxUnavailable.IntValue() != 1 {
@@ -59,6 +61,7 @@ func TestSinglePodOfAPIServerCanBeEvicted(t *testing.T) {
 
 // On EKS with Calico or Cilium, kube-apiserver reaches only the addresses of the nodes.
 func TestAPIServerCanUseTheNetworkOfTheNode(t *testing.T) {
+	t.Parallel()
 	all := render(t, "--set=apiserver.hostNetwork=true")
 	spec := pod(t, all, "apiserver").Spec
 	if !spec.HostNetwork || spec.DNSPolicy != corev1.DNSClusterFirstWithHostNet {
@@ -72,6 +75,7 @@ func TestAPIServerCanUseTheNetworkOfTheNode(t *testing.T) {
 
 // The Prometheus Operator of OpenShift rejects endpoints that read files of Prometheus.
 func TestServiceMonitorReadsNoFiles(t *testing.T) {
+	t.Parallel()
 	all := render(t, "--set=monitoring.prometheusOperator=true")
 	i := slices.IndexFunc(all, func(o runtime.Object) bool { return o.GetObjectKind().GroupVersionKind().Kind == "ServiceMonitor" })
 	text, err := json.Marshal(all[i])

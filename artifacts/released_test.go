@@ -22,6 +22,7 @@ import (
 // TestNamesInManifestsOfReleasesRemain checks the names to which the patches of users refer:
 // objects, containers, volumes and components.
 func TestNamesInManifestsOfReleasesRemain(t *testing.T) {
+	t.Parallel()
 	var names []string
 	for _, o := range build(t, "overlays/self-signed") {
 		accessor, err := meta.Accessor(o)
@@ -68,6 +69,7 @@ func podSpec(o runtime.Object) corev1.PodSpec {
 // TestChartAcceptsValuesOfReleases renders the chart with the complete values.yaml of each release,
 // as users do who copied and changed it.
 func TestChartAcceptsValuesOfReleases(t *testing.T) {
+	t.Parallel()
 	if dir := released.Recording(); dir != "" {
 		data, err := os.ReadFile(filepath.Join(chart, "values.yaml"))
 		if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "values.yaml"), data, 0o644)); err != nil {

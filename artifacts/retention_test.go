@@ -31,6 +31,7 @@ func gcPolicy(t *testing.T, namespaces string) string {
 
 // Helm replaces names without quotes before it renders the chart.
 func TestRetentionOfNamespaceAppliesToNameAsWritten(t *testing.T) {
+	t.Parallel()
 	policy := gcPolicy(t, `{shop: {}, "no": {}, "1e3": {}, 2026-12-23: {}, _unknown: {}, '"1000"': {}, '"true"': {}}`)
 	for _, name := range []string{"shop", `"no"`, `"1e3"`, `"2026-12-23"`, "_unknown", `"1000"`, `"true"`} {
 		if !strings.Contains(policy, "  "+name+":") {
@@ -66,6 +67,7 @@ func TestChartRejectsRetentionThatGCRejects(t *testing.T) {
 }
 
 func TestChartAcceptsRetentionOfGC(t *testing.T) {
+	t.Parallel()
 	for _, namespaces := range []string{"{}", "", `{a: {maxAge: 0, maxBytes: 0}, b: {maxAge: 1d12h, maxBytes: 1.5Gi, keepLast: 20},
     c: {maxAge: "0", maxBytes: "0", keepLast: 30, maxPerContainer: 0}, d: {maxAge: 30d}, e: {maxAge: 36h}, f: {maxAge: 2w}, g: {maxAge: 1.5d}, h: {maxAge: 1y}}`} {
 		if got := gcPolicy(t, namespaces); !strings.HasPrefix(got, "namespaces:") {
@@ -79,6 +81,7 @@ func TestChartAcceptsRetentionOfGC(t *testing.T) {
 
 // After an upgrade with --reuse-values, the value is missing, and gc uses its default.
 func TestMaxCrashAgeIsOptional(t *testing.T) {
+	t.Parallel()
 	for value, want := range map[string]string{"0": "--max-crash-age=0", "90d": "--max-crash-age=90d", "null": ""} {
 		all := render(t, "--set=store.url=s3://coredumps,image.registry=registry.example.com,retention.maxCrashAge="+value)
 		got := ""

@@ -113,6 +113,7 @@ func promtool(t *testing.T, args ...string) {
 }
 
 func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
+	t.Parallel()
 	type object = map[string]any
 	test := func(alert string, problem map[string]string) object {
 		metrics := maps.Clone(healthy)

@@ -46,6 +46,7 @@ func TestAnonymousRequestsAreRejected(t *testing.T) {
 
 // All downloads require the permission for the subresource dump.
 func TestPermissions(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	one := shopDumps + "/" + k.Name()
@@ -97,6 +98,7 @@ func TestPermissions(t *testing.T) {
 
 // A namespace was deleted and created again by another tenant.
 func TestDumpsOfAFormerNamespaceAreHidden(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	set := func(uid string) func(*v1alpha1.CoreDump) {
 		return func(d *v1alpha1.CoreDump) { d.Spec.NamespaceUID = uid }
@@ -199,6 +201,7 @@ func TestDumpsOfAFormerNamespaceAreHidden(t *testing.T) {
 }
 
 func TestPermissionForAllNamespacesIsCheckedOnlyIfNecessary(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("shop", "web-0", "app", 1, []byte("mine"))
 	f.allow(reader("dev", "shop")...)
@@ -218,6 +221,7 @@ func TestPermissionForAllNamespacesIsCheckedOnlyIfNecessary(t *testing.T) {
 }
 
 func TestFailedAuthorizationCheckIs503(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	f.kube.PrependReactor("get", "namespaces", func(clienttesting.Action) (bool, runtime.Object, error) {

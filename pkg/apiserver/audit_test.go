@@ -57,6 +57,7 @@ func (l *auditLog) expects(f *fixture, user, subresource string, annotations map
 }
 
 func TestAuditLogContainsDownloads(t *testing.T) {
+	t.Parallel()
 	log := &auditLog{}
 	f := start(t, log.withAudit)
 	f.put("shop", "web-0", "app", 1, []byte("12345"))

@@ -24,6 +24,7 @@ func authority(t *testing.T, name string) []byte {
 }
 
 func TestFrontProxyWithSharedAuthorityIsRejected(t *testing.T) {
+	t.Parallel()
 	cluster := authority(t, "cluster")
 	proxy := authority(t, "proxy")
 	for _, test := range []struct {

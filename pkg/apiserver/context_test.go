@@ -50,6 +50,7 @@ func contextFiles(files map[string]string, minutes int) map[string]string {
 }
 
 func TestArchivesContainCrashContexts(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	for minutes := 1; minutes <= 3; minutes++ {
 		f.crashContext = newContext(t, fmt.Sprintf("line %d\n", minutes))
@@ -80,6 +81,7 @@ func TestArchivesContainCrashContexts(t *testing.T) {
 }
 
 func TestCrashContextRequiresPermissionForDump(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "a password in a log")
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
@@ -94,6 +96,7 @@ func TestCrashContextRequiresPermissionForDump(t *testing.T) {
 
 // The core is not read, so the context is also available if the core is missing.
 func TestContextIsServedWithoutItsCore(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
@@ -120,6 +123,7 @@ func TestContextIsServedWithoutItsCore(t *testing.T) {
 }
 
 func TestCoreIsServedIfItsContextIsDamaged(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		change func(f *fixture, key string)
 		note   string
@@ -189,6 +193,7 @@ func (f *fixture) overwrite(key string, change func([]byte) []byte) {
 }
 
 func TestUnavailableStoreForAContextIs503(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
@@ -223,6 +228,7 @@ func TestContextDeletedDuringADownloadAbortsIt(t *testing.T) {
 
 // The memory for contexts does not depend on the number of dumps.
 func TestFewContextsAreReadConcurrently(t *testing.T) {
+	t.Parallel()
 	var open, maxOpen, total atomic.Int32
 	f := start(t, func(c *Config) {
 		c.Bucket = &contextCounter{Bucket: c.Bucket, open: &open, maxOpen: &maxOpen, total: &total}
@@ -268,6 +274,7 @@ func (r *countedReader) Close() error {
 }
 
 func TestRecordContainsTheListOfContextFiles(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))

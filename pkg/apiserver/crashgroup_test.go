@@ -45,6 +45,7 @@ func (f *fixture) groupOf(user, namespace, workload string) v1alpha1.CrashGroup 
 
 // A cluster can have thousands of namespaces.
 func TestListOfAllGroupsReadsNamespacesOnce(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.record("shop", "web-0", 20, pending)
 	f.record("bank", "web-0", 10, pending)
@@ -58,6 +59,7 @@ func TestListOfAllGroupsReadsNamespacesOnce(t *testing.T) {
 }
 
 func TestGroupsCountCrashesWhateverBecameOfTheirCores(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("shop", "web-0", "app", 50, []byte("core")) // has no crash record
 	f.record("shop", "web-0", 40, v1alpha1.CoreStatus{State: v1alpha1.CoreMissing, Reason: "rate-limit"})
@@ -98,6 +100,7 @@ func TestGroupsCountCrashesWhateverBecameOfTheirCores(t *testing.T) {
 }
 
 func TestGroupsOfAllNamespacesInPages(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	var want []string
 	for _, ns := range []string{"bank", "gone", "shop"} {
@@ -132,6 +135,7 @@ func TestGroupsOfAllNamespacesInPages(t *testing.T) {
 // Groups of an earlier namespace with the same name are hidden from everybody, because they can
 // have the same names as current ones.
 func TestGroupsCountOnlyCrashesOfTheCurrentNamespace(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.allow(grant{"tenant", "list", "crashgroups", "shop", ""}, grant{"tenant", "get", "crashgroups", "shop", ""})
 	f.record("shop", "web-0", 9, pending)
@@ -165,6 +169,7 @@ func TestGroupsCountOnlyCrashesOfTheCurrentNamespace(t *testing.T) {
 
 // Without that time, it would be unknown whether the first crash of a workload is new.
 func TestGroupsSaySinceWhenCrashesAreCounted(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.record("shop", "web-0", 9, pending)
 	first := now.Add(-9 * time.Minute)
@@ -185,6 +190,7 @@ func TestGroupsSaySinceWhenCrashesAreCounted(t *testing.T) {
 // TestGroupsAreNotCountedAgainEachHour: the time can change the claims about versions, but reading
 // all crashes of a large cluster takes minutes.
 func TestGroupsAreNotCountedAgainEachHour(t *testing.T) {
+	t.Parallel()
 	var hours atomic.Int64
 	f := start(t, func(c *Config) {
 		c.RecordCacheSize = 1

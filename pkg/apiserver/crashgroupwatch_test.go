@@ -18,6 +18,7 @@ import (
 )
 
 func TestNewCrashModifiesItsGroup(t *testing.T) {
+	t.Parallel()
 	const selector = "fieldSelector=spec.workload%21%3Dpod%2Fother-0"
 	for _, user := range []string{"admin", "tenant"} {
 		f := start(t)
@@ -38,6 +39,7 @@ func TestNewCrashModifiesItsGroup(t *testing.T) {
 
 // "kubectl get -w" does not list again if its watch cannot begin.
 func TestWatchBeginsWithGroupsThatHaveChangedSinceTheList(t *testing.T) {
+	t.Parallel()
 	for _, options := range []string{"", "?limit=1"} {
 		f := start(t)
 		f.record("shop", "web-0", 90, pending)
@@ -50,6 +52,7 @@ func TestWatchBeginsWithGroupsThatHaveChangedSinceTheList(t *testing.T) {
 
 // The client uses WatchList, or a list and a watch.
 func TestInformersOfGroups(t *testing.T) {
+	t.Parallel()
 	for name, tweak := range map[string]func(*metav1.ListOptions){
 		"WatchList": func(*metav1.ListOptions) {},
 		"List":      withoutWatchList,

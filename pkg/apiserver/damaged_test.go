@@ -18,6 +18,7 @@ import (
 
 // The server caches which contexts are valid.
 func TestDeletedContextDoesNotBlockLaterDownloads(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
@@ -90,6 +91,7 @@ func TestLogNamesDamagedCore(t *testing.T) {
 }
 
 func TestETagChangesWithTheStoredObject(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	core := random(3 << 20)
 	for i, codec := range []string{"", "zst", "gz"} {
@@ -113,6 +115,7 @@ func TestETagChangesWithTheStoredObject(t *testing.T) {
 
 // tar silently truncates a core if its header contains a smaller size.
 func TestRecordWithWrongSizeOfAGzipCore(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	core := compressible(17 << 20)
 	path := func(k storage.Key, format string) string {

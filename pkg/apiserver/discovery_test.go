@@ -14,6 +14,7 @@ import (
 )
 
 func TestDiscovery(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	var got metav1.APIResourceList
 	f.get("admin", api, &got)
@@ -39,6 +40,7 @@ func TestDiscovery(t *testing.T) {
 
 // "kubectl explain" reads the schemas.
 func TestOpenAPIContainsTheTypes(t *testing.T) {
+	t.Parallel()
 	f := start(t, withOpenAPI)
 	for path, parts := range map[string][]string{
 		"/openapi/v3" + api: {"io.example.coredump.v1alpha1.CoreDump",

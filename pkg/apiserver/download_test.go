@@ -54,6 +54,7 @@ func (f *fixture) tar(user, path string, codec storage.Codec, header ...string) 
 }
 
 func TestDownloadInEveryFormat(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	core := strings.Repeat("core ", 100_000)
 	k := f.put("shop", "web-0", "app", 1, []byte(core))
@@ -111,6 +112,7 @@ func TestDownloadInEveryFormat(t *testing.T) {
 }
 
 func TestDownloadOfSelectedDumps(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	uid := func(uid string) func(*v1alpha1.CoreDump) {
 		return func(d *v1alpha1.CoreDump) { d.Spec.PodUID = uid }
@@ -152,6 +154,7 @@ func TestDownloadOfSelectedDumps(t *testing.T) {
 
 // Two pods with the same name can crash in the same second with the same PID.
 func TestNamesInAnArchiveAreUnique(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	for _, uid := range []string{"first", "second"} {
 		f.put("shop", "web-0", "app", 7, []byte(uid), func(d *v1alpha1.CoreDump) { d.Spec.PodUID = uid })

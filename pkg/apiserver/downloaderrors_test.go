@@ -20,6 +20,7 @@ import (
 )
 
 func TestInvalidDownloadsAreRejected(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 60, []byte("core"))
 	f.put("shop", "web-0", "sidecar", 90, []byte("core"),
@@ -86,6 +87,7 @@ func TestInvalidDownloadsAreRejected(t *testing.T) {
 }
 
 func TestInvalidNamesDoNotReachTheStore(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("bank", "web-0", "app", 1, []byte("core"))
 	before := len(f.store.Calls())
@@ -130,6 +132,7 @@ func (f *fixture) tryRaw(path string) (int, http.Header, []byte) {
 }
 
 func TestUnavailableStoreIs503(t *testing.T) {
+	t.Parallel()
 	f := start(t, withOpenAPI)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	unavailable := &storage.Error{Op: "x", Key: "y", Kind: storage.ErrUnavailable,
@@ -151,6 +154,7 @@ func TestUnavailableStoreIs503(t *testing.T) {
 }
 
 func TestStoreThatDeniesAccessIs500(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	f.store.Before = func(storagetest.Op, string) error { return &storage.Error{Op: "x", Key: "y", Kind: storage.ErrDenied} }
@@ -159,6 +163,7 @@ func TestStoreThatDeniesAccessIs500(t *testing.T) {
 }
 
 func TestArchivedCoreIs409(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	body := k.Body(storage.CodecZstd)
@@ -184,6 +189,7 @@ func TestArchivedCoreIs409(t *testing.T) {
 }
 
 func TestDownloadsPerUserAreLimited(t *testing.T) {
+	t.Parallel()
 	f := start(t, func(c *Config) { c.DownloadLimits = inflight.Limits{Total: 3, PerUser: 2} })
 	k := f.put("shop", "web-0", "app", 1, random(large))
 	f.allow(reader("alice", "shop")...)

@@ -55,6 +55,7 @@ func (errReader) Read([]byte) (int, error) { return 0, errors.New("connection br
 
 // The test uses the client of kubectl coredump, with all codecs.
 func TestFetchDownloadsFromTheServer(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	small := make([]byte, 6<<20) // 2 MiB of random data, zeros, and the random data again
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(small[:2<<20])

@@ -42,6 +42,7 @@ func withoutWatchList(o *metav1.ListOptions) {
 
 // The test uses the informers of the generated client, with and without WatchList.
 func TestInformers(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		name  string
 		tweak externalversions.SharedInformerOption

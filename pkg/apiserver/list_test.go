@@ -40,6 +40,7 @@ func putSome(f *fixture) []storage.Key {
 }
 
 func TestGetReturnsTheRecord(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	var d v1alpha1.CoreDump
@@ -58,6 +59,7 @@ func TestGetReturnsTheRecord(t *testing.T) {
 }
 
 func TestGetWithTheNameOfAPodReturnsAHint(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("shop", "checkout", "app", 1, []byte("core"))
 	f.put("shop", "theirs", "app", 2, []byte("core"), func(d *v1alpha1.CoreDump) { d.Spec.NamespaceUID = "shop-0" })
@@ -72,6 +74,7 @@ func TestGetWithTheNameOfAPodReturnsAHint(t *testing.T) {
 }
 
 func TestListsAndSelectors(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	keys := putSome(f)
 	shop := keys[1:]
@@ -134,6 +137,7 @@ func TestListsAndSelectors(t *testing.T) {
 }
 
 func TestListsReadOnlySelectedRecords(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	keys := putSome(f)
 	before := len(f.store.Calls())
@@ -153,6 +157,7 @@ func TestListsReadOnlySelectedRecords(t *testing.T) {
 }
 
 func TestPagesOfAnySizeContainTheWholeList(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	keys := putSome(f)
 	for _, q := range []string{"/coredumps?", "/namespaces/shop/coredumps?labelSelector=app%3Dweb-0&",
@@ -195,6 +200,7 @@ func TestPagesOfAnySizeContainTheWholeList(t *testing.T) {
 }
 
 func TestInvalidListOptionsAreRejected(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	token := func(json string) string { return base64.RawURLEncoding.EncodeToString([]byte(json)) }
@@ -250,6 +256,7 @@ func TestUnreadableRecordsAreSkippedAndCounted(t *testing.T) {
 }
 
 func TestEndpointSummarizesTheDumpsOfAPod(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("shop", "web-0", "app", 40, []byte("12345"))
 	f.put("shop", "web-0", "app", 30, []byte("123"), func(d *v1alpha1.CoreDump) { d.Spec.PodUID = "second" })

@@ -25,6 +25,7 @@ func notFound(op storagetest.Op, key string) error {
 }
 
 func TestMissingBucketIs500(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.store.Before = notFound
 	const absent = "web-0.app.20260101t000000z-0123456789"
@@ -38,6 +39,7 @@ func TestMissingBucketIs500(t *testing.T) {
 }
 
 func TestFailedListDoesNotDeleteAnEndpoint(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	var failing atomic.Bool
 	var failed atomic.Int32
@@ -67,6 +69,7 @@ func (f *fixture) deleteObjects(keys ...string) {
 }
 
 func TestArchiveContainsOtherCoresIfOneIsMissing(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("shop", "web-0", "app", 1, []byte("first"))
 	missing := f.put("shop", "web-0", "app", 2, []byte("second"))
@@ -96,6 +99,7 @@ func TestArchiveContainsOtherCoresIfOneIsMissing(t *testing.T) {
 }
 
 func TestMissingCoreIs500UnlessItsRecordIsAlsoMissing(t *testing.T) {
+	t.Parallel()
 	f := start(t, withPresign)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	body := k.Body(storage.CodecZstd)

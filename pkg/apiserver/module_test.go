@@ -47,6 +47,7 @@ func TestDownloadOfAModule(t *testing.T) {
 
 // Each namespace has its own modules, because a crashed process can forge a file with any build ID.
 func TestModulesBelongToTheNamespaceOfTheDump(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	shop := f.put("shop", "web-0", "app", 1, []byte("core"))
 	bank := f.put("bank", "web-0", "app", 1, []byte("core"))
@@ -77,6 +78,7 @@ func TestModulesBelongToTheNamespaceOfTheDump(t *testing.T) {
 }
 
 func TestInvalidRequestsForModules(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	one := shopDumps + "/" + k.Name() + "/dump"

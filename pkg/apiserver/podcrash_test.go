@@ -54,6 +54,7 @@ func (f *fixture) crashes(user, path string) (crashes []string) {
 }
 
 func TestEachCrashIsOneObjectWhateverBecameOfItsCore(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	released := f.put("shop", "web-0", "app", 50, []byte("core")) // has no crash record
 	waiting := f.record("shop", "web-1", 40, pending)
@@ -99,6 +100,7 @@ func TestEachCrashIsOneObjectWhateverBecameOfItsCore(t *testing.T) {
 }
 
 func TestPagesOfCrashesNeedOneList(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	var want []string
 	for i := range 7 {
@@ -127,6 +129,7 @@ func TestPagesOfCrashesNeedOneList(t *testing.T) {
 }
 
 func TestWatchReportsWhatBecameOfTheCore(t *testing.T) {
+	t.Parallel()
 	f := start(t, func(c *Config) { c.RecordCacheSize = 0 }) // the watch does not depend on the cache
 	f.allow(grant{"tenant", "list", "podcrashes", "shop", ""}, grant{"tenant", "watch", "podcrashes", "shop", ""})
 	for _, user := range []string{"admin", "tenant"} {
@@ -145,6 +148,7 @@ func TestWatchReportsWhatBecameOfTheCore(t *testing.T) {
 
 // The tenant reads the crash before the dump exists, and never that of another tenant.
 func TestTenantSeesOnlyCrashesOfTheCurrentNamespace(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.allow(grant{"tenant", "list", "podcrashes", "shop", ""}, grant{"tenant", "get", "podcrashes", "shop", ""})
 	crash := f.record("shop", "web-0", 9, pending)
@@ -174,6 +178,7 @@ func TestTenantSeesOnlyCrashesOfTheCurrentNamespace(t *testing.T) {
 }
 
 func TestUnidentifiedCrashesAreNotServed(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := storage.CrashKey{Namespace: storage.UnknownNamespace, Owner: "node-1", ID: storage.NewID(now, "x")}
 	c := &v1alpha1.PodCrash{Spec: v1alpha1.CoreDumpSpec{PodName: "node-1", ContainerName: storage.UnknownContainer}, Status: v1alpha1.PodCrashStatus{Core: pending}}

@@ -108,6 +108,7 @@ func TestPresignRequiresPermissionsForPresignAndDump(t *testing.T) {
 }
 
 func TestPresignChecksTheCore(t *testing.T) {
+	t.Parallel()
 	f := start(t, withPresign)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	f.overwrite(k.Body(storage.CodecZstd), func(b []byte) []byte { return b[:3] })
@@ -117,6 +118,7 @@ func TestPresignChecksTheCore(t *testing.T) {
 }
 
 func TestPresignIsDisabledByDefault(t *testing.T) {
+	t.Parallel()
 	f := start(t, func(c *Config) { c.Bucket = urls{c.Bucket} })
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	if code, data := f.post("admin", shopDumps+"/"+k.Name()+"/presign", "{}"); code != 404 {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestClientsThatPreferProtobufGetJSON(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"))
 	config := f.clientConfig()

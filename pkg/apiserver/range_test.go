@@ -37,6 +37,7 @@ func withCodec(name string) func(*v1alpha1.CoreDump) {
 }
 
 func TestRangesOfDownloadsWithKnownLength(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
 	core := compressible(2*seekable.FrameSize + 123)
@@ -114,6 +115,7 @@ func TestRangesOfDownloadsWithKnownLength(t *testing.T) {
 
 // The next version of the server can compress the same dump differently.
 func TestDownloadsCompressedOnTheFlyHaveNoRanges(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, compressible(17<<20))
 	path := shopDumps + "/" + k.Name() + "/dump"
@@ -131,6 +133,7 @@ func TestDownloadsCompressedOnTheFlyHaveNoRanges(t *testing.T) {
 }
 
 func TestDownloadOfASingleCore(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	core := compressible(3 << 20)
 	z := f.put("shop", "web-0", "app", 1, core)
@@ -168,6 +171,7 @@ func TestDownloadOfASingleCore(t *testing.T) {
 
 // Each format contains some cores as they are stored, and others recompressed.
 func TestArchivesOfCoresWithDifferentCodecs(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
 	core := string(compressible(17 << 20))
@@ -190,6 +194,7 @@ func TestArchivesOfCoresWithDifferentCodecs(t *testing.T) {
 
 // docs/downloads.md describes this.
 func TestCurlResumesAnInterruptedDownload(t *testing.T) {
+	t.Parallel()
 	required.Programs(t, "curl")
 	f := start(t)
 	core := compressible(5 << 20)
@@ -211,6 +216,7 @@ func TestCurlResumesAnInterruptedDownload(t *testing.T) {
 }
 
 func TestRangesNeedFewRequestsToTheStore(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
 	k := f.put("shop", "web-0", "app", 1, compressible(5<<20))
@@ -239,6 +245,7 @@ func TestRangesNeedFewRequestsToTheStore(t *testing.T) {
 }
 
 func TestDownloadContinuesAfterAStoreConnectionBreaks(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	core := random(4 << 20)
 	k := f.put("shop", "web-0", "app", 1, core)

@@ -22,6 +22,7 @@ import (
 // TestDumpsOfReleasesAreServedUnchanged compares the dumps of released versions with what their own
 // API server returned, and downloads them in all formats.
 func TestDumpsOfReleasesAreServedUnchanged(t *testing.T) {
+	t.Parallel()
 	for _, release := range released.Releases(t) {
 		t.Run(release, func(t *testing.T) {
 			bucket, err := drivers.Open(t.Context(), "file://"+filepath.Join(released.Extract(t, release), "bucket"))
@@ -93,6 +94,7 @@ func (f *fixture) downloadAll(path string) {
 
 // TestAPIOfReleasesRemains compares the routes and the fields in the OpenAPI document.
 func TestAPIOfReleasesRemains(t *testing.T) {
+	t.Parallel()
 	f := start(t, withPresign, withOpenAPI)
 	var document struct {
 		Paths      map[string]map[string]any

@@ -15,6 +15,7 @@ import (
 )
 
 func TestListWithoutStacks(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("shop", "web-0", "app", 90, []byte("core"), func(d *v1alpha1.CoreDump) {
 		d.Status.Summary = &v1alpha1.CrashSummary{
@@ -35,6 +36,7 @@ func TestListWithoutStacks(t *testing.T) {
 }
 
 func TestListOfGroupsWithoutStacks(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	frames := []v1alpha1.CrashFrame{{Function: "parse", File: "/src/http.c", Line: 7}}
 	for range 9 {
@@ -61,6 +63,7 @@ func TestListOfGroupsWithoutStacks(t *testing.T) {
 }
 
 func TestListInCBOR(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.record("shop", "web-0", 9, pending)
 	code, header, data := f.try("admin", "GET", shopGroups, "Accept", "application/cbor,application/json")

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"runtime"
 	"strconv"
@@ -120,6 +121,7 @@ func TestStoreErrorDuringADownloadAbortsTheConnection(t *testing.T) {
 }
 
 func TestCoreWithWrongChecksumIsRejected(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 1, []byte("core"),
 		func(d *v1alpha1.CoreDump) { d.Status.SHA256 = strings.Repeat("0", 64) })
@@ -235,6 +237,7 @@ func TestAbortedDownloadsDoNotLeakGoroutines(t *testing.T) {
 }
 
 func TestShutdownWaitsForDownloads(t *testing.T) {
+	t.Parallel()
 	protocols(t, func(t *testing.T, client *http.Client) {
 		f := start(t)
 		core := random(large)
@@ -243,7 +246,10 @@ func TestShutdownWaitsForDownloads(t *testing.T) {
 		f.stop()
 		f.client.CloseIdleConnections()
 		f.eventually("the end of the listener", func() bool {
-			_, err := f.do(&http.Client{Transport: transport(t, true)}, "admin", "GET", "/version")
+			conn, err := net.Dial("tcp", strings.TrimPrefix(f.url, "https://"))
+			if err == nil {
+				conn.Close() // otherwise, the server would wait for it
+			}
 			return err != nil
 		})
 		select {
@@ -262,6 +268,7 @@ func TestShutdownWaitsForDownloads(t *testing.T) {
 }
 
 func TestShutdownAbortsDownloadsAfterTheDrainTimeout(t *testing.T) {
+	t.Parallel()
 	f := start(t, func(c *Config) { c.DrainTimeout = 100 * time.Millisecond })
 	k := f.put("shop", "web-0", "app", 1, random(large))
 	body := f.begin(f.client, shopDumps+"/"+k.Name()+"/dump?format=tar")
@@ -272,6 +279,7 @@ func TestShutdownAbortsDownloadsAfterTheDrainTimeout(t *testing.T) {
 
 // The generic API server ends requests after RequestTimeout, except long-running ones.
 func TestRequestTimeoutDoesNotApplyToDownloads(t *testing.T) {
+	t.Parallel()
 	const timeout = 200 * time.Millisecond
 	f := start(t, func(c *Config) { c.Generic.RequestTimeout = timeout })
 	f.put("shop", "web-0", "app", 1, random(large))

@@ -38,6 +38,7 @@ func (f *fixture) printed(path string, wide bool) string {
 }
 
 func TestTables(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 90, []byte("core"), func(d *v1alpha1.CoreDump) {
 		d.Status.Summary = &v1alpha1.CrashSummary{
@@ -92,6 +93,7 @@ func TestTables(t *testing.T) {
 
 // kubectl requests pages of 500 rows and needs the continue token.
 func TestTablesContainTheMetadataOfLists(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	putSome(f)
 	var table metav1.Table

@@ -17,6 +17,7 @@ import (
 
 // The test sends all kinds of requests as a user with all permissions.
 func TestUnidentifiedDumpsAreNotServed(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	first := f.put("0-first", "app", "main", 1, []byte("core")) // sorts before "_"
 	f.crashContext = newContext(t, "an unidentified log")
@@ -90,6 +91,7 @@ func TestUnidentifiedDumpsAreNotServed(t *testing.T) {
 }
 
 func TestUnidentifiedDumpsAreNotWatched(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	unidentified := func(minutes int) { // the keys sort before the others
 		f.put(storage.UnknownNamespace, "node-1", storage.UnknownContainer, minutes, []byte("core"))

@@ -19,6 +19,7 @@ import (
 )
 
 func TestWatchBeginsAtTheVersionOfAList(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	first := f.put("shop", "web-0", "app", 9, []byte("core"))
 	version := f.version("admin", shopDumps)
@@ -47,6 +48,7 @@ func TestWatchBeginsAtTheVersionOfAList(t *testing.T) {
 }
 
 func TestWatchOfEndpoints(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.put("shop", "web-0", "app", 9, []byte("core"))
 	w := f.watch("admin", shopPods+"?resourceVersion="+f.version("admin", shopPods))
@@ -65,6 +67,7 @@ func TestWatchOfEndpoints(t *testing.T) {
 }
 
 func TestWatchExpiresIfADeletionWasMissed(t *testing.T) {
+	t.Parallel()
 	for _, path := range []string{shopDumps, shopPods} {
 		f := start(t)
 		keys := putSome(f)
@@ -93,6 +96,7 @@ func TestWatchExpiresIfADeletionWasMissed(t *testing.T) {
 // kubectl lists in pages and watches from the resource version of the list. Older informers do the
 // same after 410.
 func TestWatchBeginsAtTheVersionOfAListInPages(t *testing.T) {
+	t.Parallel()
 	for _, resource := range []string{"coredumps", "coredumpendpoints"} {
 		for _, user := range []string{"admin", "tenant"} {
 			f := start(t)
@@ -119,6 +123,7 @@ func TestWatchBeginsAtTheVersionOfAListInPages(t *testing.T) {
 
 // Current informers begin with such a watch (WatchList).
 func TestWatchWithInitialEvents(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	keys := putSome(f)
 	const list = "?allowWatchBookmarks=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan"
@@ -150,6 +155,7 @@ func TestWatchWithInitialEvents(t *testing.T) {
 }
 
 func TestWatchWithSelectors(t *testing.T) {
+	t.Parallel()
 	for _, selector := range []string{
 		"labelSelector=app%3Dweb-7", "fieldSelector=spec.podName%3Dweb-7", "fieldSelector=spec.containerName%3Dapp",
 		"fieldSelector=metadata.name%3D", // of the dump
@@ -172,6 +178,7 @@ func TestWatchWithSelectors(t *testing.T) {
 }
 
 func TestWatchOfTables(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	k := f.put("shop", "web-0", "app", 9, []byte("core"))
 	resp, err := f.do(f.client, "admin", "GET", shopDumps+"?watch=true", "Accept", asTable)

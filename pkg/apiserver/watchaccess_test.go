@@ -19,6 +19,7 @@ import (
 // Other users can guess the resource version of an empty list: all servers return the same one for
 // a quarter of a second.
 func TestTenantCannotExpireTheWatchesOfOthers(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.allow(reader("mallory", "bank")...)
 	dump := f.put("bank", "web-0", "app", 9, []byte("core"))
@@ -31,6 +32,7 @@ func TestTenantCannotExpireTheWatchesOfOthers(t *testing.T) {
 
 // The namespace is deleted and created again by another tenant.
 func TestWatchSendsOnlyDumpsOfTheCurrentNamespace(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	tenant := []grant{{"tenant", "list", "coredumps", "shop", ""}, {"tenant", "watch", "coredumps", "shop", ""}}
 	f.allow(tenant...)
@@ -59,6 +61,7 @@ func TestWatchSendsOnlyDumpsOfTheCurrentNamespace(t *testing.T) {
 
 // The dumps of the former namespace are stored before the watch begins.
 func TestWatchDoesNotBeginWithDumpsOfAFormerNamespace(t *testing.T) {
+	t.Parallel()
 	for _, resource := range []string{"coredumps", "coredumpendpoints"} {
 		f := start(t)
 		f.allow(grant{"tenant", "list", resource, "shop", ""}, grant{"tenant", "watch", resource, "shop", ""})
@@ -84,6 +87,7 @@ func TestWatchDoesNotBeginWithDumpsOfAFormerNamespace(t *testing.T) {
 }
 
 func TestPermissionsForWatches(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	f.allow(grant{"lister", "list", "coredumps", "", ""}, grant{"tenant", "watch", "coredumps", "shop", ""})
 	f.fails("lister", shopDumps+"?watch=true", http.StatusForbidden)

@@ -18,12 +18,12 @@ const interruptions = 5
 // The test kills the node handler repeatedly during uploads. After the last start, the store must
 // contain every dump exactly once.
 func TestKilledNodeHandlerStoresEachDumpOnce(t *testing.T) {
+	t.Parallel()
 	t.Run("file", func(t *testing.T) {
 		testKills(t, "file://"+t.TempDir(), nil, 1<<20)
 	})
 	t.Run("s3", func(t *testing.T) {
 		s3 := storagetest.StartS3(t)
-		s3.Setenv(t)
 		testKills(t, s3.URL("dumps")+"&part-size=5Mi&concurrency=1", s3.Env(), 11<<20) // three parts
 	})
 }
@@ -77,9 +77,9 @@ func testKills(t *testing.T, url string, env []string, size int) {
 
 // The test kills the S3 server repeatedly during uploads.
 func TestDumpsSurviveKilledStore(t *testing.T) {
+	t.Parallel()
 	s3 := storagetest.StartS3(t)
-	s3.Setenv(t)
-	url := s3.URL("dumps") + "&part-size=5Mi&concurrency=1&timeout=2s&attempts=1"
+	url := s3.URL("dumps") + "&part-size=5Mi&concurrency=1&timeout=1s&attempts=1"
 	d := &dumps{dir: t.TempDir()}
 	h := startProcess(t, s3.Env(), "--store="+url, "--workers=2", "--compression=none", "--settle=10ms", "--retry-max-backoff=200ms", d.dir)
 	failures := func() int { return strings.Count(h.output(), "Failed to upload dump") }
@@ -94,7 +94,7 @@ func TestDumpsSurviveKilledStore(t *testing.T) {
 		s3.Start()
 	}
 	h.eventually(t, "all dumps are uploaded", func() bool { return len(d.remaining(t)) == 0 })
-	d.check(t, url)
+	d.check(t, s3.URL("dumps"))
 }
 
 // newRand returns a random number generator, and logs its seed.

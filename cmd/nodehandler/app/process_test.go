@@ -21,6 +21,7 @@ import (
 	"example.io/coredump/pkg/node/admission"
 	"example.io/coredump/pkg/node/filesource"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/required"
 )
 
@@ -36,6 +37,7 @@ const (
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asNodeHandler) == "" {
+		storagetest.UseS3Root()
 		os.Exit(m.Run())
 	}
 	if slices.Contains(os.Environ(), withoutInotify) {

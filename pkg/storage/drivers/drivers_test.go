@@ -104,7 +104,7 @@ func TestOpen(t *testing.T) {
 
 func TestOpenS3Server(t *testing.T) {
 	s := storagetest.StartS3(t)
-	s.Setenv(t)
+	s.SetenvOf(t, s.AccessKey, s.SecretKey)
 	b, err := Open(t.Context(), s.URL("bucket"))
 	if err != nil {
 		t.Fatal(err)

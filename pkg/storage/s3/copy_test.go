@@ -20,13 +20,13 @@ import (
 
 // A copy of an object that was uploaded in parts has one part, and so a checksum of another kind.
 func TestCopiedDumpIsComplete(t *testing.T) {
+	t.Parallel()
 	for name, start := range map[string]func(*testing.T) *storagetest.S3{
 		"versitygw": func(t *testing.T) *storagetest.S3 { return storagetest.StartS3(t) },
 		"MinIO":     func(t *testing.T) *storagetest.S3 { return storagetest.StartMinIO(t).S3 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := start(t)
-			s.Setenv(t)
 			for _, checksum := range Checksums() {
 				opts := options(t, s)
 				opts.Checksum = checksum

@@ -145,7 +145,6 @@ func TestPingDistinguishesInvalidCredentialsFromDeniedList(t *testing.T) {
 
 func TestMissingBucketReturnsErrNotFound(t *testing.T) {
 	s := storagetest.StartS3(t)
-	s.Setenv(t)
 	opts := options(t, s)
 	opts.Bucket = "missing"
 	b := open(t, opts)

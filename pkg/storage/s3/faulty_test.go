@@ -25,7 +25,6 @@ type faulty struct {
 func openFaulty(t *testing.T, change func(*Options)) *faulty {
 	t.Helper()
 	s := storagetest.StartS3(t)
-	s.Setenv(t)
 	opts := options(t, s)
 	f := &faulty{server: s, direct: open(t, opts), Proxy: storagetest.StartProxy(t, s.Server)}
 	opts.Endpoint = f.URL

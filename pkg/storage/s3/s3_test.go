@@ -24,6 +24,11 @@ import (
 	"example.io/coredump/pkg/storage/storagetest"
 )
 
+func TestMain(m *testing.M) {
+	storagetest.UseS3Root()
+	os.Exit(m.Run())
+}
+
 var buckets atomic.Int64
 
 // options creates a bucket and returns its options.
@@ -48,8 +53,8 @@ func open(t *testing.T, opts Options) *Bucket {
 }
 
 func TestBucket(t *testing.T) {
+	t.Parallel()
 	s := storagetest.StartS3With(t, storagetest.S3Options{TLS: true})
-	s.Setenv(t)
 	storagetest.Run(t, func(t *testing.T) storage.Bucket {
 		opts := options(t, s)
 		opts.Prefix = "some/prefix"
@@ -64,8 +69,8 @@ func TestBucket(t *testing.T) {
 }
 
 func TestBucketInMinIO(t *testing.T) {
+	t.Parallel()
 	s := storagetest.StartMinIO(t)
-	s.Setenv(t)
 	proxy := storagetest.StartProxy(t, s.Server)
 	proxy.ChangeResponses(func(r *http.Response) { r.Header.Set("Server", "nginx") }) // as nginx and Envoy do
 	storagetest.Run(t, func(t *testing.T) storage.Bucket {
@@ -81,15 +86,14 @@ func TestProxyResponses(t *testing.T) {
 
 func TestPresign(t *testing.T) {
 	s := storagetest.StartS3(t)
-	s.Setenv(t)
 	opts := options(t, s)
 	opts.Prefix = "some/prefix"
 	storagetest.RunPresign(t, open(t, opts), http.DefaultClient.Do)
 }
 
 func TestFaults(t *testing.T) {
+	t.Parallel()
 	s := storagetest.StartS3(t)
-	s.Setenv(t)
 	storagetest.RunFaults(t, s.Server, func(t *testing.T) func(string, time.Duration) storage.Bucket {
 		opts := options(t, s)
 		opts.Attempts = 2
@@ -103,7 +107,6 @@ func TestFaults(t *testing.T) {
 
 func TestEveryChecksum(t *testing.T) {
 	s := storagetest.StartS3(t)
-	s.Setenv(t)
 	for _, name := range Checksums() {
 		t.Run(name, func(t *testing.T) {
 			opts := options(t, s)
@@ -207,7 +210,6 @@ func TestRequestsContainOptions(t *testing.T) {
 
 func TestUnknownCertificateAuthorityIsRejected(t *testing.T) {
 	s := storagetest.StartS3With(t, storagetest.S3Options{TLS: true})
-	s.Setenv(t)
 	opts := options(t, s)
 	opts.CAFile = ""
 	opts.Attempts = 1

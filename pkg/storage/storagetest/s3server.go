@@ -68,8 +68,13 @@ func StartS3With(t testing.TB, opts S3Options) *S3 {
 	return s
 }
 
+const (
+	rootAccessKey = "root"
+	rootSecretKey = "root-secret-key"
+)
+
 func newS3(t testing.TB) *S3 {
-	return &S3{AccessKey: "root", SecretKey: "root-secret-key", Dir: t.TempDir()}
+	return &S3{AccessKey: rootAccessKey, SecretKey: rootSecretKey, Dir: t.TempDir()}
 }
 
 // URL creates the bucket if necessary and returns its URL for --store.
@@ -98,10 +103,17 @@ func (s *S3) EnvOf(accessKey, secretKey string) []string {
 	return env
 }
 
-// Setenv sets the credentials of the root account in this process until the end of the test.
-func (s *S3) Setenv(t testing.TB) { t.Helper(); s.SetenvOf(t, s.AccessKey, s.SecretKey) }
+// UseS3Root sets the credentials of the root account, which is the same for all servers, in this
+// process. Call it in TestMain, so that tests can run in parallel.
+func UseS3Root() {
+	for k, v := range environment(rootAccessKey, rootSecretKey) {
+		if err := os.Setenv(k, v); err != nil {
+			panic(err)
+		}
+	}
+}
 
-// SetenvOf is like Setenv for another account.
+// SetenvOf sets the credentials of an account in this process until the end of the test.
 func (s *S3) SetenvOf(t testing.TB, accessKey, secretKey string) {
 	t.Helper()
 	for k, v := range environment(accessKey, secretKey) {
