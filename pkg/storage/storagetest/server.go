@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 	"time"
 )
@@ -105,14 +106,19 @@ func (s *Server) start(addr string) bool {
 	cmd.SysProcAttr = dieWithParent
 	s.stderr.Reset()
 	cmd.Stderr = &s.stderr
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
+	started := make(chan error)
 	exited := make(chan struct{})
 	go func() {
+		// dieWithParent also applies when the thread that started the server ends. The lock keeps
+		// other goroutines from taking this thread and ending it.
+		runtime.LockOSThread()
+		defer close(exited)
+		started <- cmd.Start()
 		_ = cmd.Wait()
-		close(exited)
 	}()
+	if err := <-started; err != nil {
+		s.t.Fatal(err)
+	}
 	client := http.Client{Timeout: time.Second,
 		Transport: &http.Transport{TLSClientConfig: insecure, DisableKeepAlives: true}}
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
