@@ -102,7 +102,8 @@ func TestReportForPprof(t *testing.T) {
 		"-tagfocus=thread=^crashed": "1 10.00% 10.00% 1 10.00% memcpy",
 		"-lines":                    "7 70.00% 70.00% 7 70.00% wait /src/pool.c:3",
 	} {
-		out, err := exec.CommandContext(t.Context(), "go", "tool", "pprof", "-top", option, file).CombinedOutput()
+		// This is go tool pprof, but compiled with GOFLAGS, so it shares the standard library.
+		out, err := exec.CommandContext(t.Context(), "go", "run", "cmd/pprof", "-top", option, file).CombinedOutput()
 		if err != nil || !strings.Contains(strings.Join(strings.Fields(string(out)), " "), want) {
 			t.Errorf("%s: %v, no %q in:\n%s", option, err, want, out)
 		}

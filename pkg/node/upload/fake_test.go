@@ -212,7 +212,7 @@ func (r *testPool) leftovers(t *testing.T) (n int) {
 
 func gz(data []byte) []byte {
 	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
+	z, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)
 	_, _ = z.Write(data)
 	_ = z.Close()
 	return b.Bytes()

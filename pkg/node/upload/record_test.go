@@ -25,13 +25,15 @@ import (
 func TestDumpsOfEachCodecAreStored(t *testing.T) {
 	core := corefiletest.Core(3<<20, 1)
 	sum := sha256.Sum256(core)
+	member := gz(core)
+	members := append(gz(core[:1<<20]), gz(core[1<<20:])...)
 	for _, codec := range []storage.Codec{storage.CodecNone, storage.CodecGzip, storage.CodecZstd} {
 		r := start(t, func(o *Options, _ *storagetest.Faulty) { o.Codec = codec })
 		dumps := []*fakeDump{
 			{pod: "plain", data: core, promised: 3 << 20},
-			{pod: "gz", data: gz(core), codec: storage.CodecGzip, promised: 3 << 20},
+			{pod: "gz", data: member, codec: storage.CodecGzip, promised: 3 << 20},
 			{pod: "zst", data: zst(core), codec: storage.CodecZstd, promised: 3 << 20},
-			{pod: "members", data: append(gz(core[:1<<20]), gz(core[1<<20:])...), codec: storage.CodecGzip, promised: 3 << 20},
+			{pod: "members", data: members, codec: storage.CodecGzip, promised: 3 << 20},
 			{pod: "truncated", data: core[:1<<20], promised: 3 << 20},
 		}
 		for _, d := range dumps {
