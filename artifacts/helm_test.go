@@ -37,10 +37,12 @@ func helm(t *testing.T, args ...string) *exec.Cmd {
 	return exec.CommandContext(t.Context(), program, args...)
 }
 
-// render returns the objects of the chart with the given values, in the form of --set.
+// render returns the objects of the chart with the given values, in the form of --set. It sets
+// tls.existingSecret, because Helm needs more time for generating keys than for the rest.
 func render(t *testing.T, args ...string) objects {
 	t.Helper()
-	args = append([]string{"template", "coredump", chart, "--namespace=" + namespace, "--set=image.registry=coredump.invalid,store.url=s3://coredumps"}, args...)
+	args = append([]string{"template", "coredump", chart, "--namespace=" + namespace,
+		"--set=image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls"}, args...)
 	cmd := helm(t, args...)
 	out, err := cmd.Output()
 	if err != nil {

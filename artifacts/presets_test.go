@@ -63,7 +63,7 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		}
 		t.Run(components, func(t *testing.T) {
 			t.Parallel() // it mostly waits for Helm and kustomize
-			got := canonical(t, render(t, "--set="+values, "--set=tls.certManager=true", "--no-hooks", "--kube-version="+oldest))
+			got := canonical(t, render(t, "--set="+values, "--set=tls.certManager=true,tls.existingSecret=", "--no-hooks", "--kube-version="+oldest))
 			want := canonical(t, build(t, "overlays/cert-manager", names...))
 			delete(want, "Namespace "+namespace)
 			if d := diff.Diff(want, got); d != "" {

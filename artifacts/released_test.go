@@ -87,7 +87,7 @@ func TestChartAcceptsValuesOfReleases(t *testing.T) {
 		if err := os.WriteFile(file, values, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		all := render(t, "--values="+file, "--set=image.registry=registry.example.com/x")
+		all := render(t, "--values="+file, "--set=image.registry=registry.example.com/x,tls.existingSecret=")
 		if got := fmt.Sprint(pod(t, all, "gc").Spec.Containers[0].Args); got == "" {
 			t.Errorf("release %s: gc has no arguments", release)
 		}
