@@ -14,14 +14,14 @@ LDFLAGS := -s -w -X k8s.io/component-base/version.gitVersion=$(VERSION) -X examp
 # program: they use html/template, which prevents the linker from removing unused methods.
 export CGO_ENABLED := 0
 BUILDFLAGS := -trimpath -tags=grpcnotrace
-# The linker discards debug information, so dependencies are compiled without it. Tests debug the
-# standard library, the project and single files. client-go waits for the network, so its calls are
-# not inlined.
+# The linker discards debug information, so dependencies are compiled without it. The last matching
+# -gcflags wins: the empty ones keep it for the standard library, this module and the packages on
+# the command line, which tests debug. client-go waits for the network, so it is not inlined.
 BUILDFLAGS += -gcflags=all=-dwarf=false -gcflags=std= -gcflags=work= -gcflags=
 BUILDFLAGS += '-gcflags=k8s.io/client-go/...=-l -dwarf=false'
-# Compilers and linters trade memory for CPU time. Tests do not, because some measure memory.
+# The compiler, the linker and vet trade memory for CPU time. Tests do not: some measure memory.
 BUILDFLAGS += '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'
-export GOFLAGS := $(strip $(filter-out $(BUILDFLAGS) -tags=%,$(shell go env GOFLAGS)) $(BUILDFLAGS))
+export GOFLAGS := $(strip $(subst $(BUILDFLAGS),,$(shell go env GOFLAGS)) $(BUILDFLAGS))
 
 # hack/verify-<check>.sh reports problems, and hack/update-<check>.sh repairs them. Quick
 # checks come first.
@@ -57,10 +57,10 @@ clean: ## Remove _output. The cache of hack/build-tools.sh remains.
 
 ##@ Tests
 
-# The end-to-end tests run alone, because they change core_pattern, as unit tests do. They run
-# first, so that CI can compile the others while they wait. The integration tests also mostly wait.
-# make verify checks all packages, so the tests run without vet, which would analyze all
-# dependencies again.
+# The end-to-end tests run alone, because they change core_pattern, as unit tests do. They mostly
+# wait, so they run first, while CI compiles the race tests. The integration tests also mostly wait,
+# so the unit tests run beside them. make verify checks all packages, so the tests run without vet,
+# which would analyze all dependencies again.
 .PHONY: test
 test: install-deps build ## Run all tests. Installs missing dependencies.
 	@failed=0; $(MAKE) test-e2e || failed=1; $(MAKE) --jobs=2 --keep-going test-integration test-packages && exit $$failed
@@ -72,17 +72,18 @@ test-packages:
 
 .PHONY: test-unit
 test-unit: install-deps ## Run unit tests. PKG=./pkg/tarball selects packages.
-	@. hack/test-env.sh stores runtimes; go test -vet=off -p 2 -timeout 20m $(or $(PKG),./...)
+	@. hack/test-env.sh stores runtimes; go test -vet=off -p 2 -parallel 4 -timeout 20m $(or $(PKG),./...)
 
 # The packages below pkg that start goroutines. pkg/apiserver only runs others, for minutes.
 CONCURRENT = $(sort $(dir $(shell grep -rlE '^\s+go |\.Go.func' ./pkg --include=*.go --exclude=*_test.go --exclude-dir={testdata,generated,apiserver})))
 
-# The race detector needs all packages compiled again. It watches the project and the standard
-# library. Other packages compile faster without it, and all but the compressors without
-# optimization, which also lets the detector see their atomic operations.
+# The race detector needs all packages compiled again. To save time, dependencies are compiled
+# without its checks and without optimization; -N also keeps their atomic operations visible to it.
+# The compressors of klauspost stay optimized, because the tests spend much of their time there.
 RACE := -race -gcflags='all=-race=false -N -l -dwarf=false' -gcflags={std,work}=-dwarf=false \
 	-gcflags='github.com/klauspost/...=-race=false -dwarf=false'
 
+# Fills the build cache for test-race.
 .PHONY: compile-race
 compile-race: install-deps
 	@CGO_ENABLED=1 go list $(RACE) -test -export $(CONCURRENT) >/dev/null

@@ -2,7 +2,7 @@
 # Downloads or compiles the external programs for the tests and the demo, in pinned versions:
 #
 #   hack/build-tools.sh controlplane   kube-apiserver kubectl etcd
-#   hack/build-tools.sh controllers    the same, and kube-controller-manager
+#   hack/build-tools.sh controllers    the same, and kube-controller-manager; for the tests
 #   hack/build-tools.sh s3server       an S3 server (versitygw's gateway over a directory)
 #   hack/build-tools.sh minio          MinIO, another S3 server; needs micromamba
 #   hack/build-tools.sh gcsserver      fake-gcs-server, an emulator of Google Cloud Storage
@@ -47,9 +47,10 @@ build() {
   echo "$dest"
 }
 
-# compile OUTPUT [FLAG...] PACKAGE...: builds static programs. The modules of the project get the
-# flags of the Makefile, so that they are compiled only once. All others compile much faster without
-# optimization. The S3 server and etcd keep it, because benchmarks measure them.
+# compile OUTPUT [FLAG...] PACKAGE...: builds static programs. Dependencies that the project has in
+# the same version get the flags of the Makefile, so that they are compiled only once. The others
+# compile faster without optimization. etcd and the S3 server with its HTTP libraries keep it,
+# because benchmarks measure them; the part of Kubernetes that they measure is shared.
 compile() {
   local output=$1 flags=(-gcflags={'all=-N -l -dwarf=false',std=}) module
   shift
@@ -93,7 +94,7 @@ build_controlplane() {
   compile "$1/etcd" go.etcd.io/etcd/server/v3
 }
 
-# The tests use these programs. They download only from the Go proxy.
+# These programs are always compiled, so that the tests need only the Go proxy.
 build_controllers() {
   kubernetes "$1" kubectl kube-apiserver kube-controller-manager
   compile "$1/etcd" go.etcd.io/etcd/server/v3

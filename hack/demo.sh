@@ -28,7 +28,7 @@ echo "[1/5] Downloading Go modules"
 go mod download
 echo "[2/5] Compiling apiserver, nodehandler and the kubectl plugin (up to 7 minutes)"
 make -s build PROGRAMS='apiserver nodehandler kubectl-coredump'
-echo "[3/5] Downloading or compiling a control plane (up to 4 minutes)"
+echo "[3/5] Downloading or compiling a control plane (up to 5 minutes)"
 COREDUMP_CONTROLPLANE=$(hack/build-tools.sh controlplane)
 echo "[4/5] Compiling an S3 server (1 minute)"
 COREDUMP_S3SERVER=$(hack/build-tools.sh s3server)/s3server
