@@ -174,7 +174,7 @@ func TestArchivesOfCoresWithDifferentCodecs(t *testing.T) {
 	t.Parallel()
 	f := start(t)
 	f.crashContext = newContext(t, "line\n")
-	core := string(compressible(9 << 20)) // two of them are compressed during the download
+	core := string(compressible(17 << 20))
 	for i, codec := range []string{"", "zst", "gz"} {
 		f.put("shop", "web-0", "app", i+1, []byte(core), withCodec(codec))
 	}
