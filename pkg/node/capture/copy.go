@@ -22,11 +22,20 @@ func (t *transfer) copy() error {
 			return werr
 		}
 		if err == io.EOF {
-			return nil
+			return t.setLength()
 		} else if err != nil {
 			return err
 		}
 	}
+}
+
+// setLength extends a core that ends in a hole. If this program is killed, spool.Recover then finds
+// the promised length, and knows that the dump is complete.
+func (t *transfer) setLength() error {
+	if err := t.core.End(); err != nil {
+		return &writeError{err}
+	}
+	return nil
 }
 
 // read returns the next bytes of the core, from the memory of the process if possible. Otherwise,

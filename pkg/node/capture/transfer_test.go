@@ -99,6 +99,32 @@ func TestCoreIsCompleteWithHoles(t *testing.T) {
 	}
 }
 
+// observedStream calls a function before it is closed.
+type observedStream struct {
+	Stream
+	closing func()
+}
+
+func (s observedStream) Close() error {
+	s.closing()
+	return s.Stream.Close()
+}
+
+// If the writer is killed, the length of the core decides whether the dump is complete.
+func TestCoreThatEndsInAHoleHasItsLengthBeforeTheRelease(t *testing.T) {
+	const size = 4 << 20
+	complete := corefiletest.Core(size, 1)
+	clear(complete[size/2:])
+	s, w := newSession(t)
+	length := 0
+	s.Stream = observedStream{s.Stream, func() { length = len(core(t, s.Entry)) }}
+	send(w, bytes.NewReader(complete))
+	s.copyCore(t.Context(), keep)
+	if length != size {
+		t.Errorf("%d bytes, want %d", length, size)
+	}
+}
+
 // A SIGKILL ends the stream without an error.
 func TestP18_EarlyEndOfStreamIsMarkedAsKilled(t *testing.T) {
 	const size, half = 8 << 20, 5<<20 + 17
