@@ -7,10 +7,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"encoding/base64"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"iter"
 	"slices"
@@ -101,8 +102,8 @@ func (m *Memory) Put(ctx context.Context, key string, r io.Reader, opts storage.
 	o := storage.Object{Key: key, Size: int64(len(data)), ETag: fmt.Sprint(m.puts), LastModified: time.Now()}
 	m.objects[key] = memoryObject{o, data}
 	if m.Checksums {
-		sum := sha256.Sum256(data)
-		o.Checksum = "sha256:" + base64.StdEncoding.EncodeToString(sum[:])
+		sum := crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))
+		o.Checksum = "crc32c:" + base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, sum))
 	}
 	return o, nil
 }
