@@ -190,10 +190,7 @@ func TestDumpsOfAFormerNamespaceAreHidden(t *testing.T) {
 	})
 	t.Run("after the namespace was created again", func(t *testing.T) {
 		f.allow(reader("dev", "shop")...)
-		if _, err := f.kube.CoreV1().Namespaces().Update(t.Context(), namespace("shop", "shop-0"),
-			metav1.UpdateOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		f.kube.recreate(t, "shop", "shop-0")
 		if got := f.names("dev", path+"/coredumps"); len(got) != 2 || slices.Contains(got, namesOf(mine)[0]) {
 			t.Errorf("list is %v", got)
 		}

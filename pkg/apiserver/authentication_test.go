@@ -5,6 +5,7 @@ package apiserver
 
 import (
 	"bytes"
+	"crypto/ed25519"
 	"errors"
 	"testing"
 
@@ -13,14 +14,18 @@ import (
 	genericapiserver "k8s.io/apiserver/pkg/server"
 	"k8s.io/apiserver/pkg/server/dynamiccertificates"
 	certutil "k8s.io/client-go/util/cert"
+
+	"example.io/coredump/test/required"
 )
 
 func authority(t *testing.T, name string) []byte {
-	cert, _, err := certutil.GenerateSelfSignedCertKey(name, nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return cert
+	_, key, err := ed25519.GenerateKey(nil)
+	required.NoError(t, err)
+	cert, err := certutil.NewSelfSignedCACert(certutil.Config{CommonName: name}, key)
+	required.NoError(t, err)
+	pem, err := certutil.EncodeCertificates(cert)
+	required.NoError(t, err)
+	return pem
 }
 
 func TestFrontProxyWithSharedAuthorityIsRejected(t *testing.T) {

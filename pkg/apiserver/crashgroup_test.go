@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -147,9 +146,7 @@ func TestGroupsCountOnlyCrashesOfTheCurrentNamespace(t *testing.T) {
 	f.get("tenant", shopGroups+"/"+name, &v1alpha1.CrashGroup{})
 	f.fails("tenant", api+"/namespaces/bank/crashgroups", 403)
 
-	if err := f.kube.Tracker().Update(corev1.SchemeGroupVersion.WithResource("namespaces"), namespace("shop", "shop-2"), ""); err != nil {
-		t.Fatal(err)
-	}
+	f.kube.recreate(t, "shop", "shop-2")
 	before := len(f.store.Calls())
 	for _, user := range []string{"tenant", "admin"} {
 		if got := f.groups(user, shopGroups); len(got) != 0 {
@@ -176,7 +173,7 @@ func TestGroupsSaySinceWhenCrashesAreCounted(t *testing.T) {
 	if got := f.groupOf("admin", "shop", "pod/web-0").Status.ObservedTime; got == nil || !got.Time.Equal(first) {
 		t.Errorf("before gc has run: %v, want the first crash", got)
 	}
-	if err := f.kube.Tracker().Add(namespace(metav1.NamespaceSystem, "cluster")); err != nil {
+	if err := f.kube.tracker.Add(namespace(metav1.NamespaceSystem, "cluster")); err != nil {
 		t.Fatal(err)
 	}
 	if err := history.Begin(t.Context(), f.store, "cluster", history.Limits{}); err != nil {

@@ -6,6 +6,7 @@ package apiserver
 import (
 	"bytes"
 	"compress/gzip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -93,7 +94,7 @@ func TestLogNamesDamagedCore(t *testing.T) {
 func TestETagChangesWithTheStoredObject(t *testing.T) {
 	t.Parallel()
 	f := start(t)
-	core := random(3 << 20)
+	core := random(2 << 20)
 	for i, codec := range []string{"", "zst", "gz"} {
 		for _, format := range []string{"core", "tar", "core.zst", "tar.zst", "tar.gz"} {
 			k := f.put("shop", "web-"+format, "app", 1+i, core, withCodec(codec))
@@ -132,14 +133,13 @@ func TestRecordWithWrongSizeOfAGzipCore(t *testing.T) {
 	}
 	// A gzip file can have several members. Its trailer contains only the size of the last one.
 	var members bytes.Buffer
-	for range 2 {
+	for half := range slices.Chunk(core, len(core)/2) {
 		z := gzip.NewWriter(&members)
-		_, _ = z.Write(core)
+		_, _ = z.Write(half)
 		_ = z.Close()
 	}
-	twice := append(core, core...)
 	var rec v1alpha1.CoreDump
-	f.get("admin", shopDumps+"/"+f.put("shop", "web-1", "app", 1, twice, withCodec("gz")).Name(),
+	f.get("admin", shopDumps+"/"+f.put("shop", "web-1", "app", 1, core, withCodec("gz")).Name(),
 		&rec)
 	k := storage.Key{Namespace: "shop", Pod: "web-1", Container: "app", ID: storage.NewID(now, "two members")}
 	if err := f.dumps.Commit(t.Context(), k, storage.Body{Reader: &members, Codec: storage.CodecGzip},
@@ -147,7 +147,7 @@ func TestRecordWithWrongSizeOfAGzipCore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if files := f.tar("admin", path(k, "tar.gz"), storage.CodecGzip); len(files) != 2 ||
-		files[coreName(1)] != string(twice) {
+		files[coreName(1)] != string(core) {
 		t.Errorf("two members: %d files, a core of %d bytes", len(files), len(files[coreName(1)]))
 	}
 }

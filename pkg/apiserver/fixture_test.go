@@ -19,14 +19,11 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apiserver/pkg/authentication/authenticator"
 	"k8s.io/apiserver/pkg/authentication/user"
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	"k8s.io/apiserver/pkg/endpoints/request"
-	"k8s.io/client-go/kubernetes/fake"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/contextarchive"
@@ -57,7 +54,7 @@ type fixture struct {
 	t      testing.TB
 	store  *storagetest.Faulty
 	dumps  *storage.Dumps
-	kube   *fake.Clientset
+	kube   *namespaces
 	grants atomic.Pointer[[]grant]
 	checks atomic.Pointer[[]authorizer.AttributesRecord] // authorization checks, except those of the generic API server
 	url    string
@@ -75,7 +72,7 @@ func start(t testing.TB, change ...func(*Config)) *fixture {
 	bucket := &storagetest.Memory{Checksums: true}
 	f := &fixture{t: t, store: &storagetest.Faulty{Bucket: bucket}, dumps: storage.NewDumps(bucket),
 		ended: make(chan struct{})}
-	f.kube = fake.NewClientset(namespace("shop", "shop-1"), namespace("bank", "bank-1"))
+	f.kube = newNamespaces(t, namespace("shop", "shop-1"), namespace("bank", "bank-1"))
 	f.allow()
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -84,7 +81,7 @@ func start(t testing.TB, change ...func(*Config)) *fixture {
 	}
 	f.url = "https://" + listener.Addr().String()
 	c := Config{
-		Generic: NewGenericConfig(), Bucket: f.store, Namespaces: f.kube.CoreV1().Namespaces(),
+		Generic: NewGenericConfig(), Bucket: f.store, Namespaces: f.kube.Namespaces(),
 		DownloadLimits: inflight.Limits{Total: 4, PerUser: 4}, StallTimeout: time.Minute, CompressWorkers: 2,
 		DrainTimeout: time.Minute, StoreStartTimeout: time.Minute,
 		WatchInterval: 20 * time.Millisecond, RecordCacheSize: 8 << 20,
@@ -122,10 +119,6 @@ func start(t testing.TB, change ...func(*Config)) *fixture {
 
 // withOpenAPI is an option of start.
 func withOpenAPI(c *Config) { c.Generic.SkipOpenAPIInstallation = false }
-
-func namespace(name, uid string) *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(uid)}}
-}
 
 // transport returns a transport that does not verify the certificate of the server. Its connections
 // end with the test. Otherwise, the server would wait for a second before it ends.

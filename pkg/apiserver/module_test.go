@@ -9,8 +9,6 @@ import (
 	"strconv"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 )
@@ -66,9 +64,7 @@ func TestModulesBelongToTheNamespaceOfTheDump(t *testing.T) {
 	f.fails("mallory", module("shop", shop), 403)
 
 	// The namespace was deleted and created again by another tenant, who also has a dump.
-	if _, err := f.kube.CoreV1().Namespaces().Update(t.Context(), namespace("shop", "shop-2"), metav1.UpdateOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	f.kube.recreate(t, "shop", "shop-2")
 	next := f.put("shop", "web-0", "app", 0, []byte("core"), func(d *v1alpha1.CoreDump) { d.Spec.NamespaceUID = "shop-2" })
 	f.allow(reader("next", "shop")...)
 	f.fails("next", module("shop", shop), 404, shop.Name())

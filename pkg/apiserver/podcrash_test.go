@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -158,9 +157,7 @@ func TestTenantSeesOnlyCrashesOfTheCurrentNamespace(t *testing.T) {
 	f.get("tenant", shopCrashes+"/"+crash.Name(), &v1alpha1.PodCrash{})
 	f.fails("tenant", api+"/namespaces/bank/podcrashes", 403)
 
-	if err := f.kube.Tracker().Update(corev1.SchemeGroupVersion.WithResource("namespaces"), namespace("shop", "shop-2"), ""); err != nil {
-		t.Fatal(err)
-	}
+	f.kube.recreate(t, "shop", "shop-2")
 	before := len(f.store.Calls())
 	if got := f.crashes("tenant", shopCrashes); len(got) != 0 {
 		t.Errorf("the new owner of the namespace sees %q", got)

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/storage/drivers"
+	"example.io/coredump/pkg/storage/file"
 	"example.io/coredump/test/released"
 )
 
@@ -25,7 +25,7 @@ func TestDumpsOfReleasesAreServedUnchanged(t *testing.T) {
 	t.Parallel()
 	for _, release := range released.Releases(t) {
 		t.Run(release, func(t *testing.T) {
-			bucket, err := drivers.Open(t.Context(), "file://"+filepath.Join(released.Extract(t, release), "bucket"))
+			bucket, err := file.Open(filepath.Join(released.Extract(t, release), "bucket"), file.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

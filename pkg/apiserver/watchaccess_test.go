@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -47,10 +46,7 @@ func TestWatchSendsOnlyDumpsOfTheCurrentNamespace(t *testing.T) {
 	f.remove(older, ours)
 	w.expects("DELETED " + ours.Name())
 
-	if err := f.kube.Tracker().Update(corev1.SchemeGroupVersion.WithResource("namespaces"), namespace("shop", "shop-2"),
-		""); err != nil {
-		t.Fatal(err)
-	}
+	f.kube.recreate(t, "shop", "shop-2")
 	// The watch does not send the dumps of the new namespace, but expires.
 	f.put("shop", "web-2", "app", 6, []byte("core"), func(d *v1alpha1.CoreDump) { d.Spec.NamespaceUID = "shop-2" })
 	w.expectsExpired()
