@@ -26,6 +26,16 @@ func (f *fixture) kubectl(t *testing.T, config string, args ...string) string {
 	return string(out)
 }
 
+// get reads a path of the API with a kubeconfig. It needs far less CPU time than kubectl, so use it
+// in await. The path can have a query.
+func (f *fixture) get(ctx context.Context, config, path string) ([]byte, error) {
+	client, err := f.cluster.Client(config)
+	if err != nil {
+		return nil, err
+	}
+	return client.Discovery().RESTClient().Get().RequestURI(path).DoRaw(ctx)
+}
+
 // namespace creates a namespace for the duration of the test.
 func (f *fixture) namespace(t *testing.T, name string) string {
 	t.Helper()

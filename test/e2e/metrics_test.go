@@ -27,7 +27,7 @@ func (f *fixture) scrape(ctx context.Context) (samples, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := f.cluster.Kubectl(ctx, f.cluster.Admin, "get", "--raw", "/api/v1/namespaces/"+cluster.SystemNamespace+"/pods/"+pod.Name+":8080/proxy/metrics")
+	out, err := f.get(ctx, f.cluster.Admin, "/api/v1/namespaces/"+cluster.SystemNamespace+"/pods/"+pod.Name+":8080/proxy/metrics")
 	if err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ import (
 
 // crashes lists the crashes of a pod through the API.
 func (f *fixture) crashes(ctx context.Context, config, namespace, pod string) ([]v1alpha1.PodCrash, error) {
-	out, err := f.cluster.Kubectl(ctx, config, "get", "--raw", api+"/namespaces/"+namespace+"/podcrashes?fieldSelector=spec.podName%3D"+pod)
+	out, err := f.get(ctx, config, api+"/namespaces/"+namespace+"/podcrashes?fieldSelector=spec.podName%3D"+pod)
 	var list v1alpha1.PodCrashList
 	if err == nil {
 		err = json.Unmarshal(out, &list)

@@ -115,11 +115,7 @@ func (f *fixture) handlerLog() string {
 
 // dumps lists the dumps of a pod through the API, oldest first.
 func (f *fixture) dumps(ctx context.Context, config, namespace, pod string) ([]v1alpha1.CoreDump, error) {
-	client, err := f.cluster.Client(config)
-	if err != nil {
-		return nil, err
-	}
-	out, err := client.Discovery().RESTClient().Get().AbsPath(api, "namespaces", namespace, "coredumps").DoRaw(ctx)
+	out, err := f.get(ctx, config, api+"/namespaces/"+namespace+"/coredumps")
 	var list v1alpha1.CoreDumpList
 	if err == nil {
 		err = json.Unmarshal(out, &list)

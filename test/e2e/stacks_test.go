@@ -87,7 +87,7 @@ func testStacks(t *testing.T, m mode) {
 				t.Fatalf("%s: %v", m.Path, err)
 			}
 			await(t, func(ctx context.Context) error {
-				got, err := f.cluster.Kubectl(ctx, user, "get", "--raw", api+"/namespaces/"+ns+"/coredumps/"+dumps[0].Name+"/dump?module="+m.BuildID)
+				got, err := f.get(ctx, user, api+"/namespaces/"+ns+"/coredumps/"+dumps[0].Name+"/dump?module="+m.BuildID)
 				if err == nil && !bytes.Equal(got, want) {
 					t.Errorf("%s has %d bytes and differs from that in the image, %d bytes", m.Path, len(got), len(want))
 				}

@@ -185,12 +185,7 @@ func (f *fixture) delivered(t *testing.T, pod *corev1.Pod) map[int64]bool {
 // fetch downloads the core of a dump.
 func (f *fixture) fetch(t *testing.T, config string, d v1alpha1.CoreDump) []byte {
 	t.Helper()
-	client, err := f.cluster.Client(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	path := []string{api, "namespaces", d.Namespace, "coredumps", d.Name, "dump"}
-	core, err := client.Discovery().RESTClient().Get().AbsPath(path...).Param("format", "core").DoRaw(t.Context())
+	core, err := f.get(t.Context(), config, api+"/namespaces/"+d.Namespace+"/coredumps/"+d.Name+"/dump?format=core")
 	if err != nil {
 		t.Fatalf("download %s: %v", d.Name, err)
 	}
