@@ -15,6 +15,7 @@
 #   hack/build-tools.sh runc           runc; needs gcc and libseccomp-dev
 #   hack/build-tools.sh cni            bridge host-local loopback
 #   hack/build-tools.sh helm           helm
+#   hack/build-tools.sh krew           krew, which installs plugins of kubectl
 #   hack/build-tools.sh delve          dlv, a debugger for Go programs
 #
 # Prints the directory of each, one per line. This happens once for each set of pinned versions and
@@ -126,6 +127,10 @@ build_s3server() {
 
 build_helm() {
   compile "$1/helm" helm.sh/helm/v4/cmd/helm
+}
+
+build_krew() {
+  compile "$1/krew" sigs.k8s.io/krew/cmd/krew
 }
 
 build_delve() {

@@ -3,7 +3,7 @@
 
 //go:build tools
 
-// Package krew pins the version of krew that the integration tests build.
+// Package krew pins the version of krew that hack/build-tools.sh builds.
 package krew
 
 import _ "sigs.k8s.io/krew/cmd/krew"

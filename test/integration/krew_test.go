@@ -19,17 +19,17 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// krew builds krew from the module that pins it. It skips the rest of the test if the old modules
-// are not available for download.
+// krew builds krew. It skips the rest of the test if the old modules are not available for
+// download.
 func krew(t *testing.T) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "krew")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, "sigs.k8s.io/krew/cmd/krew")
-	cmd.Dir = filepath.Join(shared.repo, "hack", "krew")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		required.Missing(t, fmt.Sprintf("krew cannot be built: %v\n%s", err, out))
+	cmd := exec.CommandContext(t.Context(), filepath.Join(shared.repo, "hack", "build-tools.sh"), "krew")
+	cmd.Stderr = t.Output()
+	dir, err := cmd.Output()
+	if err != nil {
+		required.Missing(t, fmt.Sprintf("krew cannot be built: %v", err))
 	}
-	return program
+	return filepath.Join(strings.TrimSpace(string(dir)), "krew")
 }
 
 func TestKrewInstallsPlugin(t *testing.T) {
