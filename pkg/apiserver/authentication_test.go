@@ -19,7 +19,7 @@ import (
 )
 
 func authority(t *testing.T, name string) []byte {
-	_, key, err := ed25519.GenerateKey(nil)
+	_, key, err := ed25519.GenerateKey(nil) // faster than RSA
 	required.NoError(t, err)
 	cert, err := certutil.NewSelfSignedCACert(certutil.Config{CommonName: name}, key)
 	required.NoError(t, err)

@@ -25,6 +25,7 @@ func TestDumpsOfReleasesAreServedUnchanged(t *testing.T) {
 	t.Parallel()
 	for _, release := range released.Releases(t) {
 		t.Run(release, func(t *testing.T) {
+			// Package drivers would link the clients of all stores, which takes seconds.
 			bucket, err := file.Open(filepath.Join(released.Extract(t, release), "bucket"), file.Options{})
 			if err != nil {
 				t.Fatal(err)

@@ -29,8 +29,9 @@ func (t *transfer) copy() error {
 	}
 }
 
-// setLength extends a core that ends in a hole. If this program is killed, spool.Recover then finds
-// the promised length, and knows that the dump is complete.
+// setLength extends a core that ends in a hole, before the process is released. If this program is
+// killed afterwards, spool.Recover finds the promised length, and knows that the dump is complete.
+// After errors and limits, complete sets the length.
 func (t *transfer) setLength() error {
 	if err := t.core.End(); err != nil {
 		return &writeError{err}
