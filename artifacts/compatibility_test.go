@@ -4,6 +4,7 @@
 package artifacts
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -20,13 +21,14 @@ func TestCompatibilityNamesTheTestedVersions(t *testing.T) {
 		return string(data)
 	}
 	document := read("../docs/compatibility.md")
-	for _, c := range []struct{ module, version, row string }{
-		{"../hack/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, "| Kubernetes | "},
-		{"../hack/containerd/go.mod", `containerd/containerd/v2 v(\d+\.\d+)`, "| container runtime | containerd "},
+	for _, c := range []struct{ file, version, text string }{
+		{"../hack/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, "| Kubernetes | %s |"},
+		{"../hack/build-tools.sh", `kubernetes_version=(\d+\.\d+)`, "the scheduler have version %s."},
+		{"../hack/containerd/go.mod", `containerd/containerd/v2 v(\d+\.\d+)`, "| container runtime | containerd %s |"},
 	} {
-		version := regexp.MustCompile(c.version).FindStringSubmatch(read(c.module))
-		if version == nil || !strings.Contains(document, c.row+version[1]+" |") {
-			t.Errorf("docs/compatibility.md has no row %q with the version in %s: %q", c.row, c.module, version)
+		version := regexp.MustCompile(c.version).FindStringSubmatch(read(c.file))
+		if version == nil || !strings.Contains(document, fmt.Sprintf(c.text, version[1])) {
+			t.Errorf("docs/compatibility.md lacks %q with the version in %s: %q", c.text, c.file, version)
 		}
 	}
 }

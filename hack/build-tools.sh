@@ -21,16 +21,31 @@
 # Prints the directory of each, one per line. This happens once for each set of pinned versions and
 # build flags, and the results are kept in COREDUMP_CACHE (default: ~/.cache/coredump). If
 # KUBEBUILDER_ASSETS is set, it replaces the control plane. It must contain kube-apiserver, etcd and
-# kubectl.
+# kubectl. If COREDUMP_COMPILE is set, the programs in the table "packages" are always compiled.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${COREDUMP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/coredump}
+
+# With micromamba, these programs come from conda-forge, because compiling them takes minutes. Its
+# latest versions are older than those in hack/*/go.mod. kube-apiserver is not among them, because
+# it validates the manifests, and authorizes and forwards all requests. Kubernetes supports a
+# kubelet that is three versions older than kube-apiserver. The others work too, without a promise.
+kubernetes_version=1.34.3
+declare -A packages=(
+  [kubectl]=kubernetes-client=$kubernetes_version
+  [kubelet]=kubernetes-node=$kubernetes_version
+  [kube-controller-manager]=kubernetes-server=$kubernetes_version
+  [kube-scheduler]=kubernetes-server=$kubernetes_version
+  [helm]=kubernetes-helm=4.2.0
+  [dlv]=delve=1.26.0
+)
+if [ -n "${COREDUMP_COMPILE:-}" ] || ! command -v micromamba >/dev/null; then packages=(); fi
 
 # build NAME [MODULE]: runs build_NAME DESTINATION in hack/MODULE (default: hack/NAME), unless the
 # result exists, and prints the destination.
 build() {
   local name=$1 module=$here/${2:-$1} key dest tmp lock
-  key=$({ cat "$module"/*; declare -f "build_$name" compile kubernetes; } | sha256sum | cut -c1-16)
+  key=$({ cat "$module"/*; declare -f "build_$name" compile kubernetes prebuilt; declare -p packages; } | sha256sum | cut -c1-16)
   dest=$cache/$name-$key
   mkdir -p "$cache"
   exec {lock}>"$cache/.$name.lock"
@@ -89,20 +104,37 @@ download() {
   fi
 }
 
+# prebuilt DESTINATION PROGRAM: takes a program from its package of conda-forge. It fails if there
+# is none, for example for this platform, or if the program does not start.
+prebuilt() {
+  local package=${packages[$2]:-} failed=0
+  [ -n "$package" ] || return
+  micromamba create --quiet --yes --no-deps --prefix="$1/conda" --channel=conda-forge "$package" >&2 &&
+    cp "$1/conda/bin/$2" "$1" || failed=1
+  rm -rf "$1/conda"
+  [ $failed = 0 ] && "$1/$2" --help >/dev/null && return
+  echo "Failed to install $package from conda-forge; compiling $2" >&2
+  rm -f "$1/$2"
+  return 1
+}
+
 build_controlplane() {
   download "$1" && return
   kubernetes "$1" kubectl kube-apiserver
   compile "$1/etcd" go.etcd.io/etcd/server/v3
 }
 
-# These programs are always compiled, so that the tests need only the Go proxy.
+# Unlike the demo, the tests download nothing from GitHub, so that the Go proxy is enough.
 build_controllers() {
-  kubernetes "$1" kubectl kube-apiserver kube-controller-manager
+  kubernetes "$1" kube-apiserver
+  prebuilt "$1" kubectl || kubernetes "$1" kubectl
+  prebuilt "$1" kube-controller-manager || kubernetes "$1" kube-controller-manager
   compile "$1/etcd" go.etcd.io/etcd/server/v3
 }
 
 build_node() {
-  kubernetes "$1" kube-scheduler kubelet
+  prebuilt "$1" kube-scheduler || kubernetes "$1" kube-scheduler
+  prebuilt "$1" kubelet || kubernetes "$1" kubelet
 }
 
 # The tags remove plugins that the tests do not use.
@@ -126,7 +158,7 @@ build_s3server() {
 }
 
 build_helm() {
-  compile "$1/helm" helm.sh/helm/v4/cmd/helm
+  prebuilt "$1" helm || compile "$1/helm" helm.sh/helm/v4/cmd/helm
 }
 
 build_krew() {
@@ -134,7 +166,7 @@ build_krew() {
 }
 
 build_delve() {
-  compile "$1/dlv" github.com/go-delve/delve/cmd/dlv
+  prebuilt "$1" dlv || compile "$1/dlv" github.com/go-delve/delve/cmd/dlv
 }
 
 # The tag removes the client of xDS, which is larger than the server.

@@ -1,5 +1,7 @@
 // This module pins the debugger for the tests with Go programs. It is separate so that it does not
 // affect the dependency versions of the project.
+//
+// CI takes older programs from conda-forge; see "packages" in hack/build-tools.sh.
 module example.io/coredump/hack/delve
 
 go 1.26.0

@@ -1,5 +1,7 @@
 // This module pins Helm, which renders and tests the chart. It is separate so that other modules do
 // not affect its dependency versions.
+//
+// CI takes older programs from conda-forge; see "packages" in hack/build-tools.sh.
 module example.io/coredump/hack/helm
 
 go 1.26.0

@@ -2,6 +2,8 @@
 // affect the dependency versions of the project. Its versions are those of the project where
 // possible, because packages with equal versions are compiled only once. k8s.io/kubernetes requires
 // its staging repositories in version v0.0.0, so each of them needs a replace line.
+//
+// CI takes older programs from conda-forge; see "packages" in hack/build-tools.sh.
 module example.io/coredump/hack/kubernetes
 
 go 1.26.0

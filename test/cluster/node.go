@@ -166,7 +166,8 @@ syncFrequency: 10s
 nodeStatusUpdateFrequency: 4s
 # Pods that crash on purpose need not wait for minutes.
 crashLoopBackOff: {maxContainerRestartPeriod: 2s}
-featureGates: {KubeletCrashLoopBackOffMax: true}
+# Both are disabled by default before Kubernetes 1.35.
+featureGates: {KubeletCrashLoopBackOffMax: true, ImageVolume: true}
 `))
 
 func (n *Node) startKubelet(context.Context) error {
