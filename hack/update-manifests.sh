@@ -27,9 +27,9 @@ done
 render coredump-system certificate.yaml overlays/cert-manager/certificate.yaml --set=tls.certManager=true
 render coredump-uninstall uninstall.yaml uninstall/uninstall.yaml
 
-# The differences of each preset from the default values.
+# The differences of each preset from the default values. Versions of Helm differ in empty lines.
 compare() {
-  "$helm" template coredump artifacts/helm/coredump --set=image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls "$@" | sed '/checksum\/config/d'
+  "$helm" template coredump artifacts/helm/coredump --set=image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls "$@" | sed '/^$/d; /checksum\/config/d'
 }
 mkdir -p "$out/helm/presets/rendered"
 for preset in artifacts/helm/presets/*.yaml; do
