@@ -21,7 +21,7 @@
 # Prints the directory of each, one per line. This happens once for each set of pinned versions and
 # build flags, and the results are kept in COREDUMP_CACHE (default: ~/.cache/coredump). If
 # KUBEBUILDER_ASSETS is set, it replaces the control plane. It must contain kube-apiserver, etcd and
-# kubectl. If COREDUMP_COMPILE is set, the programs in the table "packages" are always compiled.
+# kubectl. Unless COREDUMP_COMPILE is empty, the programs in the table "packages" are compiled.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${COREDUMP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/coredump}
@@ -51,13 +51,12 @@ build() {
   exec {lock}>"$cache/.$name.lock"
   flock "$lock" # another process may already build it
   if [ ! -d "$dest" ]; then
+    rm -rf "$cache/.$name".?????? # of a build that failed or was killed
     tmp=$(mktemp -d "$cache/.$name.XXXXXX")
-    trap 'rm -rf "$tmp"' EXIT
     echo "Preparing $name" >&2
     (cd "$module" && "build_$name" "$tmp")
     chmod 755 "$tmp"
     mv -T "$tmp" "$dest"
-    trap - EXIT
   fi
   exec {lock}>&-
   echo "$dest"
