@@ -5,6 +5,7 @@ package s3
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -76,8 +77,20 @@ func TestBucketInMinIO(t *testing.T) {
 	storagetest.Run(t, func(t *testing.T) storage.Bucket {
 		opts := options(t, s.S3)
 		opts.Endpoint = proxy.URL
-		return open(t, opts)
+		return minIO{open(t, opts)}
 	})
+}
+
+// minIO lets the tests retry a write that MinIO denies. It rarely does so while other requests
+// remove the directories of the key.
+type minIO struct{ *Bucket }
+
+func (b minIO) Put(ctx context.Context, key string, r io.Reader, opts storage.PutOptions) (storage.Object, error) {
+	o, err := b.Bucket.Put(ctx, key, r, opts)
+	if errors.Is(err, storage.ErrDenied) {
+		err = errors.Join(err, storage.ErrUnavailable)
+	}
+	return o, err
 }
 
 func TestProxyResponses(t *testing.T) {

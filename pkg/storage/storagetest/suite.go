@@ -175,8 +175,7 @@ func concurrent(t *testing.T, b storage.Bucket) {
 			data := fmt.Sprint(i, n)
 			_, err := b.Put(t.Context(), key, strings.NewReader(data), storage.PutOptions{})
 			for range 100 {
-				// Some stores fail instead of retrying; MinIO also with ErrDenied.
-				if !errors.Is(err, storage.ErrUnavailable) && !errors.Is(err, storage.ErrDenied) {
+				if !errors.Is(err, storage.ErrUnavailable) { // some stores return it instead of retrying
 					break
 				}
 				_, err = b.Put(t.Context(), key, strings.NewReader(data), storage.PutOptions{})
