@@ -123,6 +123,7 @@ corpus: build ## Crash packaged programs on a node, and grade the explanations. 
 
 # VM selects a variant in hack/vm/variants.sh.
 export COREDUMP_VM := $(VM)
+ARM64 := $(filter arm64,$(VM))
 
 # Ends a recipe if the virtual machine cannot run. An unknown variant is always an error.
 REQUIRE_VM = . hack/vm/variants.sh; why=$$(hack/vm/check.sh 2>&1) || { echo "=== SKIPPED, NOT PASSED: $$why ===" >&2; [ "$$COREDUMP_E2E" != required ]; exit; }
@@ -132,11 +133,12 @@ VM_TESTS := InVM|TestUnidentifiedDumps|TestNodeHandlerVerifies
 
 # The test program is compiled first, because it has no network. exec lets it end with make.
 .PHONY: e2e-vm
-e2e-vm: build ## Test the programs on a virtual machine with systemd and cgroup v2. Needs root. E2E=NAME selects tests, VM=linux-5.10|selinux another machine.
-	@hack/install-deps.sh test vm
+e2e-vm: build ## Test the programs on a virtual machine with systemd and cgroup v2. Needs root. E2E=NAME selects tests, VM=linux-5.10|selinux|arm64 another machine.
+	@hack/install-deps.sh test vm $(ARM64)
 	@$(REQUIRE_VM); \
-	. hack/test-env.sh kubelet; go test -tags grpcnotrace,e2e,vm -vet=off -c -o _output/e2e.test ./test/e2e; \
-	cd test/e2e; exec ../../hack/vm/run.sh ../../_output/e2e.test -test.timeout=30m -test.v -test.run='$(or $(E2E),$(VM_TESTS))'
+	$(if $(ARM64),GOARCH=arm64 go build -ldflags '$(LDFLAGS)' -o $(BIN)/arm64/ ./cmd/nodehandler ./cmd/corepipe ./cmd/corestack;) \
+	. hack/test-env.sh kubelet$(ARM64:%=-%); go test -tags grpcnotrace,e2e,vm -vet=off -c -o _output/e2e.test ./test/e2e; \
+	cd test/e2e; exec ../../hack/vm/run.sh ../../_output/e2e.test -test.timeout=$(if $(ARM64),3h,30m) -test.v -test.run='$(or $(E2E),$(VM_TESTS))'
 
 # The packages whose unit tests make test also runs in the virtual machine. Each boots its own.
 VM_PACKAGES := ./test/snapshots
@@ -145,7 +147,7 @@ VM_PACKAGES := ./test/snapshots
 test-unit-vm: ## Run unit tests in a virtual machine with cgroup v2. Needs root. PKG and RUN=NAME select tests.
 	@hack/install-deps.sh vm
 	@$(REQUIRE_VM); \
-	go test -tags grpcnotrace,vm -exec='$(CURDIR)/hack/vm/run.sh guest-test' -vet=off -count=1 -p 1 -timeout 20m -v -run='$(RUN)' $(or $(PKG),$(VM_PACKAGES))
+	$(ARM64:%=GOARCH=%) go test -tags grpcnotrace,vm -exec='$(CURDIR)/hack/vm/run.sh guest-test' -vet=off -count=1 -p 1 -timeout 20m -v -run='$(RUN)' $(or $(PKG),$(VM_PACKAGES))
 
 # exec lets the program end with make.
 .PHONY: soak

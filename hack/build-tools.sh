@@ -11,6 +11,7 @@
 #                                      hack/runtimes; needs micromamba
 #   hack/build-tools.sh azurite        an emulator of Azure Blob Storage; needs Node.js and npm
 #   hack/build-tools.sh node           kube-scheduler kubelet
+#   hack/build-tools.sh node-arm64     the same, with a kubelet for ARM64
 #   hack/build-tools.sh containerd     containerd containerd-shim-runc-v2 ctr
 #   hack/build-tools.sh runc           runc; needs gcc and libseccomp-dev
 #   hack/build-tools.sh cni            bridge host-local loopback
@@ -144,6 +145,11 @@ build_node() {
   prebuilt "$1" kubelet || kubernetes "$1" kubelet
 }
 
+build_node-arm64() {
+  prebuilt "$1" kube-scheduler || kubernetes "$1" kube-scheduler
+  GOARCH=arm64 kubernetes "$1" kubelet
+}
+
 # The tags remove plugins that the tests do not use.
 build_containerd() {
   compile "$1/" -tags=grpcnotrace,no_btrfs,no_devmapper,no_zfs,no_tracing \
@@ -227,6 +233,7 @@ build_release() {
 
 build_vm-linux-5.10() { build_vm "$1" linux-5.10; }
 build_vm-selinux() { build_vm "$1" selinux; }
+build_vm-arm64() { build_vm "$1" arm64; }
 
 build_kernels() {
   ./download.sh "$1" >&2
@@ -236,7 +243,7 @@ for name in "$@"; do
   declare -F "build_$name" >/dev/null || { echo "build-tools.sh: unknown tool $name" >&2; exit 2; }
   case $name in
   controlplane | controllers) if [ -n "${KUBEBUILDER_ASSETS:-}" ]; then echo "$KUBEBUILDER_ASSETS"; else build "$name" kubernetes; fi ;;
-  node) build "$name" kubernetes ;;
+  node | node-arm64) build "$name" kubernetes ;;
   vm | vm-*) build "$name" vm/image ;;
   smallcorpus) build "$name" corpus ;;
   rust) build "$name" runtimes ;;

@@ -2,7 +2,7 @@
 # Installs missing Debian packages for the tests, the checks, the benchmarks, the tests on a node,
 # the soak or the virtual machine:
 #
-#   hack/install-deps.sh [test] [verify] [bench] [node] [soak] [vm]
+#   hack/install-deps.sh [test] [verify] [bench] [node] [soak] [vm] [arm64]
 #
 # If it cannot install a package, for example without root, it prints the missing programs and
 # succeeds. Tests that need them are skipped, and checks fail.
@@ -59,6 +59,7 @@ mmdebstrap  mmdebstrap      vm      installs Debian for it
 mke2fs      e2fsprogs       vm      writes its disk
 ip          iproute2        vm      configures its network
 ssh         openssh-client  vm      runs commands in it
+aarch64-linux-gnu-g++ g++-aarch64-linux-gnu arm64 builds the programs that crash on ARM64
 '
 
 # unpack PACKAGE: unpacks a package into _output/PACKAGE. These packages are not installed, because

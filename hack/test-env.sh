@@ -3,7 +3,7 @@
 # add more programs:
 #
 #   node      the programs of a node
-#   kubelet   of these, only kubelet and the scheduler
+#   kubelet   of these, only kubelet and the scheduler; kubelet-arm64: with a kubelet for ARM64
 #   stores    the servers for the tests of the storage drivers
 #   runtimes  compilers, runtimes and debuggers that Debian lacks, for crashes in many languages
 #   kernels   Linux for emulated processors
@@ -30,6 +30,10 @@ for programs in "$@"; do
     go -C hack/argo mod download github.com/argoproj/argo-rollouts || true
     COREDUMP_ARGO=$(go -C hack/argo list -m -f '{{.Dir}}' github.com/argoproj/argo-rollouts)
     export COREDUMP_CONTAINERD COREDUMP_RUNC COREDUMP_CNI COREDUMP_ARGO
+    ;;
+  kubelet-arm64)
+    COREDUMP_NODE=$(hack/build-tools.sh node-arm64)
+    export COREDUMP_NODE
     ;;
   stores)
     COREDUMP_GCSSERVER=$(hack/build-tools.sh gcsserver)/fake-gcs-server

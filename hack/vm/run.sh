@@ -41,12 +41,11 @@ rm -rf "$COREDUMP_VM_LOGS"
 mkdir -p "$COREDUMP_VM_LOGS"
 
 # The cloud kernels of Debian contain the drivers for NVMe and ext4, so there is no initrd.
-kernel+=(root=/dev/nvme0n1 rw console=ttyS0 quiet net.ifnames=0)
+kernel+=(root=/dev/nvme0n1 rw quiet net.ifnames=0)
 # These save time, or allow for a slow machine. With random addresses, QEMU would translate each
 # program again at each start.
 kernel+=(norandmaps mitigations=off init_on_alloc=0 nowatchdog tsc=reliable nvme_core.io_timeout=600)
-# This processor lacks AVX2, which is slow in QEMU. pku adds protection keys.
-qemu-system-x86_64 -accel tcg,thread=multi -cpu SandyBridge,+pku,-x2apic,-tsc-deadline -smp 2 -m 3072 \
+"${emulator[@]}" -accel tcg,thread=multi -smp 2 -m 3072 \
   -nodefaults -display none -serial "file:$COREDUMP_VM_LOGS/console.log" \
   -kernel "$COREDUMP_VM_IMAGE/kernel" -append "${kernel[*]}" \
   -drive "file=$COREDUMP_VM_IMAGE/disk,format=raw,if=none,id=disk,snapshot=on" -device nvme,drive=disk,serial=1 \

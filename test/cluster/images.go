@@ -24,6 +24,7 @@ func (n *Node) LoadImage(ctx context.Context, name string, i image.Image) error 
 		return nil
 	}
 	i.Uncompressed = true
+	i.Architecture = n.Machine.Architecture()
 	archive := n.Cluster.file("image.tar")
 	defer os.Remove(archive)
 	tag, err := reference.NewTag(name)
@@ -41,13 +42,18 @@ func (n *Node) LoadImage(ctx context.Context, name string, i image.Image) error 
 }
 
 // LoadPrograms builds and loads the images of the project in a version, from the programs in bin.
-// On Guest it loads only the node handler; see DeployChart.
+// On Guest it loads only the node handler; see DeployChart. The programs for another processor are
+// in a subdirectory with its name.
 func (n *Node) LoadPrograms(ctx context.Context, bin, version string) error {
+	architecture := n.Machine.Architecture()
+	if architecture != runtime.GOARCH {
+		bin = filepath.Join(bin, architecture)
+	}
 	for _, p := range image.Programs {
 		if n.Machine == Guest && p.Name != "nodehandler" {
 			continue
 		}
-		i, err := p.Image(bin, runtime.GOARCH, image.Source{Version: version})
+		i, err := p.Image(bin, architecture, image.Source{Version: version})
 		if err == nil {
 			err = n.LoadImage(ctx, image.Registry+"/"+p.Name+":"+version, i)
 		}
@@ -88,7 +94,7 @@ func (n *Node) loadPause(ctx context.Context) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "go", "build", "-o", program, source)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GO111MODULE=off")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GO111MODULE=off", "GOARCH="+n.Machine.Architecture())
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build pause: %w: %s", err, out)
 	}

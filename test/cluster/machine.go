@@ -7,6 +7,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"runtime"
 )
 
 // Machine is the machine of a node. Tests that use it to reach the node run on both kinds.
@@ -26,6 +27,26 @@ func (m Machine) Variant() string {
 		return ""
 	}
 	return os.Getenv("COREDUMP_VM")
+}
+
+// Architecture returns the processor of the machine, as in GOARCH.
+func (m Machine) Architecture() string {
+	if m.Variant() == "arm64" {
+		return "arm64"
+	}
+	return runtime.GOARCH
+}
+
+// Tool returns the name of the program that runs on this machine and is gcc, g++ or gdb for the
+// processor of m.
+func (m Machine) Tool(name string) string {
+	switch {
+	case m.Architecture() == runtime.GOARCH:
+		return name
+	case name == "gdb":
+		return "gdb-multiarch"
+	}
+	return "aarch64-linux-gnu-" + name
 }
 
 // Command returns a command that runs as root on the machine.

@@ -96,7 +96,7 @@ func gdb(t *testing.T, executable string, c core, commands ...string) string {
 	for _, command := range commands {
 		args = append(args, "-ex", command)
 	}
-	out, err := exec.CommandContext(t.Context(), "gdb", append(args, executable, c.path)...).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), shared.machine.Tool("gdb"), append(args, executable, c.path)...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("gdb: %v\n%s", err, out)
 	}

@@ -28,17 +28,17 @@ func (f *fixture) crashers(ctx context.Context) error {
 	build := func(name string, args ...string) error {
 		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 		cmd.Dir = filepath.Join(f.repo, "test", "e2e")
-		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOARCH="+f.machine.Architecture())
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("build %s: %w: %s", name, err, out)
 		}
 		return nil
 	}
-	if err := build("crash", "gcc", "-O0", "-g", "-static", "-pthread", "-Wall", "-Werror",
+	if err := build("crash", f.machine.Tool("gcc"), "-O0", "-g", "-static", "-pthread", "-Wall", "-Werror",
 		"-ffile-prefix-map="+filepath.Join(f.repo, "test", "e2e")+"=/src", "-o", program("crash"), "crash/crash.c"); err != nil {
 		return err
 	}
-	if err := build("grow", "gcc", "-O0", "-static", "-o", program("grow"), "grow/grow.c"); err != nil {
+	if err := build("grow", f.machine.Tool("gcc"), "-O0", "-static", "-o", program("grow"), "grow/grow.c"); err != nil {
 		return err
 	}
 	if err := build("gocrash", "go", "build", "-trimpath", "-o", program("gocrash"), "./gocrash"); err != nil {
@@ -47,7 +47,7 @@ func (f *fixture) crashers(ctx context.Context) error {
 	if err := build("reader", "go", "build", "-trimpath", "-o", program("reader"), "./reader"); err != nil {
 		return err
 	}
-	if err := build("deadlock", "g++", "-O1", "-g", "-static", "-pthread", "-o", program("deadlock"), "hang/deadlock.cc"); err != nil {
+	if err := build("deadlock", f.machine.Tool("g++"), "-O1", "-g", "-static", "-pthread", "-o", program("deadlock"), "hang/deadlock.cc"); err != nil {
 		return err
 	}
 	if err := f.machine.Share(ctx, program("crash")); err != nil { // for crashes outside of pods

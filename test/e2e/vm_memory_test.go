@@ -74,7 +74,7 @@ func (f *fixture) crashWorker(t *testing.T, kind string, size int) core {
 func (f *fixture) worker(t *testing.T, ns, kind string, size int) *corev1.Pod {
 	t.Helper()
 	const name = "registry.example.com/worker:1"
-	build := exec.CommandContext(t.Context(), "gcc", "-O0", "-g", "-static", "-pthread", "-Wall", "-Werror", "-o", program("worker"), "crash/worker.c")
+	build := exec.CommandContext(t.Context(), f.machine.Tool("gcc"), "-O0", "-g", "-static", "-pthread", "-Wall", "-Werror", "-o", program("worker"), "crash/worker.c")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("compile worker.c: %v\n%s", err, out)
 	}

@@ -41,6 +41,8 @@ func TestNodeIsLikeThoseOfUsersInVM(t *testing.T) {
 	case "selinux":
 		properties["getenforce"] = "Enforcing"
 		properties[securityLabel] = "system_u:system_r:spc_t:"
+	case "arm64":
+		properties["uname -m"] = "aarch64"
 	}
 	for script, want := range properties {
 		if got, err := onNode(script, handlers[0]); !strings.HasPrefix(got, want) {

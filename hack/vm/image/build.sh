@@ -28,6 +28,13 @@ fi
 # shellcheck disable=SC2016
 mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' 'Created-By: Packages' | sed -n 1p)
 
+# bootstrap DIRECTORY OPTION...: installs the packages.
+bootstrap() {
+  mmdebstrap --quiet --mode=root --include="${packages[*]}" "${@:2}" \
+    --aptopt="$(apt-config dump Acquire | grep -E '^Acquire::(https?::|Check-)' || echo '#')" \
+    "$release" "$1" "${sources[@]}"
+}
+
 # shellcheck source=/dev/null
 release=$(. /etc/os-release && echo "$VERSION_CODENAME")
 unit_tests=gcc,libc6-dev,gdb-minimal
@@ -42,22 +49,32 @@ selinux)
   sources=("deb $mirror $release main")
   more=linux-image-cloud-amd64,selinux-policy-default,policycoreutils,selinux-utils
   ;;
+arm64) more=kmod ;;
 esac
 
 mkdir "$dest/root"
 mount -t tmpfs root "$dest/root"
 root=$dest/root/debian
-mmdebstrap --quiet --mode=root --variant=apt --include="${packages[*]}" --include="$more" \
-  --aptopt="$(apt-config dump Acquire | grep -E '^Acquire::(https?::|Check-)' || echo '#')" \
-  --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
-  "$release" "$root" "${sources[@]}"
+bootstrap "$root" --variant=apt --include="$more" \
+  --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/locale/*'
 "$here/configure.sh" "$root"
-if [ "$variant" = selinux ]; then
+case $variant in
+selinux)
   # The policy of Debian forbids containerd to start the network plugins. Pods remain confined.
   echo '(typepermissive dockerd_t)' >"$root/root/containerd.cil"
   chroot "$root" semodule --noreload --install=/root/containerd.cil
   chroot "$root" setfiles -F /etc/selinux/default/contexts/files/file_contexts /
-fi
+  ;;
+arm64)
+  # This machine cannot run the scripts of these packages, so their results are taken from x86-64.
+  bootstrap "$root/arm64" --variant=extract --architectures=arm64 --include='?essential' \
+    --include=linux-image-cloud-arm64 --hook-dir=/usr/share/mmdebstrap/hooks/merged-usr
+  rm -r "$root"/arm64/{etc,var}
+  (cd "$root" && find usr -lname '/etc/alternatives/*' -exec cp -a --parents -t arm64 etc var {} +)
+  chroot "$root" depmod --basedir=/arm64 "$(ls "$root/arm64/lib/modules")"
+  root=$root/arm64
+  ;;
+esac
 mv "$root"/boot/vmlinuz-* "$dest/kernel"
 mke2fs -q -t ext4 -E lazy_itable_init=0 -d "$root" "$dest/disk" 16G >/dev/null
 umount "$dest/root"
