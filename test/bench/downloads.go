@@ -52,7 +52,7 @@ func measureDownloads(ctx context.Context, b *bench) (v values, err error) {
 	}
 	env := "KUBECONFIG=" + c.Admin
 	plugin := fmt.Sprintf("kubectl coredump download -n %s %s", namespace, names[0])
-	_, ours, err := b.shell(ctx, plugin+" && cmp *.core "+core, env)
+	ours, err := b.download(ctx, plugin, core, env)
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +93,19 @@ func measureDownloads(ctx context.Context, b *bench) (v values, err error) {
 		"large_unpacked_vs_plugin":  unpacked.Seconds() / ours.Seconds(),
 		"large_killed_fetched":      fetched,
 	}, err
+}
+
+// download returns the duration of a download with the plugin, and then compares it with the core.
+func (b *bench) download(ctx context.Context, plugin, core, env string) (took time.Duration, err error) {
+	dir, err := os.MkdirTemp(b.dir, "download-")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(dir)
+	if _, took, err = b.shellIn(ctx, dir, plugin, env); err == nil {
+		_, _, err = b.shellIn(ctx, dir, "cmp *.core "+core)
+	}
+	return took, err
 }
 
 // compareWithConstant returns the speed of a download, divided by that of as many constant bytes.
