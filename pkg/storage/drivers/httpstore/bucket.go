@@ -100,7 +100,6 @@ func (b *Bucket) Put(ctx context.Context, key string, r io.Reader, opts storage.
 			obj, err = b.Client.PutParts(ctx, name, data, opts)
 		default:
 			obj, err = b.Client.Put(ctx, name, data.First, opts)
-			b.Uploader.release(data.First)
 		}
 		if opts.IfAbsent && b.Client.Kind(err) == storage.ErrExists {
 			err = storage.ErrExists

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -36,8 +35,6 @@ type Uploader struct {
 	// the error can succeed later.
 	RetryTimeout, FirstPause time.Duration
 	Temporary                func(error) bool
-
-	buffers sync.Pool // of *[]byte, of PartSize
 }
 
 // Upload is the data of one upload.
@@ -51,6 +48,9 @@ type Upload struct {
 	src         *storage.SourceReader
 	size        int64
 	concurrency int
+	// unused contains the buffers of parts that have been sent. A sync.Pool would keep further ones
+	// for each processor.
+	unused chan []byte
 }
 
 // Start reads the first part from r. maxSize is an upper bound of the length of r in bytes, or 0 if
@@ -61,6 +61,7 @@ func (u *Uploader) Start(ctx context.Context, r io.Reader, maxSize int64) (*Uplo
 		return nil, u.errTooLong()
 	}
 	up := &Upload{uploader: u, src: &storage.SourceReader{Context: ctx, Reader: r}, size: size, concurrency: concurrency}
+	up.unused = make(chan []byte, concurrency+1)
 	var err error
 	up.First, up.More, err = up.readFirst(maxSize)
 	return up, err
@@ -92,7 +93,12 @@ func (up *Upload) readFirst(maxSize int64) (data []byte, more bool, err error) {
 }
 
 func (up *Upload) read(src io.Reader) (data []byte, more bool, err error) {
-	buf := up.uploader.buffer(up.size)
+	var buf []byte
+	select {
+	case buf = <-up.unused:
+	default:
+		buf = make([]byte, up.size)
+	}
 	n, err := io.ReadFull(src, buf)
 	more, err = end(err)
 	return buf[:n], more, err
@@ -148,7 +154,7 @@ func (up *Upload) Send(ctx context.Context, next func(data []byte) (send func(co
 		part := data
 		send := next(data)
 		group.Go(func() error {
-			defer up.uploader.release(part)
+			defer func() { up.unused <- part[:cap(part)] }()
 			err := up.Repeat(reading, func() error { return send(sending) })
 			if err != nil {
 				cancel()
@@ -165,23 +171,6 @@ func (up *Upload) Send(ctx context.Context, next func(data []byte) (send func(co
 		return sendErr // it also canceled the read
 	}
 	return err
-}
-
-// buffer returns a buffer of size bytes. Buffers of PartSize are reused.
-func (u *Uploader) buffer(size int64) []byte {
-	if size == u.PartSize {
-		if buf, ok := u.buffers.Get().(*[]byte); ok {
-			return *buf
-		}
-	}
-	return make([]byte, size)
-}
-
-// release makes the memory of a part available to other uploads.
-func (u *Uploader) release(part []byte) {
-	if part = part[:cap(part)]; int64(len(part)) == u.PartSize {
-		u.buffers.Put(&part)
-	}
 }
 
 func (u *Uploader) errTooLong() error {

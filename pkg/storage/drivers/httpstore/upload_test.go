@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -70,4 +71,23 @@ func TestConcurrencyLimitsPartsAndMemory(t *testing.T) {
 			t.Errorf("sent %d parts, %v", sending.Load(), err)
 		}
 	})
+}
+
+func TestUploadReusesItsBuffers(t *testing.T) {
+	const size, parts, concurrency = 1 << 20, 20, 2
+	u := &Uploader{PartSize: size, MaxPartSize: size, MaxParts: parts, Concurrency: concurrency}
+	up, err := u.Start(t.Context(), bytes.NewReader(make([]byte, parts*size)), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	buffers := map[*byte]bool{}
+	err = up.Send(t.Context(), func(data []byte) func(context.Context) error {
+		buffers[&data[0]] = true
+		runtime.GC() // two collections would empty a sync.Pool
+		runtime.GC()
+		return func(context.Context) error { return nil }
+	})
+	if err != nil || len(buffers) > concurrency+1 {
+		t.Errorf("%d parts used %d buffers (error: %v), want at most %d", parts, len(buffers), err, concurrency+1)
+	}
 }
