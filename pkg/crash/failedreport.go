@@ -10,6 +10,10 @@ import (
 	"example.io/coredump/pkg/crash/pattern"
 )
 
+// mayGiveUp matches the name of each function whose words match givingUp. It saves the time for
+// words, which would be two thirds of that for a list.
+var mayGiveUp = pattern.New(`(?i)assert|panic`)
+
 // These patterns match the result of words.
 var (
 	// givingUp matches the functions that a program calls for a panic or a failed assertion.
@@ -26,8 +30,8 @@ var (
 func indexFailedReport(frames []v1alpha1.CrashFrame) int {
 	for i := 1; i < len(frames) && frames[i-1].Omitted == 0; i++ {
 		f := &frames[i]
-		if !isScript(*f) && !languageOf(f).handlesFaults && givingUp.MatchString(words(f)) &&
-			describing.MatchString(words(&frames[i-1])) && indexProgram(frames[i:]) == 0 &&
+		if mayGiveUp.MatchString(f.Function) && !isScript(*f) && !languageOf(f).handlesFaults &&
+			givingUp.MatchString(words(f)) && describing.MatchString(words(&frames[i-1])) && indexProgram(frames[i:]) == 0 &&
 			!slices.ContainsFunc(frames[i:], isSignalFrame) { // then the signal came first
 			return i
 		}
