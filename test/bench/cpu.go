@@ -16,7 +16,7 @@ import (
 // handler, which compresses it. The peer only compresses; the programs also copy the core to the
 // disk, and hash it.
 var cpuTime = benchmark{
-	runs: 3,
+	runs: 5,
 	results: []result{
 		{name: "cpu_s_per_gib", Unit: "s"},
 		{name: "cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 >file", most: 1.5},

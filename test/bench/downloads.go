@@ -23,6 +23,8 @@ const (
 	downloaders = 6
 	// kills is the number of times that a download with the plugin is killed.
 	kills = 20
+	// rateRounds is the number of comparisons with constant bytes. They differ by 10%.
+	rateRounds = 9
 )
 
 // downloads measures downloads of a large core through kube-apiserver.
@@ -125,13 +127,15 @@ func (b *bench) compareWithConstant(ctx context.Context, c *control, download st
 	}
 	defer server.Close()
 	var rates []float64
-	for range 5 {
-		_, ours, err1 := b.shell(ctx, download+" >/dev/null", env)
-		_, theirs, err2 := b.shell(ctx, "kubectl get --raw "+constantPath+" >/dev/null", env)
-		if err := errors.Join(err1, err2); err != nil {
-			return 0, err
+	commands := [2]string{download, "kubectl get --raw " + constantPath}
+	for round := range rateRounds {
+		var took [2]time.Duration
+		for _, i := range []int{round % 2, 1 - round%2} { // in turn first, because later downloads are faster
+			if _, took[i], err = b.shell(ctx, commands[i]+" >/dev/null", env); err != nil {
+				return 0, err
+			}
 		}
-		rates = append(rates, theirs.Seconds()/ours.Seconds())
+		rates = append(rates, took[1].Seconds()/took[0].Seconds())
 	}
 	return median(rates), nil
 }
