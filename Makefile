@@ -151,7 +151,7 @@ test-unit-vm: ## Run unit tests in a virtual machine with cgroup v2. Needs root.
 
 # exec lets the program end with make.
 .PHONY: soak
-soak: build ## Crash processes while the programs are killed and the store fails. Needs root. SOAK=1h is the duration; SEED repeats a run.
+soak: build ## Crash processes while the programs are killed and the store fails. Needs root. SOAK=1h is the duration; SEED repeats the random choices.
 	@hack/install-deps.sh soak
 	@go build -o _output/soak ./test/soak
 	@. hack/test-env.sh; exec _output/soak --duration='$(or $(SOAK),1h)' --seed='$(or $(SEED),0)'
@@ -161,7 +161,7 @@ fuzz: ## Run each fuzz test for FUZZTIME (default 30s).
 	@hack/fuzz.sh
 
 .PHONY: bench
-bench: build ## Compare with other programs; writes _output/bench.json. BENCH=PREFIX selects benchmarks.
+bench: build ## Compare with other programs; writes _output/bench.json. Needs root. BENCH=PREFIX selects benchmarks.
 	@hack/install-deps.sh bench
 	@. hack/test-env.sh; go run ./test/bench --run='$(BENCH)' --output=_output/bench.json
 

@@ -40,6 +40,10 @@
 // that nothing leaks. It runs for an hour, or as long as SOAK says, and prints its SEED. Its
 // package comment lists the conditions, and what it needs. "make test" runs a minute of it.
 //
+// "make test" kills 30 snapshots of each program. This command kills 1,000:
+//
+//	go test ./pkg/node/capture/snapshot -timeout=0 -run=TestKilledCopier -kills=1000
+//
 // The shell blocks of the documents run in package integration, as the user in the comment <!-- run
 // as: NAME -->. The console blocks of README.md and docs/getting-started.md run in package e2e;
 // "E2E_UPDATE=1 make e2e E2E=TestDocumentedSessionsSucceed" updates their output.

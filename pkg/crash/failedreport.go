@@ -10,8 +10,8 @@ import (
 	"example.io/coredump/pkg/crash/pattern"
 )
 
-// mayGiveUp matches the name of each function whose words match givingUp. It saves the time for
-// words, which would be two thirds of that for a list.
+// mayGiveUp matches the name of each function whose words match givingUp. A call of words for each
+// frame would triple the CPU time of the API server for a list.
 var mayGiveUp = pattern.New(`(?i)assert|panic`)
 
 // These patterns match the result of words.

@@ -23,7 +23,7 @@ const (
 	downloaders = 6
 	// kills is the number of times that a download with the plugin is killed.
 	kills = 20
-	// rateRounds is the number of comparisons with constant bytes. They differ by 10%.
+	// rateRounds is the number of comparisons with constant bytes. Their results vary by 10%.
 	rateRounds = 9
 )
 
@@ -130,7 +130,7 @@ func (b *bench) compareWithConstant(ctx context.Context, c *control, download st
 	commands := [2]string{download, "kubectl get --raw " + constantPath}
 	for round := range rateRounds {
 		var took [2]time.Duration
-		for _, i := range []int{round % 2, 1 - round%2} { // in turn first, because later downloads are faster
+		for _, i := range []int{round % 2, 1 - round%2} { // the order alternates, because later downloads are faster
 			if _, took[i], err = b.shell(ctx, commands[i]+" >/dev/null", env); err != nil {
 				return 0, err
 			}

@@ -49,8 +49,8 @@ var (
 	duration = flag.Duration("duration", time.Hour, "duration of the run, without its start and its last check")
 	seed     = flag.Uint64("seed", 0, "seed of the random choices; 0 selects a new one")
 	pause    = flag.Duration("pause", 4*time.Second, "average time between two faults of a server")
-	// Repeats can wait on the node for two minutes. Go returns unused memory after two collections,
-	// which are two minutes apart in an idle program.
+	// Repeats can wait on the node for two minutes. Go can need two collections to return unused
+	// memory, and they are two minutes apart in an idle program.
 	waitTimeout = flag.Duration("wait", 6*time.Minute, "maximum time until a condition is true")
 )
 

@@ -22,7 +22,7 @@ const (
 	// are limited to 64 MiB, which Go doubles. cachePerCrash is in KiB, and maxCaches in MiB.
 	cachePerCrash, maxCaches = 8, 128
 	// uploadBuffers is the memory in MiB of four large uploads; see nodehandler --help. Go returns
-	// it only after four idle minutes, so only runs of at least longRun wait for that.
+	// it only after some idle minutes, so only runs of at least longRun wait for that.
 	uploadBuffers = 160
 	longRun       = 10 * time.Minute
 	// descriptorSlack is the number of connections that a server may open later.
