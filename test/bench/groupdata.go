@@ -49,7 +49,7 @@ func spreadCrashes(n int) crashSet {
 }
 
 // exampleCrashes returns the objects of a namespace by their keys, just before gc updates its
-// history. The records that gc has counted are empty, because the server does not read them.
+// history.
 func exampleCrashes(ctx context.Context, namespace string, set crashSet) (map[string][]byte, error) {
 	var bucket storagetest.Memory
 	crashes := storage.NewCrashes(&bucket)
@@ -58,7 +58,6 @@ func exampleCrashes(ctx context.Context, namespace string, set crashSet) (map[st
 	if set.loop { // twice a day, by a job that runs each hour
 		updated = now.Add(-13 * time.Hour)
 	}
-	objects := map[string][]byte{}
 	for i := range set.records {
 		at := now.Add(-time.Duration(i) * (set.period / time.Duration(set.records)))
 		variant := i
@@ -77,9 +76,6 @@ func exampleCrashes(ctx context.Context, namespace string, set crashSet) (map[st
 			return nil, err
 		}
 		bucket.SetTime(k.Record(), at)
-		if now.Sub(at) < recordDays*day {
-			objects[k.Record()] = nil
-		}
 	}
 	h, err := history.Load(ctx, &bucket, namespace, exampleUID)
 	if err != nil {
@@ -99,8 +95,9 @@ func exampleCrashes(ctx context.Context, namespace string, set crashSet) (map[st
 	if err := h.Save(ctx, &bucket, "cluster", history.Limits{Complete: updated}); err != nil {
 		return nil, err
 	}
+	objects := map[string][]byte{}
 	for key, content := range bucket.Content() {
-		if k, _ := storage.ParseRecordKey(key); k.ID == "" || !h.Contains(k.ID) {
+		if k, _ := storage.ParseRecordKey(key); k.ID == "" || now.Sub(k.Time()) < recordDays*day {
 			objects[key] = []byte(content)
 		}
 	}
