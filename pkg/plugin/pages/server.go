@@ -107,15 +107,16 @@ func write(w http.ResponseWriter, status int, page []byte) {
 }
 
 func (s *Server) groups(ctx context.Context, v View, r *http.Request) ([]byte, error) {
+	groups, err := s.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// The search lists the whole bucket, so it would slow down the list of the groups.
 	snapshots := make(chan Snapshots, 1)
 	go func() {
 		items, err := s.cluster.Snapshots(ctx)
 		snapshots <- Snapshots{items, err}
 	}()
-	groups, err := s.list(ctx)
-	if err != nil {
-		return nil, err
-	}
 	return v.Groups(groups, awaitSnapshots(snapshots, groups, v.Now), r.FormValue("filter")), nil
 }
 
