@@ -51,7 +51,12 @@ func choose(name string) (chosen []benchmark, err error) {
 		}
 	}
 	if len(chosen) == 0 {
-		return nil, fmt.Errorf("--run=%s: must be the beginning of one of %s", name, strings.Join(names, ", "))
+		return nil, fmt.Errorf("BENCH=%s: must be the beginning of one of these:\n%s", name, strings.Join(names, "\n"))
+	}
+	for _, b := range chosen {
+		if b.onNode != nil && os.Geteuid() != 0 {
+			return nil, fmt.Errorf("%s needs root, because it sets core_pattern; BENCH selects other benchmarks", b.results[0].name)
+		}
 	}
 	return chosen, nil
 }

@@ -14,6 +14,7 @@ package e2e
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -51,6 +52,13 @@ type fixture struct {
 var shared fixture
 
 func TestMain(m *testing.M) {
+	if flag.Parse(); flag.Lookup("test.list").Value.String() != "" {
+		os.Exit(m.Run())
+	}
+	if err := checkSelection(); err != nil {
+		fmt.Fprint(os.Stderr, "e2e: ", err)
+		os.Exit(2)
+	}
 	if logs := os.Getenv("COREDUMP_VM_LOGS"); logs != "" { // set by hack/vm/run.sh
 		os.Exit(runBesideGuest(m, logs))
 	}

@@ -46,8 +46,8 @@ import (
 const dir = "/tmp/coredump-test-soak"
 
 var (
-	duration = flag.Duration("duration", time.Hour, "duration of the run, without its start and its last check")
-	seed     = flag.Uint64("seed", 0, "seed of the random choices; 0 selects a new one")
+	duration = flag.Duration("duration", time.Hour, "SOAK: duration of the run, without its start and its last check")
+	seed     = flag.Uint64("seed", 0, "SEED: seed of the random choices; 0 selects a new one")
 	pause    = flag.Duration("pause", 4*time.Second, "average time between two faults of a server")
 	// Repeats can wait on the node for two minutes. Go can need two collections to return unused
 	// memory, and they are two minutes apart in an idle program.
@@ -55,9 +55,13 @@ var (
 )
 
 func main() {
+	flag.Usage = func() {
+		fmt.Fprintln(os.Stderr, "soak: SOAK and other durations must be positive, with the unit s, m or h, such as 90s or 24h. SEED is a number without a sign.")
+		flag.PrintDefaults()
+	}
 	flag.Parse()
 	if *duration <= 0 || *pause <= 0 || flag.NArg() > 0 {
-		fmt.Fprintln(os.Stderr, "soak: --duration and --pause must be positive, such as 90s or 24h, and there are no arguments")
+		flag.Usage()
 		os.Exit(2)
 	}
 	if err := cluster.Unsupported(); err != nil {
