@@ -10,9 +10,9 @@ import (
 	"example.io/coredump/pkg/crash/pattern"
 )
 
-// mayGiveUp matches the name of each function whose words match givingUp. A call of words for each
-// frame would triple the CPU time of the API server for a list.
-var mayGiveUp = pattern.New(`(?i)assert|panic`)
+// candidate matches all functions for a panic or a failed assertion, and others. A call of words
+// for each frame would triple the CPU time of the API server for a list.
+var candidate = pattern.New(`(?i)assert|panic`)
 
 // These patterns match the result of words.
 var (
@@ -30,7 +30,7 @@ var (
 func indexFailedReport(frames []v1alpha1.CrashFrame) int {
 	for i := 1; i < len(frames) && frames[i-1].Omitted == 0; i++ {
 		f := &frames[i]
-		if mayGiveUp.MatchString(f.Function) && !isScript(*f) && !languageOf(f).handlesFaults &&
+		if candidate.MatchString(f.Function) && !isScript(*f) && !languageOf(f).handlesFaults &&
 			givingUp.MatchString(words(f)) && describing.MatchString(words(&frames[i-1])) && indexProgram(frames[i:]) == 0 &&
 			!slices.ContainsFunc(frames[i:], isSignalFrame) { // then the signal came first
 			return i
