@@ -134,7 +134,7 @@ VM_TESTS := InVM|TestUnidentifiedDumps|TestNodeHandlerVerifies
 # The test program is compiled first, because it has no network. exec lets it end with make.
 .PHONY: e2e-vm
 e2e-vm: build ## Test the programs on a virtual machine with systemd and cgroup v2. Needs root. E2E=NAME selects tests, VM=linux-5.10|selinux|arm64 another machine.
-	@hack/install-deps.sh test vm $(ARM64)
+	@. hack/vm/variants.sh; hack/install-deps.sh test vm $(ARM64)
 	@$(REQUIRE_VM); \
 	$(if $(ARM64),GOARCH=arm64 go build -ldflags '$(LDFLAGS)' -o $(BIN)/arm64/ ./cmd/nodehandler ./cmd/corepipe ./cmd/corestack;) \
 	. hack/test-env.sh kubelet$(ARM64:%=-%); go test -tags grpcnotrace,e2e,vm -vet=off -c -o _output/e2e.test ./test/e2e; \
