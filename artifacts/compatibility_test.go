@@ -22,9 +22,9 @@ func TestCompatibilityNamesTheTestedVersions(t *testing.T) {
 	}
 	document := read("../docs/compatibility.md")
 	for _, c := range []struct{ file, version, text string }{
-		{"../hack/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, "| Kubernetes | %s |"},
-		{"../hack/build-tools.sh", `kubernetes_version=(\d+\.\d+)`, "the scheduler have version %s."},
-		{"../hack/containerd/go.mod", `containerd/containerd/v2 v(\d+\.\d+)`, "| container runtime | containerd %s |"},
+		{"../hack/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, ", %s | 1.25 and later |"},
+		{"../hack/build-tools.sh", `kubernetes_version=(\d+\.\d+)`, "| Kubernetes | %s, "},
+		{"../hack/containerd/go.mod", `containerd/containerd/v2 v(\d+\.\d+)`, ", %s | other versions"},
 	} {
 		version := regexp.MustCompile(c.version).FindStringSubmatch(read(c.file))
 		if version == nil || !strings.Contains(document, fmt.Sprintf(c.text, version[1])) {

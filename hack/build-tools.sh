@@ -34,15 +34,15 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${COREDUMP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/coredump}
 
 # With micromamba, these programs come from conda-forge, because compiling them takes minutes. Its
-# latest versions are older than those in hack/*/go.mod. kube-apiserver is not among them, because
-# it validates the manifests, and authorizes and forwards all requests. Kubernetes supports a
-# kubelet that is three versions older than kube-apiserver. The others work too, without a promise.
-# To upgrade a program, change both places, and test with both. If conda-forge fails, the program is
-# compiled too, and remains in the cache until you remove it.
+# latest versions are older than those in hack/*/go.mod. To upgrade a program, change both places,
+# and test with both. Also test changes of the manifests and of the API server with
+# COREDUMP_COMPILE=1. If conda-forge fails, the program is compiled too, and remains in the cache
+# until you remove it.
 kubernetes_version=1.34.3
 declare -A packages=(
   [kubectl]=kubernetes-client=$kubernetes_version
   [kubelet]=kubernetes-node=$kubernetes_version
+  [kube-apiserver]=kubernetes-server=$kubernetes_version
   [kube-controller-manager]=kubernetes-server=$kubernetes_version
   [kube-scheduler]=kubernetes-server=$kubernetes_version
   [helm]=kubernetes-helm=4.2.0
@@ -134,9 +134,10 @@ build_controlplane() {
 
 # Unlike the demo, the tests download nothing from GitHub, so that the Go proxy is enough.
 build_controllers() {
-  kubernetes "$1" kube-apiserver
-  prebuilt "$1" kubectl || kubernetes "$1" kubectl
-  prebuilt "$1" kube-controller-manager || kubernetes "$1" kube-controller-manager
+  local program
+  for program in kube-apiserver kubectl kube-controller-manager; do
+    prebuilt "$1" $program || kubernetes "$1" $program
+  done
   compile "$1/etcd" go.etcd.io/etcd/server/v3
 }
 

@@ -50,6 +50,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 			return err
 		}
 		args = append(args, "--allow-privileged=true", "--enable-admission-plugins=NodeRestriction",
+			"--feature-gates=ImageVolume=true", // the default since Kubernetes 1.35
 			// There is no kube-proxy, so the aggregator connects directly to the pods of a Service.
 			"--enable-aggregator-routing=true",
 			"--kubelet-client-certificate="+kubelet.Cert, "--kubelet-client-key="+kubelet.Key, "--kubelet-certificate-authority="+c.ca.File,
