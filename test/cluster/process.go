@@ -121,11 +121,13 @@ func CopyLogs(dir, logs string) error {
 	return nil
 }
 
-// pollInterval is the interval between the calls of Poll.
+// pollInterval is the first interval between the calls of Poll. Long waits have up to five times
+// that, because the calls take CPU time from the programs that they wait for.
 const pollInterval = 100 * time.Millisecond
 
 // Poll calls check until it returns nil. If ctx is done first, Poll returns the last error.
 func Poll(ctx context.Context, check func(context.Context) error) error {
+	start := time.Now()
 	for {
 		err := check(ctx)
 		if err == nil || errors.Is(err, errEnded) {
@@ -134,7 +136,7 @@ func Poll(ctx context.Context, check func(context.Context) error) error {
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%w; last: %w", context.Cause(ctx), err)
-		case <-time.After(pollInterval):
+		case <-time.After(min(pollInterval+time.Since(start)/30, 5*pollInterval)):
 		}
 	}
 }
