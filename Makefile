@@ -58,15 +58,15 @@ clean: ## Remove _output. The cache of hack/build-tools.sh remains.
 
 ##@ Tests
 
-# The end-to-end tests and the soak run alone, because they change core_pattern, as unit tests do.
-# They mostly wait, so they run first, while CI compiles the race tests. The virtual machine needs
-# two cores.
+# The end-to-end tests and the soak change core_pattern, as unit tests do, so only a virtual machine
+# can run beside them. They mostly wait, so they run first, while CI compiles the race tests. The
+# virtual machine with a kubelet needs two cores.
 # The integration tests also mostly wait, so the unit tests run beside them. make verify checks all
 # packages, so the tests run without vet, which would analyze all dependencies again.
 .PHONY: test
 test: install-deps build ## Run all tests. Installs missing dependencies.
 	@failed=0; $(MAKE) test-e2e || failed=1; $(MAKE) e2e-vm || failed=1; \
-	$(MAKE) test-unit-vm || failed=1; $(MAKE) soak SOAK=1m || failed=1; \
+	$(MAKE) --jobs=2 --keep-going test-unit-vm soak SOAK=1m || failed=1; \
 	$(MAKE) --jobs=2 --keep-going test-integration test-packages && exit $$failed
 
 # Runs each unit test once: with the race detector if the package starts goroutines.
@@ -96,7 +96,7 @@ compile-race: install-deps
 
 .PHONY: test-race
 test-race: install-deps ## Run unit tests of concurrent code with the race detector. PKG selects packages.
-	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 go test $(RACE) -vet=off -p 2 -timeout 20m $(or $(PKG),$(CONCURRENT))
+	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 go test $(RACE) -vet=off -p 3 -timeout 20m $(or $(PKG),$(CONCURRENT))
 
 .PHONY: test-integration
 test-integration: install-deps build ## Test the programs with a Kubernetes control plane and an S3 server. RUN=NAME selects tests.
