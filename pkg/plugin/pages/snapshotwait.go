@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// manyCrashes is the number of crashes in recordTime from which a search for snapshots can take
-	// many seconds. gc removes records after that time.
-	manyCrashes, recordTime = 20_000, 30 * 24 * time.Hour
+	// manyCrashes is the number of crashes in recentTime from which a search for snapshots can take
+	// many seconds. gc keeps records twice as long, but crashgroup.Short omits the older days.
+	manyCrashes, recentTime = 10_000, 15 * 24 * time.Hour
 	// shortWait is the time for which a page then still waits, because crashes can share records.
 	shortWait = 100 * time.Millisecond
 )
@@ -23,7 +23,7 @@ var errManyCrashes = errors.New("there are too many crashes to search")
 // awaitSnapshots returns the result of the search for snapshots. If the groups show that it will
 // take long, it does not delay the page.
 func awaitSnapshots(search <-chan Snapshots, groups []v1alpha1.CrashGroup, now time.Time) Snapshots {
-	first := now.Add(-recordTime).UTC().Format(time.DateOnly)
+	first := now.Add(-recentTime).UTC().Format(time.DateOnly)
 	var crashes int64
 	for i := range groups {
 		for _, d := range groups[i].Status.Days {

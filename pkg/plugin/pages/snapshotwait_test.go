@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 )
 
 func TestOnlyManyRecentCrashesEndTheWaitForSnapshots(t *testing.T) {
@@ -18,7 +19,7 @@ func TestOnlyManyRecentCrashesEndTheWaitForSnapshots(t *testing.T) {
 		age, search time.Duration
 		want        error
 	}{
-		"few crashes": {manyCrashes - 1, 0, time.Second, nil}, "old crashes": {manyCrashes, 2 * recordTime, time.Second, nil},
+		"few crashes": {manyCrashes - 1, 0, time.Second, nil}, "old crashes": {manyCrashes, 2 * recentTime, time.Second, nil},
 		"few records": {manyCrashes, 0, shortWait / 2, nil}, "crash loop": {manyCrashes, 0, time.Second, errManyCrashes},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -31,4 +32,21 @@ func TestOnlyManyRecentCrashesEndTheWaitForSnapshots(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The page gets short groups, which lack the older days of the records.
+func TestCrashesOfAMonthEndTheWaitForSnapshots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g v1alpha1.CrashGroup
+		for age := range 30 {
+			date := time.Now().UTC().AddDate(0, 0, -age).Format(time.DateOnly)
+			g.Status.Days = append(g.Status.Days, v1alpha1.CrashDay{Date: date, Count: 1000})
+		}
+		search := make(chan Snapshots, 1)
+		defer time.AfterFunc(time.Second, func() { search <- Snapshots{} }).Stop()
+		got := awaitSnapshots(search, []v1alpha1.CrashGroup{*crashgroup.Short(&g, time.Now())}, time.Now())
+		if !errors.Is(got.Err, errManyCrashes) {
+			t.Errorf("with 30,000 records, the search ends with %v, want %v", got.Err, errManyCrashes)
+		}
+	})
 }
