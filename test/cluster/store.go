@@ -111,6 +111,7 @@ func secret(account string) string { return account + "-secret" }
 func (s *Store) Start(ctx context.Context) (err error) {
 	// As in the template quick-start.yaml of the chart, which explains the variables.
 	env := []string{"VGW_META_SIDECAR=" + filepath.Join(s.dir, "metadata"), `VGW_DEFAULT_ETAG="unknown"`}
+	env = append(env, "GOGC=800") // its heap is small, and it shares the cores with what is measured
 	s.process, err = StartProcess(s.dir, "s3server", env, s.binary, "--quiet", "--iam-dir="+filepath.Join(s.dir, "accounts"),
 		"--port="+strings.TrimPrefix(s.Endpoint, "http://"), "--access="+root, "--secret="+secret(root), "posix", filepath.Join(s.dir, "buckets"))
 	if err != nil {
