@@ -40,7 +40,6 @@ func (n *Node) startGuestContainerd(ctx context.Context) (*Process, error) {
 	}
 	const script = `cp "$1" /etc/containerd/config.toml
 		if [ -e /sys/fs/selinux/enforce ]; then setenforce 1; fi
-		systemctl set-environment GOGC=400 GOMAXPROCS=1 # saves CPU time, also of runc and the kubelet
 		systemctl start containerd`
 	if _, err := Guest.Shell(ctx, script, config); err != nil {
 		return nil, err
