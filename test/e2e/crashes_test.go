@@ -74,8 +74,12 @@ func testCrashes(t *testing.T, m mode) {
 			if s := d.Status.Summary; m.mode != v1alpha1.CaptureFile && (s == nil || !strings.HasPrefix(s.Text, "null pointer in main.checkout (main.go:")) {
 				t.Errorf("summary %+v", s)
 			}
-			if out := gdb(t, program("gocrash"), f.download(t, user, d), "thread apply all bt"); !strings.Contains(out, "main.checkout") {
-				t.Errorf("no main.checkout in:\n%s", out)
+			want := "main.checkout"
+			if f.machine.Variant() == "arm64" { // there, gdb stops at the signal handler of Go
+				want = "runtime.dieFromSignal"
+			}
+			if out := gdb(t, program("gocrash"), f.download(t, user, d), "thread apply all bt"); !strings.Contains(out, want) {
+				t.Errorf("no %s in:\n%s", want, out)
 			}
 		}},
 		{"pod without optional permissions", distroless(crashing(ns, "distroless", "/crash")), func(t *testing.T, d v1alpha1.CoreDump) {
