@@ -147,8 +147,9 @@ func (f *snapshotFixture) stopBeingReady(t *testing.T, id string) {
 	pod.Spec.Containers[0].ReadinessProbe = &corev1.Probe{}
 	pod.Status.ContainerStatuses[0].ContainerID = "containerd://" + id
 	pod.Status.ContainerStatuses[0].Ready = false
+	pod.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(time.Now().Add(-time.Minute))
 	pod.Status.Conditions = []corev1.PodCondition{
-		{Type: corev1.ContainersReady, Status: corev1.ConditionFalse, LastTransitionTime: metav1.NewTime(time.Now().Add(time.Minute))},
+		{Type: corev1.ContainersReady, Status: corev1.ConditionFalse, LastTransitionTime: metav1.Now()},
 	}
 	f.requests.Pods = watchPods(t, fake.NewClientset(pod))
 	state, err := snapshotrequest.Load(f.spool, "uid")

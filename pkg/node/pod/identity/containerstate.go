@@ -3,12 +3,19 @@
 
 package identity
 
+import "time"
+
+// settleTime is the time after the start of a container in which its readiness is not reliable.
+// The kubelet still synchronizes the pod then, and can overwrite the first success of the probe
+// with an older status for a moment.
+const settleTime = 5 * time.Second
+
 // ContainerState describes the newest run of a container.
 type ContainerState struct {
 	// ID is the ID of the running container without a scheme, or "" if it does not run.
 	ID string
 	// StoppedBeingReady is true if the container was ready since its start, but is not ready now.
-	// It is false while its pod is being deleted.
+	// It is false while its pod is being deleted, and for settleTime after the start.
 	StoppedBeingReady bool
 	// Unprobed is true if the container has no readiness probe. It is then ready while it runs.
 	Unprobed bool
@@ -33,6 +40,8 @@ func (k *Kubernetes) ContainerState(podUID, name string) (s ContainerState, ok b
 	s.ID = withoutScheme(latest.ID)
 	// If not all containers are ready since a time after the start of this one, they all were ready
 	// before.
-	s.StoppedBeingReady = !c.Ready && !p.Terminating && p.Unready.After(latest.Started)
+	wasReady := p.Unready.After(latest.Started)
+	settled := time.Since(latest.Started).Abs() >= settleTime
+	s.StoppedBeingReady = wasReady && !c.Ready && settled && !p.Terminating
 	return s, true
 }

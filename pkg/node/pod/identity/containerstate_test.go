@@ -4,7 +4,9 @@
 package identity
 
 import (
+	"cmp"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +17,7 @@ func TestContainerStoppedBeingReady(t *testing.T) {
 	for name, tc := range map[string]struct {
 		ready      bool
 		unready    metav1.Time // zero if all containers are ready
+		started    metav1.Time // zero for at(10)
 		terminates bool
 		want       bool
 	}{
@@ -24,6 +27,7 @@ func TestContainerStoppedBeingReady(t *testing.T) {
 		"another one is not ready":    {ready: true, unready: at(60)},
 		"ready before it restarted":   {unready: at(9)},
 		"no longer ready, as deleted": {unready: at(60), terminates: true},
+		"just started":                {started: metav1.Now(), unready: metav1.NewTime(time.Now().Add(time.Second))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := newPod("u1", at(0))
@@ -31,7 +35,7 @@ func TestContainerStoppedBeingReady(t *testing.T) {
 			pod.Status = corev1.PodStatus{
 				ContainerStatuses: []corev1.ContainerStatus{{
 					Name: "app", ContainerID: "containerd://" + id, Ready: tc.ready,
-					State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: at(10)}},
+					State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: cmp.Or(tc.started, at(10))}},
 				}},
 				Conditions: []corev1.PodCondition{{Type: corev1.ContainersReady, Status: corev1.ConditionTrue}},
 			}
@@ -44,7 +48,7 @@ func TestContainerStoppedBeingReady(t *testing.T) {
 			}
 			c := newCluster(t, pod)
 			if s, ok := c.ContainerState("u1", "app"); !ok || s.ID != id || s.StoppedBeingReady != tc.want {
-				t.Errorf("%+v, %t, want %t", s, ok, tc.want)
+				t.Errorf("%+v, %t, want StoppedBeingReady=%t", s, ok, tc.want)
 			}
 			if s, ok := c.ContainerState("u1", "waiting"); !ok || s.ID != "" {
 				t.Errorf("a container that has not started: %+v, %t", s, ok)
