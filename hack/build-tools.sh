@@ -82,7 +82,7 @@ compile() {
     go.etcd.io github.com/{versity,gofiber,valyala}; do
     flags+=(-gcflags="$module/...=-dwarf=false")
   done
-  GOGC=400 GOMEMLIMIT=2GiB CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace "${flags[@]}" \
+  CGO_ENABLED=0 go build -trimpath -tags=grpcnotrace -toolexec='env GOGC=400 GOMEMLIMIT=2GiB GOMAXPROCS=1' "${flags[@]}" \
     -gcflags='k8s.io/client-go/...=-l -dwarf=false' -ldflags='-s -w' -o "$output" "$@"
 }
 

@@ -73,6 +73,8 @@ unpack() {
   rm -rf "$dir"
 }
 
+install() { apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }
+
 # have PROGRAM PACKAGE: reports whether a program is installed. Benchmarks need the version of
 # Debian, so they ignore programs in other directories.
 have() {
@@ -104,11 +106,16 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   echo "installing ${packages[*]}" >&2
   export DEBIAN_FRONTEND=noninteractive
   if apt-get -qq update >/dev/null; then
-    for package in "${packages[@]}"; do # separately, because one missing package would prevent the others
+    installed=()
+    for package in "${packages[@]}"; do
       case $package in
-      systemd-coredump | prometheus) unpack "$package" ;;
-      *) apt-get -qq install -y --no-install-recommends "$package" >/dev/null ;;
-      esac || echo "failed to install $package" >&2
+      systemd-coredump | prometheus) unpack "$package" || echo "failed to unpack $package" >&2 ;;
+      *) installed+=("$package") ;;
+      esac
+    done
+    # Together is faster, but one missing package prevents the others.
+    install "${installed[@]}" || for package in "${installed[@]}"; do
+      install "$package" || echo "failed to install $package" >&2
     done
   fi
 fi
