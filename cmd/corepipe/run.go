@@ -80,6 +80,9 @@ func run(started time.Time, arguments []string) error {
 	if c.process != nil && selfcheck.IsTest(dir, c.meta.Comm, c.process.Thread()) {
 		return errors.Join(selfcheck.Pass(dir, c.config.Spool), c.serveRequest())
 	}
+	if c.process != nil && selfcheck.HasNameOfTest(c.meta.Comm) && c.process.Killed() {
+		c.meta.Verified = false // it can be the test of a killed node handler, and no crash of its pod
+	}
 	if capture.IsHostProcess(c.meta) {
 		return c.forward()
 	}

@@ -41,7 +41,7 @@ const (
 // The standard input of the child is capture.TestFile in dir. Only root can open that file, so
 // other processes cannot hide a crash with it.
 func IsTest(dir, name string, thread int) bool {
-	if name != comm {
+	if !HasNameOfTest(name) {
 		return false
 	}
 	// A tenant can choose the name. Without AT_STATX_DONT_SYNC, its file system could block
@@ -52,6 +52,10 @@ func IsTest(dir, name string, thread int) bool {
 		unix.Statx(thread, "fd/0", flags, unix.STATX_INO, &got) == nil &&
 		want.Ino == got.Ino && want.Dev_major == got.Dev_major && want.Dev_minor == got.Dev_minor
 }
+
+// HasNameOfTest reports whether a crashed thread has the name of a test, which each tenant can
+// choose. Nothing else is known about a killed process, because it has no standard input.
+func HasNameOfTest(name string) bool { return name == comm }
 
 // Pass writes to the spool, and reports the result to the Test. dir is the directory of corepipe.
 //
