@@ -20,8 +20,8 @@ import (
 const historyInterval = 24 * time.Hour
 
 // manyRecords is the number of crash records from which gc lets the readers of a namespace omit the
-// counted ones. Fewer fit into one page of a list, even with two objects each.
-const manyRecords = storage.ManyRecords / 2
+// counted ones. pageRecords fill one page of a list. Each record can have two objects.
+const manyRecords, pageRecords = history.ManyRecords / 2, storage.ManyRecords / 2
 
 // Histories adds the crashes of the namespaces of a cluster to their histories; see package
 // history.

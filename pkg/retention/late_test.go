@@ -142,6 +142,27 @@ func TestListOfGroupsDoesNotGrowWithOldRecords(t *testing.T) {
 	})
 }
 
+// A list of all groups would otherwise read the keys of all crashes of the cluster.
+func TestListOfGroupsOmitsOldRecordsOfOccasionalCrashes(t *testing.T) {
+	t.Parallel()
+	inDecember(t, func(t *testing.T) {
+		l := &loop{t: t}
+		l.reader = history.NewReader(storage.NewDumps(l))
+		for range history.ManyRecords {
+			l.store(l, 0, func(*v1alpha1.PodCrashStatus) {})
+			time.Sleep(4 * time.Hour)
+		}
+		l.collect()
+		l.expect("after gc")
+		l.store(journal.NewWriter(l), 0, func(*v1alpha1.PodCrashStatus) {})
+		if listed := l.expect("after another crash"); listed != 1 {
+			t.Errorf("the server lists %d keys, want only that of the new crash", listed)
+		}
+		l.store(journal.NewWriter(l), day, func(*v1alpha1.PodCrashStatus) {})
+		l.expect("after a late record")
+	})
+}
+
 func TestRecordsBeforeTheHistoryAreCounted(t *testing.T) {
 	t.Parallel()
 	unchanged := func(*v1alpha1.PodCrashStatus) {}

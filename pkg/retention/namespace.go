@@ -71,7 +71,7 @@ func (ns *namespace) withoutRecord() (dumps []*Dump) {
 // interval returns the time between updates of the history. With many records it is shorter, so
 // that those of the fastest crash loop since the last update fit into one page of a list.
 func (ns *namespace) interval() time.Duration {
-	if len(ns.Records) >= manyRecords {
+	if len(ns.Records) >= pageRecords {
 		return historyInterval / 2
 	}
 	return historyInterval

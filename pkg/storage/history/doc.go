@@ -13,9 +13,9 @@
 // deletes those. An object contains the IDs of the crashes that it counts. So no crash is counted
 // twice or lost, at whatever point gc stops.
 //
-// A crash loop leaves tens of thousands of records, and a request lists only a thousand. So a
-// history states when it was complete, and Reader lists only the later records of a large
-// namespace. A node reports that it has stored an older one with this object:
+// A crash loop or a large cluster has tens of thousands of records, and lists of them take seconds.
+// So a history states when it was complete, and Reader lists only the later records of a large
+// namespace; see ManyRecords. A node reports that it has stored an older one with this object:
 //
 //	_node/late/<namespace>
 //

@@ -16,8 +16,13 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// maxAttempts limits how often Listing.Groups begins again because crashes were deleted.
-const maxAttempts = 10
+const (
+	// ManyRecords is the number of objects with crash records from which a Reader omits the counted
+	// ones. That costs two requests, which take as long as dozens of keys in a list.
+	ManyRecords = 100
+	// maxAttempts limits how often Listing.Groups begins again because crashes were deleted.
+	maxAttempts = 10
+)
 
 // Listing contains the keys of the crashes, the dumps and the history of a namespace. It can lack
 // crashes without a dump that the history contains.
@@ -56,7 +61,7 @@ func (r *Reader) list(ctx context.Context, namespace, uid string, hasLate lateCh
 // records lists the crashes of a namespace. If they are many, it omits old ones that are counted.
 func (r *Reader) records(ctx context.Context, scope storage.Scope, hasLate lateCheck) ([]storage.Object, error) {
 	if _, large := r.large.Get(scope); !large {
-		all, err := r.crashes.RecordsSince(ctx, scope, time.Time{}, storage.ManyRecords)
+		all, err := r.crashes.RecordsSince(ctx, scope, time.Time{}, ManyRecords)
 		if !errors.Is(err, storage.ErrLimit) {
 			return all, err
 		}

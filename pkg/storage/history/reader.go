@@ -23,7 +23,7 @@ type Reader struct {
 	bucket  storage.Bucket
 	dumps   *storage.Dumps
 	crashes *storage.Crashes
-	large   *lru.Cache[storage.Scope, historyHead] // the namespaces with storage.ManyRecords
+	large   *lru.Cache[storage.Scope, historyHead] // the namespaces with ManyRecords
 }
 
 // NewReader returns a Reader for the bucket of d, with the same cache.
