@@ -84,7 +84,7 @@ func TestNodeIsNotAccusedByItsOnlyWorkloads(t *testing.T) {
 			g.Status.Nodes[0].Name = "worker-09"
 		}
 	}
-	if page := string(view.Groups(c.groups, Snapshots{}, "")); strings.Contains(page, titles[onOneNode]) {
+	if page := string(groupsPage(c.groups, Snapshots{}, "")); strings.Contains(page, titles[onOneNode]) {
 		t.Error("a node is suspicious, although the workloads never crashed on another one")
 	}
 }
@@ -102,8 +102,8 @@ func TestNodeOfAlertIsSuspicious(t *testing.T) {
 		g.Status.Nodes = []v1alpha1.CrashNode{{Name: "worker-1"}}
 	}
 	groups[4].Status.Nodes = []v1alpha1.CrashNode{{Name: "worker-2"}, {Name: "worker-3"}}
-	contains(t, string(view.Groups(groups, Snapshots{}, "")), titles[onOneNode], "worker-1", "4 functions")
-	if page := string(view.Groups(groups[1:], Snapshots{}, "")); strings.Contains(page, titles[onOneNode]) {
+	contains(t, string(groupsPage(groups, Snapshots{}, "")), titles[onOneNode], "worker-1", "4 functions")
+	if page := string(groupsPage(groups[1:], Snapshots{}, "")); strings.Contains(page, titles[onOneNode]) {
 		t.Error("a node is suspicious after three different crashes")
 	}
 }
@@ -126,7 +126,7 @@ func TestProvenNewGroupIsFirst(t *testing.T) {
 	c := newCluster(bugs[0], bugs[1])
 	frequent, _ := c.find(t, "shop::Cart::total")
 	frequent.Status.NewIn = ""
-	contains(t, string(view.Groups(c.groups, Snapshots{}, "")), ">New<", "new in 7.1", "new, only in 1.14.2")
+	contains(t, string(groupsPage(c.groups, Snapshots{}, "")), ">New<", "new in 7.1", "new, only in 1.14.2")
 }
 
 func TestFullNodeIsNotSuspicious(t *testing.T) {
@@ -140,7 +140,7 @@ func TestFullNodeIsNotSuspicious(t *testing.T) {
 		}
 	}
 	groups[4].Status.Nodes = []v1alpha1.CrashNode{{Name: "worker-2"}, {Name: "worker-3"}}
-	if page := string(view.Groups(groups, Snapshots{}, "")); strings.Contains(page, titles[onOneNode]) || !strings.Contains(page, ">out of memory<") {
+	if page := string(groupsPage(groups, Snapshots{}, "")); strings.Contains(page, titles[onOneNode]) || !strings.Contains(page, ">out of memory<") {
 		t.Errorf("the page must list the OOM kills without a suspicious node:\n%s", page)
 	}
 }

@@ -26,13 +26,13 @@ const (
 // row is a line in a section: a crash group, or all groups of a suspicious node.
 type row struct{ groups []assessedGroup }
 
-// Groups returns the page with the crash groups, the most urgent first, and the snapshots. It shows
-// only those that contain all words of the filter.
-func (v View) Groups(groups []v1alpha1.CrashGroup, snapshots Snapshots, filter string) []byte {
+// firstPage returns the page with all groups, which are the result of assess, and the snapshots. It
+// shows only those that contain all words of the filter.
+func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter string) []byte {
 	var sections [states][]row
 	crashes := int64(0)
 	found := 0
-	for _, g := range v.assess(groups) { // before the filter, because findSuspiciousNodes needs all groups
+	for _, g := range groups {
 		if !matches(g, filter) {
 			continue
 		}

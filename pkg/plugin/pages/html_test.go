@@ -80,13 +80,13 @@ func TestHostileTexts(t *testing.T) {
 		own := crashes[g.Namespace+"/"+g.Name]
 		groups := shop().groups
 		for _, page := range [][]byte{
-			view.Groups(groups, Snapshots{}, "x"), view.Groups(groups, Snapshots{}, ""), view.Group(&groups[i], own, groups, nil), view.Crash(&own[0], files, nil),
+			groupsPage(groups, Snapshots{}, "x"), groupsPage(groups, Snapshots{}, ""), view.Group(&groups[i], own, groups, nil), view.Crash(&own[0], files, nil),
 		} {
 			maps.Copy(known, elements(t, page))
 		}
 	}
 	hanging := snapshots(maxSnapshots + 1)
-	maps.Copy(known, elements(t, view.Groups(nil, Snapshots{Items: hanging}, "")))
+	maps.Copy(known, elements(t, groupsPage(nil, Snapshots{Items: hanging}, "")))
 	maps.Copy(known, elements(t, view.Crash(&hanging[0], nil, nil)))
 	if len(known) < 30 {
 		t.Fatalf("only %d different elements", len(known))
@@ -106,8 +106,8 @@ func TestHostileTexts(t *testing.T) {
 		}
 		files := []contextarchive.File{{Name: "log.txt", Data: []byte(s)}, {Name: s, Data: []byte(s)}}
 		for _, page := range [][]byte{
-			view.Groups(nil, Snapshots{Items: own}, ""), view.Groups(nil, Snapshots{Err: errors.New(s)}, ""),
-			view.Groups(c.groups, Snapshots{}, s), view.Group(g, own, c.groups, &Rollback{s, s}), view.Crash(&own[0], files, errors.New(s)), view.Crash(&own[0], files, nil),
+			groupsPage(nil, Snapshots{Items: own}, ""), groupsPage(nil, Snapshots{Err: errors.New(s)}, ""),
+			groupsPage(c.groups, Snapshots{}, s), view.Group(g, own, c.groups, &Rollback{s, s}), view.Crash(&own[0], files, errors.New(s)), view.Crash(&own[0], files, nil),
 		} {
 			for element, n := range elements(t, page) {
 				if known[element] == 0 || n > 1 && (element == "style" || element == "script") {
@@ -134,7 +134,7 @@ func TestReportHasNoLinks(t *testing.T) {
 
 // TestContentSecurityPolicy checks the hashes of what a browser sees.
 func TestContentSecurityPolicy(t *testing.T) {
-	root, err := html.Parse(bytes.NewReader(view.Groups([]v1alpha1.CrashGroup{}, Snapshots{}, "")))
+	root, err := html.Parse(bytes.NewReader(groupsPage([]v1alpha1.CrashGroup{}, Snapshots{}, "")))
 	if err != nil {
 		t.Fatal(err)
 	}

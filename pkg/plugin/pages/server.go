@@ -117,7 +117,10 @@ func (s *Server) groups(ctx context.Context, v View, r *http.Request) ([]byte, e
 		items, err := s.cluster.Snapshots(ctx)
 		snapshots <- Snapshots{items, err}
 	}()
-	return v.Groups(groups, awaitSnapshots(snapshots, groups, v.Now), r.FormValue("filter")), nil
+	assessed := make(chan []assessedGroup, 1)
+	go func() { assessed <- v.assess(groups) }()
+	found := awaitSnapshots(snapshots, groups, v.Now)
+	return v.firstPage(<-assessed, found, r.FormValue("filter")), nil
 }
 
 func (s *Server) list(ctx context.Context) ([]v1alpha1.CrashGroup, error) {

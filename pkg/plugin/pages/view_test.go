@@ -57,7 +57,7 @@ func contains(t *testing.T, page string, texts ...string) {
 
 func TestCrashesAreSortedByUrgency(t *testing.T) {
 	c := shop()
-	page := save(t, "groups.html", view.Groups(c.groups, Snapshots{}, ""))
+	page := save(t, "groups.html", groupsPage(c.groups, Snapshots{}, ""))
 	contains(t, page, "1,857 crashes in 19 groups",
 		">New<", "shop::Cart::total", "null pointer, field at offset 24 · cart.cpp:118", "checkout", "new in 1.14.2", "359", "score_average", "new in 7.1",
 		">Getting worse<", "index::Segment::merge", "8 × more",
@@ -65,10 +65,10 @@ func TestCrashesAreSortedByUrgency(t *testing.T) {
 		">Continuing<", "scale_avx512", "for 11 days", "dnsd+0x1f2c",
 		">Ended<", "main.(*Account).Post", "ended with 2.8.0")
 
-	filtered := string(view.Groups(c.groups, Snapshots{}, "CHECKOUT session"))
+	filtered := string(groupsPage(c.groups, Snapshots{}, "CHECKOUT session"))
 	contains(t, filtered, "45 crashes in 1 group of 19", "tls::Session::resume")
-	contains(t, string(view.Groups(c.groups, Snapshots{}, "nothing like this")), "No crash matches the filter.")
-	contains(t, string(view.Groups(nil, Snapshots{}, "")), "Nothing has crashed.")
+	contains(t, string(groupsPage(c.groups, Snapshots{}, "nothing like this")), "No crash matches the filter.")
+	contains(t, string(groupsPage(nil, Snapshots{}, "")), "Nothing has crashed.")
 }
 
 // TestFirstPageNeedsNoStacks checks that lists without stacks, which are much shorter, are
@@ -79,7 +79,7 @@ func TestFirstPageNeedsNoStacks(t *testing.T) {
 	for i := range short {
 		short[i] = *crashgroup.Short(&short[i], now)
 	}
-	if !bytes.Equal(view.Groups(short, Snapshots{}, ""), view.Groups(all, Snapshots{}, "")) {
+	if !bytes.Equal(groupsPage(short, Snapshots{}, ""), groupsPage(all, Snapshots{}, "")) {
 		t.Error("the page differs")
 	}
 	for _, groups := range [][]v1alpha1.CrashGroup{all, short} {
@@ -89,7 +89,7 @@ func TestFirstPageNeedsNoStacks(t *testing.T) {
 		}
 		crashgroup.UpdateClaims(pointers, nil, ago(90), now)
 	}
-	if !bytes.Equal(view.Groups(short, Snapshots{}, ""), view.Groups(all, Snapshots{}, "")) {
+	if !bytes.Equal(groupsPage(short, Snapshots{}, ""), groupsPage(all, Snapshots{}, "")) {
 		t.Error("the page differs after an update of the versions")
 	}
 }
@@ -169,12 +169,12 @@ func TestFirstPageIsSmall(t *testing.T) {
 		g.Status.Frames[0].File = strings.Repeat(`"`, 250)
 		groups[i] = *g
 	}
-	page := save(t, "many.html", view.Groups(groups, Snapshots{}, ""))
+	page := save(t, "many.html", groupsPage(groups, Snapshots{}, ""))
 	if len(page) >= 100_000 {
 		t.Errorf("the page has %d bytes", len(page))
 	}
 	contains(t, page, " in 20,000 groups", ">New<", " more. Use the filter", ">Continuing<", " more. Use the filter", ">Ended<", " more. Use the filter")
-	contains(t, string(view.Groups(groups, Snapshots{}, "f19998")), " in 1 group of 20,000", "f19998")
+	contains(t, string(groupsPage(groups, Snapshots{}, "f19998")), " in 1 group of 20,000", "f19998")
 }
 
 // TestDeadlock checks that a deadlock shows the main goroutine, not the thread that has found it.
@@ -200,7 +200,7 @@ func TestCrashWithoutStack(t *testing.T) {
 	contains(t, string(view.Group(g, nil, nil, nil)), g.Status.Text, "The stack is unknown.")
 	contains(t, string(view.Crash(&crashes[0], nil, nil)), "unknown function in checkout", "SIGSEGV", "The stack is unknown.")
 	g.Status.Text = ""
-	contains(t, string(view.Groups(c.groups, Snapshots{}, "")), "unknown function in checkout")
+	contains(t, string(groupsPage(c.groups, Snapshots{}, "")), "unknown function in checkout")
 }
 
 // TestSnapshot checks that a snapshot is not called a crash.
@@ -223,4 +223,9 @@ func TestLogIsShownWithoutColors(t *testing.T) {
 	_, crashes := c.find(t, "shop::Cart::total")
 	files := []contextarchive.File{{Name: "log.txt", Data: []byte("\x1b[1;31mpanic:\x1b[0m größer\r\nnext\n")}}
 	contains(t, string(view.Crash(&crashes[0], files, nil)), ">panic: größer\nnext<")
+}
+
+// groupsPage returns the first page, as Server does.
+func groupsPage(groups []v1alpha1.CrashGroup, snapshots Snapshots, filter string) []byte {
+	return view.firstPage(view.assess(groups), snapshots, filter)
 }
