@@ -17,6 +17,7 @@ import (
 	"k8s.io/apiserver/pkg/registry/rest"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/registry/listmeta"
 	"example.io/coredump/pkg/registry/pollwatch"
 	"example.io/coredump/pkg/storage"
@@ -109,28 +110,39 @@ func (r *REST[T]) Get(ctx context.Context, name string, _ *metav1.GetOptions) (r
 // List implements rest.Lister. The objects are in the order of the Store.
 func (r *REST[T]) List(ctx context.Context, opts *metainternalversion.ListOptions) (runtime.Object, error) {
 	q := r.query(ctx, opts)
+	stacks, err := Stacks(ctx)
+	if err != nil {
+		return nil, err
+	}
 	items, meta, err := List(ctx, &r.Store, q.Query, func(page *listmeta.Page) iter.Seq2[Item[T], error] {
 		return func(yield func(Item[T], error) bool) {
 			for l, err := range r.Select(ctx, Selection[T]{
 				Scope: q.Scope, After: page.After, Limit: page.Limit, Match: q.matches,
 				OnRead: func(l storage.Listed[T]) { page.Seen.Add(l.Object) },
 			}) {
+				if err == nil {
+					l.Record = r.listed(*l.Record, stacks)
+				}
 				if !yield(Item[T]{Object: l.Record, Size: l.Object.Size, After: l.Object.Key, Seen: page.Seen}, err) {
 					return
 				}
 			}
 		}
 	})
-	for i := range items {
-		complete(&items[i]) // needs the stacks
-	}
-	if err == nil && r.Summary != nil {
-		err = omitStacks(ctx, items, r.Summary)
-	}
 	if err != nil {
 		return nil, err
 	}
 	return r.ToList(meta, items), nil
+}
+
+// listed returns a stored object as a list contains it.
+func (r *REST[T]) listed(obj T, stacks bool) *T {
+	complete(&obj) // needs the stacks
+	if !stacks && r.Summary != nil {
+		s := r.Summary(&obj)
+		*s = crash.WithoutStacks(*s)
+	}
+	return &obj
 }
 
 // Watch implements rest.Watcher.

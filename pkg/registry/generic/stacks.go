@@ -12,9 +12,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 )
 
 // paramStacks is a query parameter of lists. With the value false, the objects contain no stacks
@@ -53,18 +50,4 @@ func Stacks(ctx context.Context) (bool, error) {
 		return false, apierrors.NewBadRequest("invalid parameter stacks: must be true or false")
 	}
 	return stacks, nil
-}
-
-// omitStacks removes the stacks from the objects of a list if the request asks for it. summary
-// returns the address of the summary of an object.
-func omitStacks[T any](ctx context.Context, objects []T, summary func(*T) **v1alpha1.CrashSummary) error {
-	stacks, err := Stacks(ctx)
-	if stacks || err != nil {
-		return err
-	}
-	for i := range objects {
-		s := summary(&objects[i])
-		*s = crash.WithoutStacks(*s)
-	}
-	return nil
 }

@@ -69,12 +69,22 @@ func appendBinary(b []byte, v reflect.Value) []byte {
 	panic(fmt.Sprintf("records must not contain %s", v.Type()))
 }
 
-// readBinary sets v, which is zero, to the value at the beginning of b, and returns the rest of b.
-func readBinary(b []byte, v reflect.Value) []byte {
+// decoder reads the result of appendBinary. The zero value allocates each string.
+type decoder struct {
+	// text is a copy of all data, or empty. The strings in slices are parts of it, because a record
+	// has hundreds of them. Others are not: callers keep some of those for a long time.
+	text   string
+	shared bool // within a slice
+}
+
+// read sets v, which is zero, to the value at the beginning of b, and returns the rest of b.
+func (d decoder) read(b []byte, v reflect.Value) []byte {
 	switch v.Kind() {
 	case reflect.String:
 		n, b := readUvarint(b)
-		if n > 0 {
+		if d.shared {
+			v.SetString(d.text[len(d.text)-len(b):][:n])
+		} else if n > 0 {
 			v.SetString(string(b[:n]))
 		}
 		return b[n:]
@@ -93,15 +103,16 @@ func readBinary(b []byte, v reflect.Value) []byte {
 			return b[1:]
 		}
 		v.Set(reflect.New(v.Type().Elem()))
-		return readBinary(b[1:], v.Elem())
+		return d.read(b[1:], v.Elem())
 	case reflect.Slice:
 		n, b := readUvarint(b)
 		if n == 0 {
 			return b
 		}
 		v.Set(reflect.MakeSlice(v.Type(), int(n-1), int(n-1)))
+		d.shared = d.text != ""
 		for i := range v.Len() {
-			b = readBinary(b, v.Index(i))
+			b = d.read(b, v.Index(i))
 		}
 		return b
 	case reflect.Map:
@@ -113,7 +124,7 @@ func readBinary(b []byte, v reflect.Value) []byte {
 		for range n - 1 {
 			key := reflect.New(v.Type().Key()).Elem()
 			value := reflect.New(v.Type().Elem()).Elem()
-			b = readBinary(readBinary(b, key), value)
+			b = d.read(d.read(b, key), value)
 			v.SetMapIndex(key, value)
 		}
 		return b
@@ -128,7 +139,7 @@ func readBinary(b []byte, v reflect.Value) []byte {
 			return b
 		}
 		for i, n := 0, v.NumField(); i < n; i++ {
-			b = readBinary(b, v.Field(i))
+			b = d.read(b, v.Field(i))
 		}
 	}
 	return b

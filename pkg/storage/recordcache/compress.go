@@ -82,8 +82,14 @@ func (c *compressor) decompress(data []byte, record any) error {
 	buffer := buffers.Get().(*[]byte)
 	defer buffers.Put(buffer)
 	var err error
-	if *buffer, err = c.decoder.DecodeAll(data, (*buffer)[:0]); err == nil {
-		readBinary(*buffer, reflect.ValueOf(record).Elem())
+	if *buffer, err = c.decoder.DecodeAll(data, (*buffer)[:0]); err != nil {
+		return err
 	}
-	return err
+	v := reflect.ValueOf(record).Elem()
+	var d decoder
+	if v.Kind() == reflect.Struct { // the items of a List must not keep each other in memory
+		d.text = string(*buffer)
+	}
+	d.read(*buffer, v)
+	return nil
 }
