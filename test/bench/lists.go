@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/cluster"
@@ -147,7 +148,9 @@ func (b *bench) writeDumps(n int) (size int, err error) {
 			Container: container,
 			ID:        storage.NewID(at, fmt.Sprint(i)),
 		}
-		data, err := storage.EncodeRecord(k, storagetest.Record(k, i))
+		record := storagetest.Record(k, i)
+		crash.SetGroup(record.PodCrash()) // as a node does
+		data, err := storage.EncodeRecord(k, record)
 		if err != nil {
 			return 0, err
 		}
