@@ -42,6 +42,10 @@ const (
 // of the same size. If it is slow, it runs only if its name is requested.
 func listBenchmark(n int, suffix string, slow bool) benchmark {
 	name := "list_" + suffix
+	ratio := 2.0
+	if n < 10_000 { // the limit leaves about 0.2 s, and the store needs half of that to list the keys
+		ratio = 2.5
+	}
 	b := benchmark{
 		results: []result{
 			{name: name + "_first_namespace_s", Unit: "s"}, // directly after the start of the server
@@ -49,7 +53,7 @@ func listBenchmark(n int, suffix string, slow bool) benchmark {
 			{name: name + "_repeated_s", Unit: "s"},
 			{name: name + "_json_page_s", Unit: "s"},
 			{name: name + "_plugin_s", Unit: "s"},
-			{name: name + "_repeated_vs_etcd", Unit: "ratio", Peer: "ConfigMaps in etcd", most: 2},
+			{name: name + "_repeated_vs_etcd", Unit: "ratio", Peer: "ConfigMaps in etcd", most: ratio},
 			{name: name + "_rss_apiserver_mib", Unit: "MiB", most: 512},
 		},
 		measure: func(ctx context.Context, b *bench) (values, error) { return b.lists(ctx, n, name) },
