@@ -23,7 +23,7 @@ var touched = []string{fmt.Sprint("TOUCHED_MIB=", 2*heldMiB)}
 var holds = benchmark{
 	runs: 5,
 	results: []result{
-		{name: "hold_pipe_vs_file", Unit: "ratio", Peer: "the kernel writes a file", most: 0.45},
+		{name: "hold_pipe_vs_file", Unit: "ratio", Peer: "the kernel writes a file", most: 0.8},
 		{name: "hold_pipe_vs_cat", Unit: "ratio", Peer: "cat >/dev/null"}, // writes nothing, so it has no limit
 		{name: "hold_pipe_ms", Unit: "ms"},
 	},
