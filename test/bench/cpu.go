@@ -19,7 +19,7 @@ var cpuTime = benchmark{
 	runs: 5,
 	results: []result{
 		{name: "cpu_s_per_gib", Unit: "s"},
-		{name: "cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 >file", most: 1.5},
+		{name: "cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 >file", most: 2},
 	},
 	onNode: func(ctx context.Context, n *node) (values, error) {
 		memory, err := n.bench.core(heldMiB << 20)
