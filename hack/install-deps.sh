@@ -73,7 +73,7 @@ unpack() {
   rm -rf "$dir"
 }
 
-install() { apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }
+apt_install() { apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }
 
 # have PROGRAM PACKAGE: reports whether a program is installed. Benchmarks need the version of
 # Debian, so they ignore programs in other directories.
@@ -106,16 +106,16 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   echo "installing ${packages[*]}" >&2
   export DEBIAN_FRONTEND=noninteractive
   if apt-get -qq update >/dev/null; then
-    installed=()
+    wanted=()
     for package in "${packages[@]}"; do
       case $package in
       systemd-coredump | prometheus) unpack "$package" || echo "failed to unpack $package" >&2 ;;
-      *) installed+=("$package") ;;
+      *) wanted+=("$package") ;;
       esac
     done
     # Together is faster, but one missing package prevents the others.
-    install "${installed[@]}" || for package in "${installed[@]}"; do
-      install "$package" || echo "failed to install $package" >&2
+    apt_install "${wanted[@]}" || for package in "${wanted[@]}"; do
+      apt_install "$package" || echo "failed to install $package" >&2
     done
   fi
 fi
