@@ -21,7 +21,7 @@ BUILDFLAGS := -trimpath -tags=grpcnotrace
 BUILDFLAGS += -gcflags=all=-dwarf=false -gcflags=std= -gcflags=work= -gcflags=
 BUILDFLAGS += '-gcflags=k8s.io/client-go/...=-l -dwarf=false'
 # The compiler, the linker and vet trade memory for CPU time. Tests do not: some measure memory.
-# With one thread, they need a sixth less of it. The go command then still keeps two cores busy.
+# On two cores, which the go command keeps busy, one thread each saves a sixth of the CPU time.
 BUILDFLAGS += '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB$(if $(filter 2,$(shell getconf _NPROCESSORS_ONLN)), GOMAXPROCS=1)'
 export GOFLAGS := $(strip $(subst $(BUILDFLAGS),,$(shell go env GOFLAGS)) $(BUILDFLAGS))
 

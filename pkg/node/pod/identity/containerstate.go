@@ -6,8 +6,8 @@ package identity
 import "time"
 
 // settleTime is the time after the start of a container in which its readiness is not reliable.
-// The kubelet still synchronizes the pod then, and can overwrite the first success of the probe
-// with an older status for a moment.
+// A healthy container was once reported as no longer ready after a second, probably because the
+// kubelet overwrote the first success of the probe with an older status.
 const settleTime = 5 * time.Second
 
 // ContainerState describes the newest run of a container.
