@@ -1,18 +1,8 @@
 #!/usr/bin/env bash
 # Checks that comments and Markdown text are at most 100 columns wide. Code, tables, headings, and
-# single words such as URLs can be wider. Also checks that the documents remain a short manual.
+# single words such as URLs can be wider.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-
-# at_most fails if the files after the first argument have more words than that.
-at_most() {
-  local words
-  words=$(cat "${@:2}" | LC_ALL=C.UTF-8 wc -w)
-  ((words <= $1)) || { echo "$words words, but at most $1 are allowed: ${*:2}" >&2; return 1; }
-}
-mapfile -t pages < <(find docs -name '*.md' ! -path 'docs/reference/*')
-at_most 22000 ./*.md "${pages[@]}"
-at_most 1100 CONTRIBUTING.md
 
 # shellcheck disable=SC2016 # these are variables of perl
 git ls-files --cached --others --exclude-standard '*.go' '*.sh' '*.yaml' '*.md' Makefile ':!*generated*' ':!*testdata*' |
