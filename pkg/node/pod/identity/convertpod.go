@@ -4,9 +4,7 @@
 package identity
 
 import (
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,33 +16,6 @@ import (
 // annotationMirror is set on mirror pods, see k8s.io/kubelet/pkg/types.ConfigMirrorAnnotationKey.
 // Any user who can create pods can set it.
 const annotationMirror = "kubernetes.io/config.mirror"
-
-// maxMapBytes limits the labels, and the annotations, that are kept of an object, in bytes.
-const maxMapBytes = 16 << 10
-
-// limitEntries returns the labels or annotations that fit into maxMapBytes. Those with
-// AnnotationPrefix come first, so that others cannot displace them. With ownOnly, it omits the
-// others. This is for annotations, which can be large and contain secrets.
-func limitEntries(m map[string]string, ownOnly bool) map[string]string {
-	var kept map[string]string
-	size := 0
-	keys := slices.Sorted(maps.Keys(m))
-	for _, own := range []bool{true, false} {
-		for _, key := range keys {
-			if strings.HasPrefix(key, AnnotationPrefix) != own || ownOnly && !own {
-				continue
-			}
-			if size += len(key) + len(m[key]); size > maxMapBytes {
-				return kept
-			}
-			if kept == nil {
-				kept = map[string]string{}
-			}
-			kept[key] = m[key]
-		}
-	}
-	return kept
-}
 
 // Containers returns the containers of all types. Their names are unique.
 func Containers(s *corev1.PodSpec) (list []*corev1.Container) {
