@@ -60,16 +60,36 @@ func TestDumpsOfReleasesAreServedUnchanged(t *testing.T) {
 // snapshot, and groups that are only in the history or not yet in it.
 func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 	t.Parallel()
-	const release = "21d51f4"
+	t.Run("21d51f4", func(t *testing.T) {
+		checkCrashesOfRelease(t, "21d51f4", time.Date(2026, 12, 27, 0, 0, 0, 0, time.UTC))
+	})
+	t.Run("5eb836a2", func(t *testing.T) { // also has exits, an echo, a Job with generateName and a journal
+		checkCrashesOfRelease(t, "5eb836a2", time.Date(2026, 12, 27, 13, 10, 0, 0, time.UTC))
+	})
+}
+
+// checkCrashesOfRelease compares crashes.json with what the server returns at a time.
+func checkCrashesOfRelease(t *testing.T, release string, at time.Time) {
+	t.Helper()
+	var dumps struct {
+		Items []struct {
+			Metadata struct{ Namespace string }
+			Spec     struct{ NamespaceUID, ClusterUID string }
+		}
+	}
+	if err := json.Unmarshal(released.Read(t, release, "crashes.json"), &dumps); err != nil {
+		t.Fatal(err)
+	}
+	first := dumps.Items[0]
 	bucket, err := file.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "bucket"), file.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	f := start(t, func(c *Config) {
 		c.Bucket = bucket
-		c.Now = func() time.Time { return time.Date(2026, 12, 27, 0, 0, 0, 0, time.UTC) }
-		c.Namespaces = newNamespaces(t, namespace("promises", "e5546fb8-eac2-4a11-8c78-0afbc2248e28"),
-			namespace("kube-system", "0d3a8989-7374-44b9-a65f-bb3d527e1ea9")).Namespaces()
+		c.Now = func() time.Time { return at }
+		c.Namespaces = newNamespaces(t, namespace(first.Metadata.Namespace, first.Spec.NamespaceUID),
+			namespace("kube-system", first.Spec.ClusterUID)).Namespaces()
 	})
 	type list struct{ Items []map[string]any }
 	var all list
@@ -83,7 +103,7 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			t.Errorf("the server lists %d %s, want %d", len(listed.Items), resource, len(want))
 		}
 		for _, item := range want {
-			path := fmt.Sprintf("%s/namespaces/promises/%s/%s", api, resource, item["metadata"].(map[string]any)["name"])
+			path := fmt.Sprintf("%s/namespaces/%s/%s/%s", api, first.Metadata.Namespace, resource, item["metadata"].(map[string]any)["name"])
 			var got map[string]any
 			f.get("admin", path, &got)
 			for _, change := range changes("", item, got) {

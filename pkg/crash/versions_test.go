@@ -112,9 +112,10 @@ func TestGroupSignatureNeverChanges(t *testing.T) {
 // Dumps of released versions belong to groups, too.
 func TestGroupSignatureOfReleasedVersionsNeverChanges(t *testing.T) {
 	want := map[string][]string{
-		"28eaaf1": {"46c11f9bcaee96b1", "e72dcee3e5a7b6dd", "eeaf22f560896f2c", "fddf18d1979a9d49"},
-		"3dd5ff1": {"2c943c97a8b0a441", "bf174c3c402a4c0f", "c576fd5011adf7e2", "eeaf22f560896f2c", "fddf18d1979a9d49"},
-		"21d51f4": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
+		"28eaaf1":  {"46c11f9bcaee96b1", "e72dcee3e5a7b6dd", "eeaf22f560896f2c", "fddf18d1979a9d49"},
+		"3dd5ff1":  {"2c943c97a8b0a441", "bf174c3c402a4c0f", "c576fd5011adf7e2", "eeaf22f560896f2c", "fddf18d1979a9d49"},
+		"21d51f4":  {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
+		"5eb836a2": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
 	}
 	for _, release := range released.Releases(t) {
 		var dumps v1alpha1.CoreDumpList

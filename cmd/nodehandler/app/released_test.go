@@ -48,7 +48,14 @@ func TestDumpsOfReleasedNodeHandlersAreUploaded(t *testing.T) {
 // release has left the record of one crash, and an open collection of three more.
 func TestRepeatsOfReleasedNodeHandlersAreStored(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(released.Extract(t, "21d51f4"), "node")
+	for _, release := range []string{"21d51f4", "5eb836a2"} {
+		t.Run(release, func(t *testing.T) { checkRepeatsOfRelease(t, release) })
+	}
+}
+
+func checkRepeatsOfRelease(t *testing.T, release string) {
+	t.Helper()
+	dir := filepath.Join(released.Extract(t, release), "node")
 	if open, err := filepath.Glob(filepath.Join(dir, ".spool", "records", "*.open")); err != nil || len(open) != 1 {
 		t.Fatalf("the release has left the collections %q, want one; %v", open, err)
 	}
