@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
+	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/pod/memoryusage"
 	"example.io/coredump/pkg/node/publish/crashrecord"
 	"example.io/coredump/pkg/node/spool"
@@ -25,7 +26,7 @@ func (o *options) openExits(s *spool.Spool, p *pods) (*exits.Watcher, crashrecor
 	if err != nil {
 		return nil, nil, err
 	}
-	return exits.NewWatcher(p.CRI, ledger), ledger, nil
+	return exits.NewWatcher(identity.Lifecycle{CRI: p.CRI, Kubernetes: p.Kubernetes}, ledger), ledger, nil
 }
 
 // newSampler returns the sampler for the memory of containers, or nil if there is none.

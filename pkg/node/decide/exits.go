@@ -106,7 +106,7 @@ func (h *Handler) classify(ctx context.Context, j *job) error {
 	if j.Container.Terminating || plain && !j.Container.Restarts {
 		return errNoCrash
 	}
-	stopped, err := h.opts.Exits.PodStopped(ctx, j.Exit)
+	stopped, err := h.opts.Exits.Stopped(ctx, j.Exit)
 	if stopped {
 		return errNoCrash
 	}

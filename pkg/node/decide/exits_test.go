@@ -14,8 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
-
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -34,8 +32,7 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 	deleted := func(f *fixture, _ *fakeRuntime) { f.identity.result.Terminating = true }
 	evicted := func(_ *fixture, r *fakeRuntime) { r.stopped = time.Now().Add(2 * time.Second) }
 	slowSidecar := func(_ *fixture, r *fakeRuntime) {
-		sidecar, _ := r.end("shop", "proxy", 0, "")
-		sidecar.State = runtimeapi.ContainerState_CONTAINER_RUNNING
+		r.start("proxy")
 		r.stopped = time.Now().Add(20 * time.Second)
 	}
 	for name, test := range map[string]struct {

@@ -29,6 +29,10 @@ type fakeRuntime struct {
 	statuses []*runtimeapi.ContainerStatus
 	// stopped is the time at which the sandboxes stop, or zero.
 	stopped time.Time
+	// requested is the time at which the API shows a reason to stop the containers, or zero.
+	requested time.Time
+	// silent is true if the kubelet updates no status.
+	silent bool
 }
 
 // end adds a container that has just ended. The first one has the cgroup of newMeta.
@@ -63,6 +67,23 @@ func (r *fakeRuntime) Status(_ context.Context, id string) (*runtimeapi.Containe
 
 func (r *fakeRuntime) SandboxStopped(context.Context, string) (bool, error) {
 	return !r.stopped.IsZero() && time.Now().After(r.stopped), nil
+}
+
+// End reports an end after a second. Like the kubelet, it reports none while the pod is stopping.
+func (r *fakeRuntime) End(_ exits.Container, finished time.Time) identity.End {
+	return identity.End{
+		Requested: !r.requested.IsZero() && time.Now().After(r.requested),
+		Reported:  !r.silent && time.Since(finished) > time.Second && time.Now().After(r.stopped),
+		Grace:     5 * time.Minute,
+	}
+}
+
+// start adds a container that has run for an hour.
+func (r *fakeRuntime) start(name string) {
+	c, s := r.end("shop", name, 0, "")
+	c.State = runtimeapi.ContainerState_CONTAINER_RUNNING
+	c.Created = c.Created.Add(-time.Hour)
+	s.FinishedAt = 0
 }
 
 // recordExits restarts the Handler with --capture-exits. Each log ends with the error, if any.

@@ -34,11 +34,12 @@ const (
 // Container is one run of a container.
 type Container = identity.Run
 
-// Runtime is the container runtime. It is implemented by identity.CRI.
+// Runtime describes the runs of containers. It is implemented by identity.Lifecycle.
 type Runtime interface {
 	Runs(ctx context.Context) ([]Container, error)
 	Status(ctx context.Context, id string) (*runtimeapi.ContainerStatus, error)
 	SandboxStopped(ctx context.Context, id string) (bool, error)
+	End(c Container, finished time.Time) identity.End
 }
 
 // Attempt handles an exit. After an error, it is called again.

@@ -17,6 +17,9 @@ import (
 // Any user who can create pods can set it.
 const annotationMirror = "kubernetes.io/config.mirror"
 
+// maxGrace limits the grace period of a pod, for which the record of an exit can wait.
+const maxGrace = time.Hour
+
 // Containers returns the containers of all types. Their names are unique.
 func Containers(s *corev1.PodSpec) (list []*corev1.Container) {
 	for i := range s.InitContainers {
@@ -44,6 +47,12 @@ func convertPod(p *corev1.Pod) *pod {
 	}
 	if p.Status.StartTime != nil {
 		converted.Started = p.Status.StartTime.Time
+		if seconds := p.Spec.ActiveDeadlineSeconds; seconds != nil {
+			converted.Deadline = converted.Started.Add(time.Duration(*seconds) * time.Second)
+		}
+	}
+	if seconds := p.Spec.TerminationGracePeriodSeconds; seconds != nil {
+		converted.Grace = time.Duration(min(*seconds, int64(maxGrace/time.Second))) * time.Second
 	}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.ContainersReady && c.Status == corev1.ConditionFalse {
@@ -59,12 +68,7 @@ func convertPod(p *corev1.Pod) *pod {
 		converted.TerminatingSince = end.Add(-time.Duration(*grace) * time.Second)
 	}
 	for i, c := range Containers(&p.Spec) {
-		// Jobs cannot have the policy Always, and ephemeral containers never restart.
-		restarts := p.Spec.RestartPolicy == corev1.RestartPolicyAlways && i < len(p.Spec.InitContainers)+len(p.Spec.Containers) &&
-			(c.RestartPolicy == nil || *c.RestartPolicy == corev1.ContainerRestartPolicyAlways)
-		converted.Containers = append(converted.Containers, container{
-			Name: c.Name, Image: c.Image, Restarts: restarts, Unprobed: c.ReadinessProbe == nil,
-		})
+		converted.Containers = append(converted.Containers, convertContainer(p, i, c))
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses) {
 		if c := converted.container(s.Name); c != nil {
@@ -73,6 +77,23 @@ func convertPod(p *corev1.Pod) *pod {
 			c.Ready = s.Ready
 			c.Instances = append(instancesOf(s.State, s.ContainerID), instancesOf(s.LastTerminationState, "")...)
 		}
+	}
+	return converted
+}
+
+// convertContainer converts the spec of the container with the index i in the result of Containers.
+func convertContainer(p *corev1.Pod, i int, c *corev1.Container) container {
+	converted := container{Name: c.Name, Image: c.Image, Unprobed: c.ReadinessProbe == nil}
+	if i >= len(p.Spec.InitContainers)+len(p.Spec.Containers) {
+		return converted // ephemeral containers never restart
+	}
+	always := c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways
+	if p.Spec.RestartPolicy == corev1.RestartPolicyAlways { // Jobs cannot have this policy
+		converted.Restarts = always || c.RestartPolicy == nil
+	}
+	if always || i >= len(p.Spec.InitContainers) { // other init containers run to their end
+		converted.Wanted = definitionOf(p, c)
+		converted.Applied = converted.Wanted
 	}
 	return converted
 }

@@ -28,6 +28,10 @@ type pod struct {
 	Terminating bool      `json:"terminating,omitempty"`
 	// TerminatingSince is the time of the deletion by the clock of the API server, or zero.
 	TerminatingSince time.Time `json:"terminatingSince,omitzero"`
+	// Deadline is the end of activeDeadlineSeconds by the clock of this node, or zero.
+	Deadline time.Time `json:"deadline,omitzero"`
+	// Grace is the termination grace period, up to maxGrace.
+	Grace time.Duration `json:"grace,omitempty"`
 	// WorkloadName is the name that a pod without an owner shares with other runs, or "".
 	WorkloadName string `json:"workloadName,omitempty"`
 	// StaticUID is the UID that the kubelet uses for the static pod, if this pod claims to be its
@@ -57,6 +61,11 @@ type container struct {
 	// Running and Ready describe the newest run of the container.
 	Running bool `json:"running,omitempty"`
 	Ready   bool `json:"ready,omitempty"`
+	// Wanted is the current definition, and Applied the one with which the running instance was
+	// first seen. Replaced is the ID of the last instance that ran while they differed, or "".
+	Wanted   definition `json:"wanted,omitzero"`
+	Applied  definition `json:"applied,omitzero"`
+	Replaced string     `json:"replaced,omitempty"`
 	// Instances are the latest runs of the container, newest first.
 	Instances []instance `json:"instances,omitempty"`
 }
@@ -95,7 +104,7 @@ func (p *pod) size() int {
 		}
 	}
 	for _, c := range p.Containers {
-		n += 128 + len(c.Name) + len(c.Image) + len(c.ImageID)
+		n += 256 + len(c.Name) + len(c.Image) + len(c.ImageID) + len(c.Wanted.Image) + len(c.Applied.Image)
 		for _, i := range c.Instances {
 			n += 48 + len(i.ID)
 		}

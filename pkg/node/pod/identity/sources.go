@@ -79,7 +79,7 @@ func (s *Sources) find(ctx context.Context, id cgroup.ID, crash time.Time) (Cont
 			missing = nil // another response would only confirm the result
 		}
 		c.WorkloadName = s.Kubernetes.workloadName(ctx, p, detailTimeout)
-		c.Terminating = p.terminatingAt(crash)
+		c.Terminating = p.stopsAt(id.ContainerID, crash)
 	}
 	if fromRuntime && c.Terminating && c.StopSignal == "" {
 		c.StopSignal = s.CRI.imageStopSignal(ctx, id.ContainerID)

@@ -6,6 +6,7 @@ package identity
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +18,13 @@ import (
 
 	"example.io/coredump/pkg/corefile"
 )
+
+// stopsAt reports whether the pod made the kubelet stop the run with an ID at the time of a crash.
+func (p *pod) stopsAt(id string, crash time.Time) bool {
+	expired := !p.Deadline.IsZero() && !crash.Before(p.Deadline)
+	replaced := slices.ContainsFunc(p.Containers, func(c container) bool { return c.Replaced == id })
+	return expired || replaced || p.terminatingAt(crash)
+}
 
 // terminatingAt reports whether the pod was being deleted at the time of a crash. During the crash,
 // that does not depend on the clock of the API server. The time of a crash is in whole seconds.

@@ -1,0 +1,51 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package decide
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestExitWaitsUntilTheKubeletShowsWhetherItWasAStop(t *testing.T) {
+	for name, test := range map[string]struct {
+		code   int32
+		change func(*fakeRuntime)
+		within time.Duration
+		want   string
+	}{
+		"eviction on a slow node": {143, func(r *fakeRuntime) { r.stopped = time.Now().Add(20 * time.Second) }, time.Hour, ""},
+		"shutdown with a slow sidecar": {1, func(r *fakeRuntime) {
+			r.start("proxy")
+			r.stopped = time.Now().Add(5 * time.Minute)
+		}, time.Hour, ""},
+		"new image that is seen after the restart": {2, func(r *fakeRuntime) {
+			r.end("shop", "app", 0, "Completed")
+			r.silent = true
+			r.requested = time.Now().Add(3 * time.Second)
+		}, time.Hour, ""},
+		"failed probe beside a sidecar": {143, func(r *fakeRuntime) { r.start("proxy") }, promised, "exit code 143"},
+		"restart with a late status": {137, func(r *fakeRuntime) {
+			r.end("shop", "app", 0, "Completed")
+			r.silent = true
+		}, promised, "exit code 137"},
+		"crash without a kubelet": {1, func(r *fakeRuntime) { r.silent = true }, 7 * time.Minute, "exit code 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFixture(t)
+				f.identity.result.Restarts = true
+				r := &fakeRuntime{}
+				f.recordExits(t, r, "")
+				r.end("shop", "app", test.code, "Error")
+				test.change(r)
+				if got := strings.Join(f.watch(t, test.within), ", "); got != test.want {
+					t.Errorf("after %v, the reported exits are %q, want %q", test.within, got, test.want)
+				}
+			})
+		})
+	}
+}

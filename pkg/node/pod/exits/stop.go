@@ -1,0 +1,56 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package exits
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+const (
+	// watchTime is the time by which this program may see the change of a pod later than the kubelet.
+	watchTime = 4 * time.Second
+	// stopTime is the time that a slow node needs to stop a pod, in addition to its grace period.
+	stopTime = time.Minute
+)
+
+// errTooEarly is returned while the kubelet may still be stopping the pod.
+var errTooEarly = errors.New("the pod may be stopping")
+
+// Stopped reports whether the kubelet has stopped a container for a reason other than its health.
+// It returns an error until that is known, which usually takes a second.
+//
+// The API shows an eviction by the kubelet, or a shutdown of the node, only after the sandbox has
+// stopped. Until then, the kubelet neither updates the status of the pod nor creates a container;
+// see SyncTerminatingPod in k8s.io/kubernetes/pkg/kubelet. So either shows that the pod continues.
+// If nothing happens for longer than a stop can take, the exit is no stop.
+func (w *Watcher) Stopped(ctx context.Context, e *Exit) (bool, error) {
+	end := w.runtime.End(e.Container, e.Finished) // before the sandbox, because it is reported after a stop, too
+	if end.Requested {
+		return true, nil
+	}
+	patience := watchTime
+	if !slices.ContainsFunc(w.others(e), func(c Container) bool { return c.Created.After(e.Finished) }) {
+		if stopped, err := w.runtime.SandboxStopped(ctx, e.Sandbox); stopped || err != nil {
+			return stopped, err
+		}
+		patience = end.Grace + stopTime
+	}
+	if !end.Reported && max(time.Since(e.Finished), time.Since(e.found)) < patience {
+		return false, errTooEarly
+	}
+	return false, nil
+}
+
+// others returns the other runs in the sandbox of an exit, oldest first.
+func (w *Watcher) others(e *Exit) (runs []Container) {
+	for _, c := range *w.listed.Load() {
+		if c.Sandbox == e.Sandbox && c.ID != e.ID {
+			runs = append(runs, c)
+		}
+	}
+	return runs
+}

@@ -1,0 +1,71 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package identity
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"example.io/coredump/pkg/node/linux/cgroup"
+)
+
+func runOf(id string) Run { return Run{ID: cgroup.ID{PodUID: uid1, ContainerID: id}, Name: "app"} }
+
+func TestChangesOfAPodThatStopARun(t *testing.T) {
+	type change func(*corev1.Pod)
+	image := func(name string) change { return func(p *corev1.Pod) { p.Spec.Containers[0].Image = name } }
+	resize := func(name corev1.ResourceName) change {
+		return func(p *corev1.Pod) {
+			p.Spec.Containers[0].Resources.Limits = corev1.ResourceList{name: resource.MustParse("2")}
+		}
+	}
+	deadline := func(seconds int64) change { return func(p *corev1.Pod) { p.Spec.ActiveDeadlineSeconds = &seconds } }
+	pending := func(p *corev1.Pod) {
+		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodResizePending, Status: corev1.ConditionTrue}}
+	}
+	restart := func(p *corev1.Pod) { p.Status = livePod(uid1, ctr2, ctr1).Status }
+	for name, tc := range map[string]struct {
+		changes             []change
+		id                  string
+		requested, reported bool
+	}{
+		"no change":                  {nil, ctr1, false, false},
+		"crash":                      {[]change{restart}, ctr1, false, true},
+		"run that is not listed yet": {nil, ctr2, false, false},
+		"new image":                  {[]change{image("web:2")}, ctr1, true, false},
+		"new image and restart":      {[]change{image("web:2"), restart}, ctr1, true, true},
+		"crash of the new image":     {[]change{image("web:2"), restart}, ctr2, false, false},
+		"new image after a crash":    {[]change{restart, image("web:2")}, ctr1, false, true},
+		"reverted image":             {[]change{image("web:2"), image("web:1")}, ctr1, false, false},
+		"resize with a restart":      {[]change{resize("memory")}, ctr1, true, false},
+		"resize without a restart":   {[]change{resize("cpu")}, ctr1, false, false},
+		"deferred resize":            {[]change{resize("memory"), pending}, ctr1, false, false},
+		"resize that was deferred":   {[]change{resize("memory"), pending, restart}, ctr1, true, true},
+		"at the deadline":            {[]change{deadline(144)}, ctr1, true, false},
+		"before the deadline":        {[]change{deadline(145)}, ctr1, false, false},
+	} {
+		k := NewKubernetes(nil, "n1")
+		p := livePod(uid1, ctr1)
+		p.Spec.TerminationGracePeriodSeconds = new(int64(60))
+		p.Spec.Containers[0].ResizePolicy = []corev1.ContainerResizePolicy{
+			{ResourceName: "cpu", RestartPolicy: corev1.NotRequired}, {ResourceName: "memory", RestartPolicy: corev1.RestartContainer},
+		}
+		must(t, k.cache.Add(p))
+		for _, change := range tc.changes {
+			change(p)
+			must(t, k.cache.Update(p))
+		}
+		saved, err := k.cache.encode()
+		must(t, err)
+		restarted := Lifecycle{Kubernetes: NewKubernetes(nil, "n1")}
+		must(t, restarted.Kubernetes.cache.decode(saved))
+		must(t, restarted.Kubernetes.cache.Update(p))
+		if got, want := restarted.End(runOf(tc.id), at(150).Time), (End{tc.requested, tc.reported, time.Minute}); got != want {
+			t.Errorf("%s: the end is %+v, want %+v", name, got, want)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package identity
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// definition contains the settings of a container whose change makes the kubelet stop its run and
+// start another one; see computePodActions in k8s.io/kubernetes/pkg/kubelet/kuberuntime. An empty
+// field is unknown.
+type definition struct {
+	Image string `json:"image,omitempty"`
+	// Resources describes the resources with the resize policy RestartContainer.
+	Resources string `json:"resources,omitempty"`
+}
+
+// definitionOf returns the definition that the kubelet applies to a container or a sidecar.
+func definitionOf(p *corev1.Pod, c *corev1.Container) definition {
+	d := definition{Image: c.Image}
+	for _, condition := range p.Status.Conditions {
+		if condition.Type == corev1.PodResizePending && condition.Status == corev1.ConditionTrue {
+			return d // the kubelet has not accepted the resources in the spec
+		}
+	}
+	for _, policy := range c.ResizePolicy {
+		if policy.RestartPolicy != corev1.RestartContainer {
+			continue
+		}
+		request := c.Resources.Requests[policy.ResourceName]
+		limit := c.Resources.Limits[policy.ResourceName]
+		if limit.IsZero() && p.Spec.Resources != nil {
+			limit = p.Spec.Resources.Limits[policy.ResourceName]
+		}
+		d.Resources += fmt.Sprintf("%s=%d/%d;", policy.ResourceName, request.MilliValue(), limit.MilliValue())
+	}
+	return d
+}
+
+// differs reports whether two definitions are known to differ.
+func (d definition) differs(other definition) bool {
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	return differ(d.Image, other.Image) || differ(d.Resources, other.Resources)
+}
+
+// noteReplaced sets Applied and Replaced of the containers, from the previous version of the pod.
+// It needs no clock, because the API server orders the changes of the spec and the status.
+func (p *pod) noteReplaced(previous *pod) {
+	p.Containers = slices.Clone(p.Containers) // p can be a shallow copy of previous
+	for i := range p.Containers {
+		c := &p.Containers[i]
+		old := previous.container(c.Name)
+		if old == nil {
+			continue
+		}
+		c.Replaced = old.Replaced
+		id := old.runningID()
+		if id == "" || old.Applied == (definition{}) {
+			continue
+		}
+		if id == c.runningID() {
+			c.Applied = old.Applied
+		}
+		if old.Applied.differs(c.Wanted) {
+			c.Replaced = id
+		} else if c.Replaced == id { // the change was reverted or refused
+			c.Replaced = ""
+		}
+	}
+}
+
+// runningID returns the ID of the running instance without its scheme, or "".
+func (c container) runningID() string {
+	if !c.Running || len(c.Instances) == 0 {
+		return ""
+	}
+	return withoutScheme(c.Instances[0].ID)
+}
