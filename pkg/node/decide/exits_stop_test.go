@@ -49,3 +49,21 @@ func TestExitWaitsUntilTheKubeletShowsWhetherItWasAStop(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyTheCauseOfARestartOfAllContainersIsRecorded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.identity.result.Restarts = true
+		r := &fakeRuntime{}
+		f.recordExits(t, r, "")
+		r.end("training", "app", 88, "Error")
+		killed, status := r.end("training", "proxy", 137, "Error")
+		killed.Created = killed.Created.Add(-time.Hour)
+		status.FinishedAt++
+		f.watch(t, promised)
+		r.end("training", "proxy", 3, "Error")
+		if got, want := strings.Join(f.watch(t, promised), ", "), "exit code 88, exit code 3"; got != want {
+			t.Errorf("the reported exits are %q, want %q", got, want)
+		}
+	})
+}

@@ -78,6 +78,13 @@ func (r *fakeRuntime) End(_ exits.Container, finished time.Time) identity.End {
 	}
 }
 
+// RestartsAll is true for all failures in the namespace training.
+func (*fakeRuntime) RestartsAll(c exits.Container, code int32) bool {
+	return c.Namespace == "training" && code != 0
+}
+
+func (*fakeRuntime) KeepRemoved(context.Context) {}
+
 // start adds a container that has run for an hour.
 func (r *fakeRuntime) start(name string) {
 	c, s := r.end("shop", name, 0, "")

@@ -29,7 +29,7 @@ var errTooEarly = errors.New("the pod may be stopping")
 // If nothing happens for longer than a stop can take, the exit is no stop.
 func (w *Watcher) Stopped(ctx context.Context, e *Exit) (bool, error) {
 	end := w.runtime.End(e.Container, e.Finished) // before the sandbox, because it is reported after a stop, too
-	if end.Requested {
+	if end.Requested || w.restartedWithAnother(ctx, e) {
 		return true, nil
 	}
 	patience := watchTime
@@ -43,6 +43,19 @@ func (w *Watcher) Stopped(ctx context.Context, e *Exit) (bool, error) {
 		return false, errTooEarly
 	}
 	return false, nil
+}
+
+// restartedWithAnother reports whether another container has ended during the run of an exit, with
+// the action RestartAllContainers. The kubelet then kills the remaining ones.
+func (w *Watcher) restartedWithAnother(ctx context.Context, e *Exit) bool {
+	return slices.ContainsFunc(w.others(e), func(c Container) bool {
+		if c.Name == e.Name || running(c) {
+			return false
+		}
+		s, err := w.runtime.Status(ctx, c.ContainerID)
+		finished := time.Unix(0, s.GetFinishedAt())
+		return err == nil && finished.After(e.Created) && finished.Before(e.Finished) && w.runtime.RestartsAll(c, s.ExitCode)
+	})
 }
 
 // others returns the other runs in the sandbox of an exit, oldest first.

@@ -40,6 +40,8 @@ type Runtime interface {
 	Status(ctx context.Context, id string) (*runtimeapi.ContainerStatus, error)
 	SandboxStopped(ctx context.Context, id string) (bool, error)
 	End(c Container, finished time.Time) identity.End
+	RestartsAll(c Container, code int32) bool
+	KeepRemoved(ctx context.Context)
 }
 
 // Attempt handles an exit. After an error, it is called again.
@@ -84,6 +86,7 @@ func running(c Container) bool { return c.State == runtimeapi.ContainerState_CON
 func (w *Watcher) Run(ctx context.Context, begin func(*Exit) Attempt) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
+	workers.Go(func() { w.runtime.KeepRemoved(ctx) })
 	queues := map[string]*queue{}
 	failing := false
 	wait.UntilWithContext(ctx, func(ctx context.Context) {

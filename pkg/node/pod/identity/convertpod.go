@@ -83,7 +83,7 @@ func convertPod(p *corev1.Pod) *pod {
 
 // convertContainer converts the spec of the container with the index i in the result of Containers.
 func convertContainer(p *corev1.Pod, i int, c *corev1.Container) container {
-	converted := container{Name: c.Name, Image: c.Image, Unprobed: c.ReadinessProbe == nil}
+	converted := container{Name: c.Name, Image: c.Image, Unprobed: c.ReadinessProbe == nil, RestartAll: restartAllCodes(c.RestartPolicyRules)}
 	if i >= len(p.Spec.InitContainers)+len(p.Spec.Containers) {
 		return converted // ephemeral containers never restart
 	}

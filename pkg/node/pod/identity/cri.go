@@ -46,6 +46,7 @@ var (
 // CRI is a client for the container runtime of this node. It is safe for concurrent use.
 type CRI struct {
 	endpoints []string
+	ended     endedRuns
 
 	mu       sync.Mutex
 	service  internalapi.RuntimeService // nil until Run has connected
@@ -125,13 +126,16 @@ func (c *CRI) Status(ctx context.Context, id string) (*runtimeapi.ContainerStatu
 		return nil, ErrNoRuntime
 	}
 	got, err := service.ContainerStatus(klog.NewContext(ctx, logr.Discard()), id, false)
-	if err == nil && got.GetStatus() == nil {
-		return nil, ErrNoContainer
+	if err == nil && got.GetStatus() != nil {
+		return got.Status, nil
+	}
+	if removed := c.ended.status(id); removed != nil {
+		return removed, nil
 	}
 	if err != nil {
 		return nil, criError(id, err)
 	}
-	return got.Status, nil
+	return nil, ErrNoContainer
 }
 
 // criError converts an error of the runtime. For a container that does not exist, cri-dockerd

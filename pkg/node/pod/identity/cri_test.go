@@ -22,6 +22,8 @@ type fakeRuntime struct {
 	runtimeapi.UnimplementedRuntimeServiceServer
 	endpoint string
 	images   fakeImages
+	// receivers gets the stream of each client that wants events.
+	receivers chan runtimeapi.RuntimeService_GetContainerEventsServer
 
 	mu         sync.Mutex
 	containers map[string]*runtimeapi.ContainerStatus
@@ -91,7 +93,7 @@ func newRuntime(t *testing.T) *fakeRuntime {
 	listener, err := net.Listen("unix", socket)
 	must(t, err)
 	f := &fakeRuntime{endpoint: "unix://" + socket, containers: map[string]*runtimeapi.ContainerStatus{},
-		sandboxes: map[string]*runtimeapi.PodSandboxStatus{}}
+		sandboxes: map[string]*runtimeapi.PodSandboxStatus{}, receivers: make(chan runtimeapi.RuntimeService_GetContainerEventsServer, 1)}
 	server := grpc.NewServer()
 	runtimeapi.RegisterRuntimeServiceServer(server, f)
 	runtimeapi.RegisterImageServiceServer(server, &f.images)

@@ -26,7 +26,8 @@ type Run struct {
 	State   runtimeapi.ContainerState
 }
 
-// Runs returns the containers that the kubelet has created and not removed yet.
+// Runs returns the containers that the kubelet has created and not removed yet, and those of
+// Lifecycle.KeepRemoved.
 func (c *CRI) Runs(ctx context.Context) ([]Run, error) {
 	service, _ := c.get()
 	if service == nil {
@@ -38,14 +39,30 @@ func (c *CRI) Runs(ctx context.Context) ([]Run, error) {
 	}
 	runs := make([]Run, 0, len(all))
 	for _, r := range all {
-		if uid := r.Labels[labelPodUID]; uid != "" {
-			runs = append(runs, Run{
-				ID: cgroup.ID{PodUID: uid, ContainerID: r.Id}, Sandbox: r.PodSandboxId, Created: createdAt(r.CreatedAt), State: r.State,
-				Namespace: r.Labels[labelPodNamespace], Pod: r.Labels[labelPodName], Name: r.Labels[labelContainerName],
-			})
+		if r.Labels[labelPodUID] != "" {
+			runs = append(runs, newRun(r, r.PodSandboxId))
 		}
 	}
-	return runs, nil
+	if len(runs) == 0 {
+		return nil, nil // callers recognize a wrong answer by its emptiness
+	}
+	return c.ended.complete(runs), nil
+}
+
+// criContainer is a container in a list of the runtime, or its status.
+type criContainer interface {
+	GetId() string
+	GetLabels() map[string]string
+	GetCreatedAt() int64
+	GetState() runtimeapi.ContainerState
+}
+
+func newRun(c criContainer, sandbox string) Run {
+	labels := c.GetLabels()
+	return Run{
+		ID: cgroup.ID{PodUID: labels[labelPodUID], ContainerID: c.GetId()}, Sandbox: sandbox, Created: createdAt(c.GetCreatedAt()), State: c.GetState(),
+		Namespace: labels[labelPodNamespace], Pod: labels[labelPodName], Name: labels[labelContainerName],
+	}
 }
 
 // SandboxStopped reports whether the sandbox of a pod has been stopped or removed.
