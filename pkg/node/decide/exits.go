@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
+	"sync"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -30,7 +31,9 @@ var stopErrors = []string{"KeyboardInterrupt", "Interrupt", "SIGQUIT", "SignalEx
 // argument of exits.Watcher.Run.
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
 	j := &job{Crash: publish.NewExit(e)}
+	var first sync.Once // the counters of the kernel change while the exit waits
 	return func(ctx context.Context) error {
+		first.Do(func() { e.ActualReason = h.actualReason(ctx, e) })
 		if err := h.run(ctx, exited, j); !errors.Is(err, errNoCrash) && !errors.Is(err, errOptedOut) {
 			return err
 		}

@@ -4,6 +4,7 @@
 package publish
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 
@@ -29,9 +30,11 @@ func NewExit(e *exits.Exit) *Crash {
 func (c *Crash) exitRecord(p *v1alpha1.PodCrash) {
 	e := c.Exit
 	p.Spec.Process.Exit = &v1alpha1.ContainerExit{
-		Code: e.Code, Reason: e.Reason, StartTime: seconds(e.Started), MemoryLimit: e.MemoryLimit, RecordedSince: seconds(e.RecordedSince),
+		Code: e.Code, Reason: cmp.Or(e.ActualReason, e.Reason), StartTime: seconds(e.Started),
+		MemoryLimit: e.MemoryLimit, RecordedSince: seconds(e.RecordedSince),
 	}
 	crash.SetExit(p, c.LogTrace)
+	p.Spec.Process.Exit.Reason = e.Reason // only the summary has the actual one
 	p.Spec.Process.LastSnapshot = c.LastSnapshot.Name
 	p.Status.Summary.Hang = c.LastSnapshot.Hang
 	p.Status.Summary.HangTitle = c.LastSnapshot.HangTitle

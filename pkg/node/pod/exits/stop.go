@@ -45,6 +45,11 @@ func (w *Watcher) Stopped(ctx context.Context, e *Exit) (bool, error) {
 	return false, nil
 }
 
+// StopRequested reports whether the API already shows that the kubelet had to stop a container.
+func (w *Watcher) StopRequested(e *Exit) bool {
+	return w.runtime.End(e.Container, e.Finished).Requested
+}
+
 // restartedWithAnother reports whether another container has ended during the run of an exit, with
 // the action RestartAllContainers. The kubelet then kills the remaining ones.
 func (w *Watcher) restartedWithAnother(ctx context.Context, e *Exit) bool {

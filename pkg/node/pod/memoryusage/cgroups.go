@@ -20,13 +20,13 @@ import (
 // cgroup-v2.rst and cgroup-v1/memory.rst in Documentation/admin-guide of Linux.
 type hierarchy struct {
 	dir string
-	// limit is a file. anonymous and shared are fields of memory.stat.
-	limit, anonymous, shared string
+	// limit and events are files. anonymous and shared are fields of memory.stat.
+	limit, events, anonymous, shared string
 }
 
 // findHierarchy returns the hierarchy in root, at which /sys/fs/cgroup of the node is mounted.
 func findHierarchy(root string) (hierarchy, error) {
-	v1 := hierarchy{path.Join(root, "memory"), "memory.limit_in_bytes", "total_rss", "total_shmem"}
+	v1 := hierarchy{path.Join(root, "memory"), "memory.limit_in_bytes", "memory.oom_control", "total_rss", "total_shmem"}
 	if _, err := os.Stat(path.Join(v1.dir, v1.limit)); err == nil {
 		return v1, nil
 	}
@@ -34,7 +34,7 @@ func findHierarchy(root string) (hierarchy, error) {
 	if !strings.Contains(string(controllers), "memory") {
 		return hierarchy{}, fmt.Errorf("find the memory controller of cgroup v1 or v2 in %s: %w", root, cmp.Or(err, os.ErrNotExist))
 	}
-	return hierarchy{root, "memory.max", "anon", "shmem"}, nil
+	return hierarchy{root, "memory.max", eventsV2, "anon", "shmem"}, nil
 }
 
 // find adds the cgroups of the containers below dir to found. The paths are relative to the
@@ -64,15 +64,17 @@ func (h hierarchy) readUsage(dir string) (s sample, err error) {
 	if err != nil {
 		return s, err
 	}
-	field := func(name string) (int64, error) {
-		_, rest, _ := strings.Cut("\n"+stat, "\n"+name+" ")
-		value, _, _ := strings.Cut(rest, "\n")
-		return strconv.ParseInt(value, 10, 64)
-	}
-	if s.anonymous, err = field(h.anonymous); err == nil {
-		s.shared, err = field(h.shared)
+	if s.anonymous, err = field(stat, h.anonymous); err == nil {
+		s.shared, err = field(stat, h.shared)
 	}
 	return s, err
+}
+
+// field returns the number after a name in a file of a cgroup.
+func field(text, name string) (int64, error) {
+	_, rest, _ := strings.Cut("\n"+text, "\n"+name+" ")
+	value, _, _ := strings.Cut(rest, "\n")
+	return strconv.ParseInt(value, 10, 64)
 }
 
 // readLimit returns the limit of a cgroup, or 0 if it has none. That is "max" in v2, and almost the

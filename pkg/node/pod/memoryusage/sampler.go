@@ -49,11 +49,13 @@ type Sampler struct {
 	reading    map[cgroup.ID]bool
 }
 
-// container is a run of a container. The mutex of the Sampler guards history, heap and heapTime.
+// container is a run of a container. The mutex of the Sampler guards history, kills, heap and
+// heapTime.
 type container struct {
 	// dir is the cgroup, or "" if it has not been found.
 	dir      string
 	history  history
+	kills    kills
 	heap     *v1alpha1.HeapProfile
 	heapTime time.Time
 	// due is the time of the next sample since the start of Run.
@@ -135,6 +137,7 @@ func (s *Sampler) sample(ctx context.Context, id cgroup.ID, c *container) time.D
 	if c.dir == "" {
 		return min(2*c.interval, searchInterval)
 	}
+	s.countKills(c)
 	m, err := s.cgroups.readUsage(c.dir)
 	if err != nil || m.used() == 0 { // the container has ended, or runs in a sandbox such as gVisor
 		return slowest
