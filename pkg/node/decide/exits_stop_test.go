@@ -60,6 +60,9 @@ func TestOnlyTheCauseOfARestartOfAllContainersIsRecorded(t *testing.T) {
 		killed, status := r.end("training", "proxy", 137, "Error")
 		killed.Created = killed.Created.Add(-time.Hour)
 		status.FinishedAt++
+		_, status = r.end("training", "started-late", 137, "Error")
+		status.FinishedAt += int64(time.Millisecond)
+		r.runs[0].Removed = time.Now().Add(time.Second)
 		f.watch(t, promised)
 		r.end("training", "proxy", 3, "Error")
 		if got, want := strings.Join(f.watch(t, promised), ", "), "exit code 88, exit code 3"; got != want {

@@ -50,7 +50,7 @@ func (w *Watcher) StopRequested(e *Exit) bool {
 	return w.runtime.End(e.Container, e.Finished).Requested
 }
 
-// restartedWithAnother reports whether another container has ended during the run of an exit, with
+// restartedWithAnother reports whether another container has ended before an exit, with
 // the action RestartAllContainers. The kubelet then kills the remaining ones.
 func (w *Watcher) restartedWithAnother(ctx context.Context, e *Exit) bool {
 	return slices.ContainsFunc(w.others(e), func(c Container) bool {
@@ -59,7 +59,9 @@ func (w *Watcher) restartedWithAnother(ctx context.Context, e *Exit) bool {
 		}
 		s, err := w.runtime.Status(ctx, c.ContainerID)
 		finished := time.Unix(0, s.GetFinishedAt())
-		return err == nil && finished.After(e.Created) && finished.Before(e.Finished) && w.runtime.RestartsAll(c, s.ExitCode)
+		// The kubelet can start a container before it notices that end, and removes the cause last.
+		together := finished.After(e.Created) || c.Removed.After(e.Finished)
+		return err == nil && together && finished.Before(e.Finished) && w.runtime.RestartsAll(c, s.ExitCode)
 	})
 }
 

@@ -45,6 +45,10 @@ func (c *CRI) receiveEnds(ctx context.Context, needed func() bool, wanted func(R
 	for { // the client can send an event after ctx has ended
 		select {
 		case e := <-events:
+			if e.ContainerEventType == runtimeapi.ContainerEventType_CONTAINER_DELETED_EVENT {
+				c.ended.with(e.ContainerId, func(r *endedRun) { r.Removed = createdAt(e.CreatedAt) })
+				continue
+			}
 			for _, s := range e.ContainersStatuses {
 				r := newRun(s, e.GetPodSandboxStatus().GetId())
 				if s.Id == e.ContainerId && r.State == runtimeapi.ContainerState_CONTAINER_EXITED && wanted(r) {
@@ -89,15 +93,20 @@ func (e *endedRuns) retain(wanted func(Run) bool) {
 }
 
 // status returns the status of the run with an ID, or nil.
-func (e *endedRuns) status(id string) *runtimeapi.ContainerStatus {
+func (e *endedRuns) status(id string) (s *runtimeapi.ContainerStatus) {
+	e.with(id, func(r *endedRun) { s = r.status })
+	return s
+}
+
+// with calls f for the run with an ID, if there is one.
+func (e *endedRuns) with(id string, f func(*endedRun)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, runs := range e.pods {
 		if i := slices.IndexFunc(runs, func(r endedRun) bool { return r.ContainerID == id }); i >= 0 {
-			return runs[i].status
+			f(&runs[i])
 		}
 	}
-	return nil
 }
 
 // complete appends the runs that a list of the runtime lacks.

@@ -24,6 +24,8 @@ type Run struct {
 	Sandbox string
 	Created time.Time
 	State   runtimeapi.ContainerState
+	// Removed is zero unless an event has reported the removal; see Lifecycle.KeepRemoved.
+	Removed time.Time
 }
 
 // Runs returns the containers that the kubelet has created and not removed yet, and those of
