@@ -40,12 +40,22 @@ func unrecorded(ctx context.Context, s *cluster.Session, t cluster.Target, newes
 	if e == nil || newest != nil && e.isKnownBy(newest) {
 		return ""
 	}
+	lines := describeStop(e.pod)
+	crashed := e.dumpsCore() || e.Reason == "OOMKilled"
+	switch {
+	case lines != nil && !crashed:
+		return cli.Lines(strings.Join(lines, "\n"))
+	case e.lost():
+		return cli.Line(fmt.Sprintf("The status of pod %s shows that container %s was removed (%s), but not when or how it ended.",
+			e.pod.Name, e.container, e.Reason))
+	}
 	probe := failedProbe(ctx, s, run{string(e.pod.UID), e.container, e.StartedAt.Time, e.FinishedAt.Time})
 	if e.ExitCode == 0 && probe == nil && newest != nil {
 		return ""
 	}
-	lines := append([]string{fmt.Sprintf("The status of pod %s shows that container %s ended %s ago: %s.",
-		e.pod.Name, e.container, duration.Words(s.App.Now().Sub(e.FinishedAt.Time)), e.describe())}, probe...)
+	lines = append(lines, fmt.Sprintf("The status of pod %s shows that container %s ended %s ago: %s.",
+		e.pod.Name, e.container, duration.Words(s.App.Now().Sub(e.FinishedAt.Time)), e.describe()))
+	lines = append(lines, probe...)
 	if reasons := e.possibleReasons(); len(reasons) > 0 {
 		lines = append(lines, "This end has no record. Possible reasons:")
 		for _, reason := range reasons {
@@ -73,11 +83,15 @@ func lastEnd(ctx context.Context, s *cluster.Session, t cluster.Target) (last *e
 		p := &pods[i]
 		for j, c := range slices.Concat(p.Status.ContainerStatuses, p.Status.InitContainerStatuses) {
 			e := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
+			if e == nil && stops[p.Status.Reason] != "" {
+				e = &corev1.ContainerStateTerminated{}
+			}
+			found := &end{p, c.Name, e}
 			switch {
 			case e == nil || e.ExitCode == 0 && j >= len(p.Status.ContainerStatuses):
 			case cmp.Or(t.Container, c.Name) != c.Name || cmp.Or(t.UID, string(p.UID)) != string(p.UID):
-			case last == nil || e.FinishedAt.After(last.FinishedAt.Time):
-				last = &end{p, c.Name, e}
+			case last == nil || found.time().After(last.time()):
+				last = found
 			}
 		}
 	}
@@ -87,7 +101,7 @@ func lastEnd(ctx context.Context, s *cluster.Session, t cluster.Target) (last *e
 // isKnownBy reports whether a record can describe the end, or is newer. A core is older than the
 // end of its container by the time of the dump.
 func (e *end) isKnownBy(c *v1alpha1.PodCrash) bool {
-	since := e.FinishedAt.Time
+	since := e.time()
 	switch {
 	case c.Spec.Process.Snapshot:
 	case e.dumpsCore():
@@ -106,6 +120,8 @@ func (e *end) describe() string {
 	switch signal := corefile.SignalName(int(cluster.ExitSignal(e.ExitCode).Signal)); {
 	case e.ExitCode == 0:
 		return "exit code 0, which is no crash"
+	case e.Reason == "OOMKilled" && signal != "SIGKILL": // the runtime keeps that reason for the whole run
+		return crash.ExitError(e.ExitCode, "") + ", and one of its processes ran out of memory at some time before"
 	case text == crash.OutOfMemory:
 		return text
 	case e.Reason != "Error" && e.Reason != "":
@@ -128,8 +144,12 @@ func (e *end) possibleReasons() []string {
 		reasons = append(reasons, "The process dropped root. Its crashes then have no record, or only administrators see them.")
 	default:
 		reasons = slices.Insert(reasons, 0, "The setting capture.exits is off, so only crashes with a core dump are recorded.")
-		if e.pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && e.Reason != "OOMKilled" {
+		switch {
+		case e.describe() == crash.OutOfMemory:
+		case e.pod.Spec.RestartPolicy != corev1.RestartPolicyAlways:
 			reasons = append(reasons, "The exit code is the result of the pod, as in a Job, and its log has no fatal trace.")
+		case e.pod.DeletionTimestamp != nil || e.pod.Generation != 1: // it is 0 before Kubernetes 1.33
+			reasons = append(reasons, "The kubelet stopped the container, because its pod was deleted, resized or got a new image.")
 		}
 	}
 	return append(reasons, "The record has not arrived yet, has been deleted, or the node handler was not running.")

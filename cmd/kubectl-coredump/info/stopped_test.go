@@ -1,0 +1,48 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package info
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+)
+
+func TestInfoSaysWhyAPodWasEvicted(t *testing.T) {
+	const why = `Usage of EmptyDir volume "tmp" exceeds the limit "1Mi".`
+	for _, state := range []*corev1.ContainerStateTerminated{
+		{ExitCode: 137, Reason: "ContainerStatusUnknown"}, {ExitCode: 143, Reason: "Error", FinishedAt: ago(time.Minute)}, nil,
+	} {
+		c := clustertest.New(t, Command)
+		ended(c, 0, "").Status = corev1.PodStatus{
+			Phase: corev1.PodFailed, Reason: "Evicted", Message: why + " ",
+			Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, LastTransitionTime: ago(time.Minute)}},
+			ContainerStatuses: []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Terminated: state}}},
+		}
+		c.Expect(4, []string{"Pod checkout was evicted, which is no crash.", why}, "info", "checkout")
+		for _, text := range []string{"days ago", "Possible reasons", "kubectl logs"} {
+			lacks(t, c, text)
+		}
+		c.Dump("checkout", time.Hour, []byte("core"))
+		c.Expect(0, []string{"has ended after this record", why}, "info", "checkout")
+		c.Pods["checkout"].Status.Message += "\x1b[2J"
+		c.Expect(0, []string{`\x1b[2J`}, "info", "checkout")
+		lacks(t, c, "\x1b")
+	}
+}
+
+func TestInfoClaimsNoMoreThanTheStatusShows(t *testing.T) {
+	c := clustertest.New(t, Command)
+	ended(c, 0, "").Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "RestartingAllContainers"}
+	c.Expect(4, []string{"was removed (RestartingAllContainers), but not when or how it ended."}, "info", "checkout")
+	ended(c, 1, "OOMKilled").Spec.RestartPolicy = corev1.RestartPolicyNever
+	c.Expect(4, []string{"exit code 1, and one of its processes ran out of memory at some time before.", "as in a Job"}, "info", "checkout")
+	ended(c, 139, "Error").Status.Reason = "DeadlineExceeded"
+	c.Expect(4, []string{"stopped at its deadline", "usually after SIGSEGV"}, "info", "checkout")
+	ended(c, 143, "Error").Generation = 2
+	c.Expect(4, []string{"resized or got a new image"}, "info", "checkout")
+}
