@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// watchTime is the time by which this program may see the change of a pod later than the kubelet.
+	// watchTime is how much later than the kubelet this program may see the change of a pod.
 	watchTime = 4 * time.Second
 	// stopTime is the time that a slow node needs to stop a pod, in addition to its grace period.
 	stopTime = time.Minute

@@ -74,8 +74,8 @@ type Container struct {
 	Owner       *v1alpha1.OwnerReference `json:"owner,omitempty"`
 	// WorkloadName is that of v1alpha1.CoreDumpSpec.
 	WorkloadName string `json:"workloadName,omitempty"`
-	// Terminating is true if the kubelet had to stop the container at the time of the crash: its pod
-	// was being deleted or past its deadline, or a new image or size needed a restart.
+	// Terminating is true if the kubelet had to stop the container at the time of the crash: its
+	// pod was being deleted or past its deadline, or a new image or size needed a restart.
 	Terminating bool `json:"terminating,omitempty"`
 	// Restarts is true if the container is known to have the restart policy Always. Its exit code
 	// is then a failure, and not the result of a task.

@@ -56,7 +56,7 @@ type container struct {
 	ImageID string `json:"imageID,omitempty"`
 	// Restarts is that of Container.
 	Restarts bool `json:"restarts,omitempty"`
-	// RestartAll contains the exit codes after which the kubelet restarts all containers of the pod.
+	// RestartAll contains the exit codes after which the kubelet restarts all containers.
 	RestartAll exitCodes `json:"restartAll,omitzero"`
 	// Unprobed is true if the container is known to have no readiness probe.
 	Unprobed bool `json:"unprobed,omitempty"`

@@ -51,7 +51,7 @@ func (l Lifecycle) RestartsAll(r Run, code int32) bool {
 }
 
 // KeepRemoved lets Runs and Status also return the runs that the action RestartAllContainers has
-// removed, until ctx ends. The kubelet does that within a second of their end, but keeps their logs.
+// removed, until ctx ends. The kubelet does that within a second, but keeps their logs.
 //
 // KeepRemoved receives the events of the runtime only while the node has a pod with that action,
 // because containerd waits for each receiver. It keeps recent events until there is one.

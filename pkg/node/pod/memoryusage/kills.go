@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// eventsV2 has the counter oom_kill in cgroup v2. Unlike in v1, it includes the cgroups below, so
-	// that of a pod still shows a kill after the cgroup of the container is gone.
+	// eventsV2 has the counter oom_kill in cgroup v2. Unlike in v1, it includes the cgroups below,
+	// so that of a pod still shows a kill after the cgroup of the container is gone.
 	eventsV2 = "memory.events"
 	// KillTime is the time for which an OOM kill of one process explains the end of its container.
 	KillTime = 10 * time.Second
@@ -41,7 +41,8 @@ type kills struct {
 	// own and pod are those of the container, and of its pod in podDir. pod is -1 if it is unknown.
 	own, pod int64
 	podDir   string
-	// read is the time of the values. The last kill was between after, which can be zero, and before.
+	// read is the time of the values. The last kill was between after and before. after is zero if
+	// the first sample already showed it.
 	read, after, before time.Time
 }
 
