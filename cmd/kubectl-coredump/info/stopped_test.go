@@ -43,6 +43,8 @@ func TestInfoClaimsNoMoreThanTheStatusShows(t *testing.T) {
 	c.Expect(4, []string{"exit code 1, and one of its processes ran out of memory at some time before.", "as in a Job"}, "info", "checkout")
 	ended(c, 139, "Error").Status.Reason = "DeadlineExceeded"
 	c.Expect(4, []string{"stopped at its deadline", "usually after SIGSEGV"}, "info", "checkout")
+	ended(c, 0, "").Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "The node had condition: [DiskPressure]."}
+	c.Expect(4, []string{"was evicted", "DiskPressure"}, "info", "checkout")
 	ended(c, 143, "Error").Generation = 2
 	c.Expect(4, []string{"resized or got a new image"}, "info", "checkout")
 }

@@ -81,6 +81,9 @@ func lastEnd(ctx context.Context, s *cluster.Session, t cluster.Target) (last *e
 	}
 	for i := range pods {
 		p := &pods[i]
+		if len(p.Status.ContainerStatuses) == 0 { // a node under pressure evicts a new pod before its start
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: t.Container}}
+		}
 		for j, c := range slices.Concat(p.Status.ContainerStatuses, p.Status.InitContainerStatuses) {
 			e := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
 			if e == nil && stops[p.Status.Reason] != "" {
