@@ -37,8 +37,8 @@ type Handler interface {
 }
 
 // maxConcurrent is the maximum number of concurrent connections. corepipe captures further dumps
-// without a decision.
-const maxConcurrent = 64
+// without a decision. Each crash of a burst has a connection until its entry is on the disk.
+const maxConcurrent = 128
 
 // Server serves the requests of corepipe. All fields are required.
 type Server struct {
