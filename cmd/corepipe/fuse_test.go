@@ -67,7 +67,7 @@ func TestP6_UnreadableMemoryEndsDumpAfterStallTimeout(t *testing.T) {
 }
 
 func TestP10_HangingFileSystemBlocksFewProcesses(t *testing.T) {
-	h := newHost(t)
+	h := newHost(t, func(c *capture.Config) { c.MaxConcurrent = 2 * podcopy.MaxPreparing }) // the pod gets half
 	defer kerneltest.SlowMount(t, h.wantCopy("never/core"), unix.S_IFDIR|0o755, 0)()
 	for range podcopy.MaxPreparing {
 		h.start("random 1").crash()

@@ -45,7 +45,7 @@ type invocation struct {
 	conn  *ipc.Conn // nil without a node handler
 	copy  *podCopy  // nil if the pod does not request a copy
 	// release frees the slot of this dump. corepipe holds the slot until the dump is on the disk,
-	// to limit the number of processes that wait for a slow disk, or until the dump is dropped.
+	// to limit the number of processes that wait for a slow disk.
 	release func()
 }
 
@@ -145,21 +145,13 @@ func (c *invocation) capture(copyCore func(*capture.Session, capture.Decision) s
 		Config: c.config, Stream: c.stdin, Entry: c.entry, Process: c.process, Started: c.started,
 		RunCorestack: corestackOf(c.program), FromMemory: true,
 	}
-	decision := capture.Decision{Action: capture.Drop, Reason: spool.ReasonConcurrency}
-	release, free, err := c.spool.Slot(c.config.MaxConcurrent)
-	if free {
-		c.release = release
-	}
-	defer func() { c.release() }() // also prevents the garbage collector from freeing the slot earlier
-	if free || err != nil {
-		session.SaveStatus()
-		decision = c.decide(session)
-	}
+	session.SaveStatus()
+	decision := c.decide(session)
+	defer c.release() // also prevents the garbage collector from freeing the slot earlier
 	if c.conn != nil {
 		defer c.conn.Close() // signals that the entry is finished
 	}
-	switch decision.Action {
-	case capture.Forward:
+	if decision.Action == capture.Forward {
 		// Another program may replace this one, so the entry is discarded first.
 		if err := c.entry.Discard(); err != nil {
 			logError(err)
@@ -168,40 +160,13 @@ func (c *invocation) capture(copyCore func(*capture.Session, capture.Decision) s
 			return errors.New(spool.ReasonOptedOut.Text())
 		}
 		return c.forward()
-	case capture.Keep:
+	}
+	if decision.Action == capture.Keep {
 		c.copy = c.prepareCopy()
-	case capture.Drop:
-		// The traces of dropped dumps have their own limit: they must not prevent the dumps of
-		// others. If the node handler still decides to keep the dump, it also limits the number.
-		c.release()
 	}
 	outcome := copyCore(session, decision)
 	c.finishCopy(&outcome)
 	return c.entry.Finish(outcome)
-}
-
-// decide requests the decision of the node handler. Without a response, the dump is kept.
-func (c *invocation) decide(session *capture.Session) capture.Decision {
-	request := &ipc.Request{Entry: c.entry.Name(), Meta: *c.meta}
-	if c.process != nil {
-		request.Root = c.process.Root()
-	}
-	decision, conn, err := ipc.Ask(c.spool.SocketPath(), request, time.Duration(c.config.AnswerTimeout))
-	c.conn = conn
-	if err != nil {
-		return capture.Decision{Action: capture.Keep}
-	}
-	session.NodeHandler = nodeHandler{conn}
-	return *decision
-}
-
-// nodeHandler implements capture.NodeHandler.
-type nodeHandler struct{ *ipc.Conn }
-
-func (n nodeHandler) Opened(files []corestack.File) {
-	if err := n.SendFiles(files); err != nil && !n.Lost() {
-		logError(err)
-	}
 }
 
 // corestackOf returns the function that runs the corestack of this corepipe. It returns nil if

@@ -153,7 +153,7 @@ func TestDumpOfHostProcessIsPassedToPreviousHandler(t *testing.T) {
 
 func TestP5_DumpsBeyondMaxConcurrentAreSuppressed(t *testing.T) {
 	h := install(t, func(c *capture.Config) { c.MaxConcurrent = 1 })
-	release, ok, err := h.spool.Slot(1)
+	release, ok, err := h.slot()
 	if err != nil || !ok {
 		t.Fatalf("Slot = %t, %v; want the free slot", ok, err)
 	}

@@ -103,7 +103,7 @@ func TestDumpIsCompleteIfCorepipeIsKilledDuringTheTrace(t *testing.T) {
 	h := newHost(t, func(c *capture.Config) { c.MaxConcurrent = 1 })
 	h.installScript("exec sleep 1000")
 	v := h.crash("random 8")
-	if _, free, err := h.spool.Slot(1); free || err != nil {
+	if _, free, err := h.slot(); free || err != nil {
 		t.Errorf("the slot is free before the dump is on the disk: %v", err)
 	}
 	h.killCorepipe(unix.SIGKILL)
@@ -147,7 +147,7 @@ func TestP5_TraceOfDroppedDumpNeedsNoSlot(t *testing.T) {
 			trace()
 			return false
 		}
-		capture, ok, err := h.spool.Slot(1)
+		capture, ok, err := h.slot()
 		must(t, err)
 		if ok {
 			capture()

@@ -11,11 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Slot acquires one of n slots. Each capture on the node holds one. ok is false if all slots are in
-// use. The caller calls release. The kernel releases the slots of a process that ends.
-func (s *Spool) Slot(n int) (release func(), ok bool, err error) { return s.slot("", n) }
-
-// StepSlot is like Slot, for a step of a capture that has its own limit.
+// StepSlot acquires one of the n slots of a step of a capture. ok is false if all slots are in use.
+// The caller calls release. The kernel releases the slots of a process that ends.
 func (s *Spool) StepSlot(step string, n int) (release func(), ok bool, err error) {
 	return s.slot(step+"-", n)
 }

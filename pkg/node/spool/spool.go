@@ -10,6 +10,7 @@
 //	<spool>/aside/<entry>/      is quarantined, because it is invalid
 //	<spool>/gone/<entry>/       is being removed
 //	<spool>/slots/<n>           is locked during a capture
+//	<spool>/slots/shares        has a lock for each capture, at an offset that depends on the pod
 //	<spool>/copies.json         lists the pods that request copies of their dumps (package podcopy)
 //	<spool>/snapshots/<pod>.json  is the last request for a snapshot (package snapshotrequest)
 //	<spool>/records/            contains crash records that are not stored yet (package records)

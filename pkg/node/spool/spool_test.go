@@ -202,18 +202,18 @@ func TestSlotsAreExclusiveUntilReleased(t *testing.T) {
 	s := open(t)
 	var releases []func()
 	for range 2 {
-		release, ok, err := s.Slot(2)
+		release, ok, err := s.StepSlot("step", 2)
 		must(t, err)
 		if !ok {
 			t.Fatal("no slot")
 		}
 		releases = append(releases, release)
 	}
-	if _, ok, err := s.Slot(2); ok || err != nil {
+	if _, ok, err := s.StepSlot("step", 2); ok || err != nil {
 		t.Fatalf("acquired three of two slots: %v", err)
 	}
 	releases[0]()
-	release, ok, err := s.Slot(2)
+	release, ok, err := s.StepSlot("step", 2)
 	if !ok || err != nil {
 		t.Fatalf("cannot acquire a released slot: %v", err)
 	}
