@@ -60,7 +60,7 @@ func (s *Session) prepareTrace(d Decision) *trace {
 	}
 	t := &trace{session: s, timeout: traceTimeout, holdUntil: time.Now().Add(traceHold), release: func() {}}
 	if d.Action == Drop {
-		release, ok, err := s.Entry.Spool().StepSlot("trace", max(1, s.Config.MaxConcurrent/2))
+		release, ok, err := s.Entry.TraceSlot(s.Config.MaxConcurrent)
 		if err != nil || !ok {
 			return nil
 		}

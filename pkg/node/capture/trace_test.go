@@ -22,6 +22,7 @@ func tracedSession(t *testing.T, second Decision) (s *Session, w *os.File) {
 	t.Helper()
 	s, w = newSession(t)
 	s.holdChild(t)
+	s.Config.MaxConcurrent = 1
 	s.NodeHandler = &fakeNodeHandler{second: second}
 	s.RunCorestack = func(context.Context, corestack.Source) ([]byte, error) { return []byte("trace"), nil }
 	return s, w
@@ -113,7 +114,7 @@ func TestStackTracesDependOnTheDecision(t *testing.T) {
 				s.NodeHandler = nil
 			}
 			for range c.others {
-				release, _, err := s.Entry.Spool().StepSlot("trace", 1)
+				release, _, err := s.Entry.TraceSlot(s.Config.MaxConcurrent)
 				must(t, err)
 				defer release()
 			}

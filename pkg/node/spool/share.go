@@ -18,6 +18,11 @@ const maxShare = 1 << 10
 // of the entry gets at most half of them, and fewer while other pods use some.
 func (w *Writer) CaptureSlot(n int) (release func(), ok bool, err error) { return w.sharedSlot("", n) }
 
+// TraceSlot is like CaptureSlot for the stack traces of a dump that is dropped.
+func (w *Writer) TraceSlot(n int) (release func(), ok bool, err error) {
+	return w.sharedSlot("trace-", n)
+}
+
 // sharedSlot does not give the last k slots to a pod that already has k. So a pod can use about
 // half of what the others leave, and a few pods of one tenant cannot use all slots either.
 func (w *Writer) sharedSlot(prefix string, n int) (release func(), ok bool, err error) {
