@@ -116,7 +116,7 @@ func (m *machine) stop(t *testing.T) {
 
 // configured reports whether the kernel settings for corepipe are active.
 func (m *machine) configured(t *testing.T) bool {
-	return strings.HasPrefix(m.get(t, "core_pattern"), "|"+filepath.Join(m.dir, "host/corepipe-")) && m.get(t, "core_pipe_limit") == "16"
+	return strings.HasPrefix(m.get(t, "core_pattern"), "|"+filepath.Join(m.dir, "host/corepipe-")) && m.get(t, "core_pipe_limit") == "64"
 }
 
 func (m *machine) eventually(t *testing.T, what string, ok func() bool) {

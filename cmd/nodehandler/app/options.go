@@ -96,7 +96,7 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	fs.StringVar(&o.kernel.Corepipe, "corepipe", "/corepipe", "Path of the program corepipe, which is copied to --host-dir. corestack, which finds stack traces, is copied from the same directory.")
 	fs.BoolVar(&o.kernel.Force, "force-core-pattern", false, "Also replace a core_pattern that disables dumps, such as |/bin/false, or that contains the socket of an unknown program.")
 	fs.StringVar(&o.kernel.Socket, "core-socket", "/run/coredump/core.sock", "Path of the socket on which nodehandler receives dumps in mode socket. Its directory must have the same path on the host, and only root may have access.")
-	fs.IntVar(&o.kernel.PipeLimit, "core-pipe-limit", 16, "Value of kernel.core_pipe_limit in mode pipe: the maximum number of simultaneous dumps. The kernel drops others.")
+	fs.IntVar(&o.kernel.PipeLimit, "core-pipe-limit", 64, "Value of kernel.core_pipe_limit in mode pipe: the maximum number of simultaneous crashes of all pods. The kernel drops others, which get no record.")
 	fs.StringVar(&o.kernel.SuidDumpable, "suid-dumpable", "keep", "Value of the kernel setting fs.suid_dumpable: 0, 2, or keep to leave it unchanged. With 2, setuid programs and processes that changed their user also create dumps. These are only available in the bucket, below _unknown/.")
 	fs.BoolVar(&o.kernel.RestoreOnExit, "restore-on-exit", false, "Restore the original kernel settings on SIGTERM. By default they stay, so that dumps are captured during an update; \"nodehandler uninstall\" restores them.")
 	fs.DurationVar(&o.kernel.Interval, "kernel-settings-interval", 10*time.Second, "Interval in which nodehandler checks the kernel settings for core dumps, and applies its own again if another program has changed them.")

@@ -25,6 +25,10 @@ import (
 // handshakeTimeout is the maximum time for each step of the protocol with the kernel.
 const handshakeTimeout = 10 * time.Second
 
+// waitTimeout is the maximum time for which a crash waits for its turn. It must outlast the burst
+// of another tenant. A waiting crash needs only a goroutine and two descriptors.
+const waitTimeout = 10 * time.Second
+
 // captureFromSocket captures dumps in mode socket until ctx ends. It listens on the socket before
 // it changes the kernel settings.
 func (c *Capturer) captureFromSocket(ctx context.Context, works func()) error {
@@ -56,8 +60,8 @@ func (c *Capturer) captureFromSocket(ctx context.Context, works func()) error {
 			dumps.Handle(ctx, crash)
 		},
 		// The node handler limits the captures. The traces of dropped dumps must not prevent them.
-		MaxConcurrent: 2 * c.Config.MaxConcurrent, MaxWaiting: 4 * c.Config.MaxConcurrent,
-		WaitTimeout: time.Duration(c.Config.AnswerTimeout), HandshakeTimeout: handshakeTimeout,
+		MaxConcurrent: 2 * c.Config.MaxConcurrent, MaxWaiting: 16 * c.Config.MaxConcurrent,
+		WaitTimeout: min(waitTimeout, time.Duration(c.Config.Deadline)), HandshakeTimeout: handshakeTimeout,
 		OnRefused: func(reason socket.Refusal, err error) {
 			socketRefused.WithLabelValues(string(reason)).Inc()
 			klog.FromContext(ctx).V(2).Info("Refused connection to the coredump socket; no dump is captured",
