@@ -50,7 +50,7 @@ type invocation struct {
 }
 
 // run handles one crash: of the node handler as a test, of another process of the host, or of a
-// pod. It returns an error if the dump is lost and the spool does not contain the reason.
+// pod. It returns the errors that the spool does not contain, such as that of a lost dump.
 func run(started time.Time, arguments []string) error {
 	c := &invocation{started: started, release: func() {}}
 	var err error
@@ -86,7 +86,15 @@ func run(started time.Time, arguments []string) error {
 	if capture.IsHostProcess(c.meta) {
 		return c.forward()
 	}
-	return c.capture(func(s *capture.Session, d capture.Decision) spool.Outcome { return s.Capture(context.Background(), d) })
+	burst := false
+	err = c.capture(func(s *capture.Session, d capture.Decision) spool.Outcome {
+		burst = c.inBurst()
+		return s.Capture(context.Background(), d)
+	})
+	if burst {
+		err = errors.Join(err, c.countSkipped())
+	}
+	return err
 }
 
 // expire releases the process at the deadline, also if the disk hangs. corepipe may have got no CPU

@@ -30,6 +30,9 @@ var (
 	capturesActive = metrics.Gauge("captures_active", "Dumps that are being captured.")
 	copiesHung     = metrics.Gauge("copies_hung",
 		"Copies of dumps in pods that timed out, but still wait for a file system that does not respond.")
+	kernelDropped = metrics.Counter("kernel_dropped_total",
+		"Crashes without a record, because more than --core-pipe-limit processes crashed at once. "+
+			"It is a lower bound, because the kernel limits the rate of the log lines that report them.")
 )
 
 // metricsInterval is the interval in which gauges are updated.
@@ -63,6 +66,11 @@ func (m SpoolMonitor) Update(ctx context.Context) error {
 		return err
 	}
 	m.Reporter.DumpsLost(ctx, lost)
+	skipped, err := m.Spool.ResetSkipped()
+	if err != nil {
+		return err
+	}
+	kernelDropped.Add(float64(skipped))
 	usage, err := m.Spool.Usage()
 	if err != nil {
 		return err

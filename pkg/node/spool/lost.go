@@ -13,30 +13,44 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lostFile contains the number of lost dumps in 8 bytes, little-endian.
-const lostFile = "lost"
+// These files contain a number in 8 bytes, little-endian.
+const lostFile, skippedFile = "lost", "skipped"
 
 // CountLost counts a dump for which no entry could be created. This needs no free space, except the
 // first time.
 func (s *Spool) CountLost() error {
-	_, err := s.changeLost(func(n uint64) uint64 { return n + 1 })
+	_, err := s.changeLost(lostFile, func(n uint64) uint64 { return n + 1 })
 	return err
 }
 
 // ResetLost returns the number of dumps that were lost since the last call. If the caller is killed
 // before it reports the number, these dumps are never reported.
 func (s *Spool) ResetLost() (uint64, error) {
-	return s.changeLost(func(uint64) uint64 { return 0 })
+	return s.changeLost(lostFile, func(uint64) uint64 { return 0 })
 }
 
-// changeLost changes the number under a lock, and returns the previous one.
-func (s *Spool) changeLost(change func(uint64) uint64) (previous uint64, err error) {
+// CountSkipped counts n crashes for which the kernel has not started corepipe.
+func (s *Spool) CountSkipped(n uint64) error {
+	_, err := s.changeLost(skippedFile, func(previous uint64) uint64 { return previous + n })
+	return err
+}
+
+// ResetSkipped is like ResetLost for the crashes of CountSkipped.
+func (s *Spool) ResetSkipped() (uint64, error) {
+	if !s.rootEntry().Has(skippedFile) {
+		return 0, nil // the disk may be too full to create it
+	}
+	return s.changeLost(skippedFile, func(uint64) uint64 { return 0 })
+}
+
+// changeLost changes the number in a file under a lock, and returns the previous one.
+func (s *Spool) changeLost(name string, change func(uint64) uint64) (previous uint64, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("count lost dumps: %w", err)
 		}
 	}()
-	f, err := s.root.OpenFile(lostFile, os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
+	f, err := s.root.OpenFile(name, os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return 0, err
 	}

@@ -17,6 +17,8 @@
 //	<spool>/judge.json          contains the number of recent dumps (package admission)
 //	<spool>/exits.json          lists the failed containers that are recorded (package exits)
 //	<spool>/lost                contains the number of dumps for which no entry could be created
+//	<spool>/skipped             contains the number of crashes that the kernel has dropped
+//	<spool>/kernel-log.json     is the position in the kernel log up to which these are counted
 //	<spool>/socket              is the socket of the node handler (package ipc)
 //
 // An entry contains:

@@ -1,0 +1,83 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// skippedMessage is in the line that the kernel logs for a crash that it drops; see
+	// fs/coredump.c. It is longer than the name of a process, which a tenant can get into the log.
+	skippedMessage = " over core_pipe_limit"
+	// logPositionFile is the file in the spool with the logPosition.
+	logPositionFile = "kernel-log.json"
+)
+
+// logPosition is the first record of the kernel log that has not been counted.
+type logPosition struct {
+	BootID   string `json:"bootID"`
+	Sequence uint64 `json:"sequence"`
+}
+
+// inBurst reports whether more crashes are being handled than one pod can capture.
+func (c *invocation) inBurst() bool {
+	names, err := c.spool.Incoming()
+	return err == nil && len(names) > c.config.MaxConcurrent/2
+}
+
+// countSkipped counts the crashes that the kernel has dropped because of core_pipe_limit. The
+// kernel reports them only in its log, which the node handler has no permission to read. If
+// corepipe is killed meanwhile, crashes can be missing in the count, but none counts twice.
+func (c *invocation) countSkipped() error {
+	release, ok, err := c.spool.StepSlot("kernel-log", 1)
+	if !ok {
+		return err // nil if another corepipe counts them
+	}
+	defer release()
+	var position logPosition
+	if c.spool.LoadState(logPositionFile, &position) != nil || position.BootID != c.meta.BootID {
+		position = logPosition{BootID: c.meta.BootID}
+	}
+	skipped, err := position.advance()
+	if err != nil || skipped == 0 {
+		return err
+	}
+	if err := c.spool.SaveState(logPositionFile, position); err != nil {
+		return err
+	}
+	return c.spool.CountSkipped(skipped)
+}
+
+// advance moves the position behind the last dropped crash, and returns the number of those that it
+// has passed. Each read returns one record, "PRIORITY,SEQUENCE,...;TEXT"; see
+// Documentation/ABI/testing/dev-kmsg in Linux.
+func (p *logPosition) advance() (skipped uint64, err error) {
+	log, err := unix.Open("/dev/kmsg", unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return 0, fmt.Errorf("open the kernel log: %w", err)
+	}
+	defer unix.Close(log)
+	record := make([]byte, 8<<10)
+	for {
+		switch n, err := unix.Read(log, record); {
+		case err == unix.EAGAIN, n == 0:
+			return skipped, nil
+		case err == unix.EPIPE, err == unix.EINTR: // EPIPE reports overwritten records
+		case err != nil:
+			return 0, fmt.Errorf("read the kernel log: %w", err)
+		case bytes.Contains(record[:n], []byte(skippedMessage)):
+			_, rest, _ := bytes.Cut(record[:n], []byte(","))
+			number, _, _ := bytes.Cut(rest, []byte(","))
+			if sequence, err := strconv.ParseUint(string(number), 10, 64); err == nil && sequence >= p.Sequence {
+				p.Sequence = sequence + 1
+				skipped++
+			}
+		}
+	}
+}
