@@ -111,23 +111,3 @@ func TestP22_CrashCannotPretendToBeATest(t *testing.T) {
 		t.Errorf("meta = %+v, want an ordinary crash of coredump-test", m)
 	}
 }
-
-// Its dump would otherwise count as a crash of the node handler, or wait an hour for a container
-// that no longer exists.
-func TestKilledTestCrashIsNoCrashOfItsPod(t *testing.T) {
-	h := newHost(t)
-	late := filepath.Join(h.dir, "late")
-	script := fmt.Sprintf(`#!/bin/sh
-		kill -KILL "$1"
-		while [ -e "/proc/$1/fd/0" ]; do :; done
-		exec %s "$@"`, filepath.Join(h.dir, corepipeName))
-	must(t, os.WriteFile(late, []byte(script), 0o755))
-	h.crashTest(late)
-	cmd := exec.Command(filepath.Join(h.dir, corepipeName), selfcheck.Argument)
-	kerneltest.StartIn(t, h.cgroup, cmd)
-	must(t, cmd.Start())
-	_, m, _ := h.entry() // while the process is a zombie
-	if err := cmd.Wait(); err == nil || m.Verified {
-		t.Errorf("the process ended with %v, and meta = %+v; want a signal, and a dump that belongs to no pod", err, m)
-	}
-}

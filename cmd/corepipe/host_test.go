@@ -147,6 +147,9 @@ type host struct {
 
 const podPrefix = "0d5f3b5c-5d0a-4f0e-9d3b-"
 
+// victimPod is the UID of the pod in which processes crash.
+var victimPod = podPrefix + fmt.Sprintf("%012x", os.Getpid())
+
 var containerID = strings.Repeat("c0", 32)
 
 // newHost makes corepipe the core handler of this machine until the test ends.
@@ -154,7 +157,7 @@ func newHost(t *testing.T, configure ...func(*capture.Config)) *host {
 	t.Helper()
 	kerneltest.Configure(t, "", "16")
 	h := install(t, configure...)
-	h.cgroup = kerneltest.ContainerCgroup(t, "pod"+podPrefix+fmt.Sprintf("%012x", os.Getpid()), containerID)
+	h.cgroup = kerneltest.ContainerCgroup(t, "pod"+victimPod, containerID)
 	kerneltest.Set(t, "kernel/core_pattern", "|"+filepath.Join(h.dir, corepipeName)+" "+capture.Specifiers)
 	return h
 }

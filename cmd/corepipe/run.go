@@ -19,7 +19,6 @@ import (
 	"example.io/coredump/pkg/node/capture/process"
 	"example.io/coredump/pkg/node/capture/selfcheck"
 	"example.io/coredump/pkg/node/spool"
-	"example.io/coredump/pkg/util/version"
 )
 
 const (
@@ -80,8 +79,8 @@ func run(started time.Time, arguments []string) error {
 	if c.process != nil && selfcheck.IsTest(dir, c.meta.Comm, c.process.Thread()) {
 		return errors.Join(selfcheck.Pass(dir, c.config.Spool), c.serveRequest())
 	}
-	if c.process != nil && selfcheck.HasNameOfTest(c.meta.Comm) && c.process.Killed() {
-		c.meta.Verified = false // it can be the test of a killed node handler, and no crash of its pod
+	if c.isKilledTest() {
+		c.meta.Verified = false // it is no crash of the node handler
 	}
 	if capture.IsHostProcess(c.meta) {
 		return c.forward()
@@ -115,20 +114,6 @@ func readConfig(dir string) (*capture.Config, error) {
 		return nil, err
 	}
 	return capture.DecodeConfig(b)
-}
-
-// describe opens the process and completes meta. If the process is gone, meta is not verified.
-func (c *invocation) describe() {
-	m := c.meta
-	m.BootID = spool.BootID()
-	m.Handler = version.Get()
-	pidfd := os.NewFile(uintptr(c.args.PIDFD), "pidfd") // nil for -1
-	p, err := process.Open(int(m.HostPID), int(m.HostTID), pidfd, time.Unix(0, m.CrashTime))
-	if err != nil {
-		return
-	}
-	c.process = p
-	m.Verified = p.Describe(m) == nil
 }
 
 // capture captures the dump of a pod into the spool, in these steps:

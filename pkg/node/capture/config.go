@@ -34,6 +34,9 @@ type Config struct {
 	Version string `json:"version"`
 	// Spool is the absolute path of the spool on the host.
 	Spool string `json:"spool"`
+	// PodUID is the UID of the pod of the node handler, as in cgroup.ID. It is empty outside of a
+	// pod.
+	PodUID string `json:"podUID,omitempty"`
 
 	Limits
 

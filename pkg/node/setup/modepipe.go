@@ -89,6 +89,7 @@ func (c *Capturer) ensureInstalled(settings *Settings, last *installation) error
 	}
 	config := c.Config
 	config.Forward = original.Handler()
+	config.PodUID = ownPodUID()
 	data, err := config.Encode()
 	if err != nil {
 		return err

@@ -1,0 +1,41 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"os"
+	"time"
+
+	"example.io/coredump/pkg/node/capture/process"
+	"example.io/coredump/pkg/node/capture/selfcheck"
+	"example.io/coredump/pkg/node/linux/cgroup"
+	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/util/version"
+)
+
+// describe opens the process and completes meta. If the process is gone, meta is not verified.
+func (c *invocation) describe() {
+	m := c.meta
+	m.BootID = spool.BootID()
+	m.Handler = version.Get()
+	pidfd := os.NewFile(uintptr(c.args.PIDFD), "pidfd") // nil for -1
+	p, err := process.Open(int(m.HostPID), int(m.HostTID), pidfd, time.Unix(0, m.CrashTime))
+	if err != nil {
+		return
+	}
+	c.process = p
+	m.Verified = p.Describe(m) == nil
+}
+
+// isKilledTest reports whether the process is a test crash that was killed together with the node
+// handler. Each tenant can choose the name of a test, so it counts only in the pod of the node
+// handler, or outside of pods if that runs there.
+func (c *invocation) isKilledTest() bool {
+	if !selfcheck.HasNameOfTest(c.meta.Comm) {
+		return false
+	}
+	id, _ := cgroup.Parse(c.meta.Cgroup)
+	killed := c.process == nil || c.process.Killed()
+	return killed && id.PodUID == c.config.PodUID
+}
