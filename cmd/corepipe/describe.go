@@ -14,18 +14,27 @@ import (
 	"example.io/coredump/pkg/util/version"
 )
 
-// describe opens the process and completes meta. If the process is gone, meta is not verified.
+// describe opens the process and completes meta. If the process is gone, meta is verified only if
+// the kernel still knows its container. The pipe then still has the beginning of the core, to which
+// the settings of the pod must apply.
 func (c *invocation) describe() {
 	m := c.meta
 	m.BootID = spool.BootID()
 	m.Handler = version.Get()
+	group := process.CgroupOf(c.args.PIDFD)             // now, because Open can close the pidfd
 	pidfd := os.NewFile(uintptr(c.args.PIDFD), "pidfd") // nil for -1
-	p, err := process.Open(int(m.HostPID), int(m.HostTID), pidfd, time.Unix(0, m.CrashTime))
-	if err != nil {
+	if p, err := process.Open(int(m.HostPID), int(m.HostTID), pidfd, time.Unix(0, m.CrashTime)); err == nil {
+		c.process = p
+		m.Verified = p.Describe(m) == nil
+	}
+	if m.Verified {
 		return
 	}
-	c.process = p
-	m.Verified = p.Describe(m) == nil
+	line := group.Line()
+	if _, err := cgroup.Parse(line); err == nil {
+		m.Cgroup = line
+		m.Verified = true
+	}
 }
 
 // isKilledTest reports whether the process is a test crash that was killed together with the node

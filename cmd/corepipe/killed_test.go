@@ -19,7 +19,7 @@ import (
 )
 
 // killedStates contains, by the state of a killed process, a file in /proc that it no longer has.
-var killedStates = map[string]string{"zombie": "fd/0"}
+var killedStates = map[string]string{"zombie": "fd/0", "reaped": "stat"}
 
 // crashAndKill lets a process with the name of a test crash. corepipe starts when it is killed, and
 // has one of killedStates. crashAndKill also reports whether the kernel has passed a pidfd.
@@ -63,6 +63,9 @@ func TestKilledTestCrashIsNoCrashOfItsPod(t *testing.T) {
 func TestKilledProcessOfATenantKeepsItsPod(t *testing.T) {
 	for state := range killedStates {
 		t.Run(state, func(t *testing.T) {
+			if state == "reaped" {
+				kerneltest.RequireSockets(t) // kernels with them also keep the cgroup in the pidfd
+			}
 			h := newHost(t, func(c *capture.Config) { c.PodUID = podPrefix + "ffffffffffff" })
 			m, pidfd := h.crashAndKill(state)
 			if !pidfd {

@@ -72,7 +72,18 @@ func startProcess(t *testing.T, name string, args ...string) (*exec.Cmd, *os.Fil
 	return cmd, f
 }
 
+// requireHost skips the test if its children belong to a pod.
+func requireHost(t *testing.T) {
+	t.Helper()
+	own, err := os.ReadFile("/proc/self/cgroup")
+	must(t, err)
+	if _, err := cgroup.Parse(string(own)); !errors.Is(err, cgroup.ErrNoPod) {
+		required.Missing(t, "the test runs in a pod")
+	}
+}
+
 func TestDumpOfMissingProcessFollowsTheDecision(t *testing.T) {
+	requireHost(t)
 	cmd, pidfd := startProcess(t, "true")
 	must(t, cmd.Wait())
 	for name, c := range map[string]struct {
@@ -119,6 +130,7 @@ func TestDumpOfMissingProcessFollowsTheDecision(t *testing.T) {
 
 // The crashed process was killed, and another one has got its PID.
 func TestP1_ProcessWithReusedPIDIsNotIdentified(t *testing.T) {
+	requireHost(t)
 	crashed, pidfd := startProcess(t, "true")
 	must(t, crashed.Wait())
 	other, _ := startProcess(t, "sleep", "1000")
@@ -132,11 +144,7 @@ func TestP1_ProcessWithReusedPIDIsNotIdentified(t *testing.T) {
 }
 
 func TestDumpOfHostProcessIsPassedToPreviousHandler(t *testing.T) {
-	own, err := os.ReadFile("/proc/self/cgroup")
-	must(t, err)
-	if _, err := cgroup.Parse(string(own)); !errors.Is(err, cgroup.ErrNoPod) {
-		required.Missing(t, "the test runs in a pod")
-	}
+	requireHost(t)
 	h := install(t, func(c *capture.Config) {
 		dir := filepath.Dir(c.Spool)
 		c.Forward = "|" + dir + "/handler " + dir + "/core %P"

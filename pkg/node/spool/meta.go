@@ -59,8 +59,9 @@ type Meta struct {
 	// Cgroup is /proc/<pid>/cgroup as seen from the initial cgroup namespace, at most 8 KiB. It is
 	// empty if it is unknown.
 	Cgroup string `json:"cgroup,omitempty"`
-	// Verified is true if the process was still the crashed one after the last read from /proc.
-	// Otherwise, the values can belong to another process and do not identify the pod.
+	// Verified is true if the process was still the crashed one after the last read from /proc, or
+	// if Cgroup is from its pidfd. Otherwise, the values can belong to another process and do not
+	// identify the pod.
 	Verified bool `json:"verified"`
 	// CoreLimit is RLIMIT_CORE of the process (%c), or -1 for unlimited.
 	CoreLimit int64 `json:"coreLimit,omitempty"`
