@@ -21,7 +21,10 @@ func SnapshotNotes(status *v1alpha1.SnapshotStatus) (notes []string) {
 	if after := Milliseconds(status.AfterStacksMilliseconds); after != "" {
 		notes = append(notes, "The core is from "+after+" after the stack traces of the snapshot.")
 	}
-	if !status.Exact {
+	if status.OnlyPrivateExact {
+		notes = append(notes, "The core is not exact: only its private memory is from one moment.",
+			"Other processes changed its shared memory during the snapshot.")
+	} else if !status.Exact {
 		notes = append(notes, "The core is not exact: its memory is from different moments.",
 			"For an exact core, run kubectl coredump snapshot with --exact, which stops the process longer.")
 	}

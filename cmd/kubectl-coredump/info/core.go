@@ -29,7 +29,7 @@ func (d describer) core(dump *v1alpha1.CoreDump) {
 		d.field("Truncated", "yes"+cli.Enclose(": ", s.TruncatedReason, "")+cli.Enclose("; full size ", full, ""))
 	}
 	if s.Snapshot != nil {
-		d.field("Exact", map[bool]string{true: "yes", false: "no"}[s.Snapshot.Exact])
+		d.field("Exact", exactText(s.Snapshot))
 		d.field("Longest stop", cluster.Milliseconds(s.Snapshot.PauseMilliseconds))
 	}
 	d.field("SHA-256", s.SHA256)
@@ -44,6 +44,17 @@ func (d describer) core(dump *v1alpha1.CoreDump) {
 			d.field(f.Name, inBytes(f.Size))
 		}
 	}
+}
+
+// exactText returns whether the memory of a snapshot is from one moment.
+func exactText(s *v1alpha1.SnapshotStatus) string {
+	switch {
+	case s.Exact:
+		return "yes"
+	case s.OnlyPrivateExact:
+		return "only private memory"
+	}
+	return "no"
 }
 
 // capturedBy returns the program that captured the dump, and its version.

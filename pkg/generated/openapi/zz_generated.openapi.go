@@ -2431,6 +2431,13 @@ func schema_pkg_apis_coredump_v1alpha1_SnapshotStatus(ref common.ReferenceCallba
 							Format:      "",
 						},
 					},
+					"onlyPrivateExact": {
+						SchemaProps: spec.SchemaProps{
+							Description: "onlyPrivateExact is true if the private memory in the core is from one moment, but other processes changed its shared memory while the process was stopped. exact is then false, and a longer stop does not help.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
 					"afterStacksMilliseconds": {
 						SchemaProps: spec.SchemaProps{
 							Description: "afterStacksMilliseconds is the time from the stack traces in the summary to the registers in the core. It is 0 if both are from the same moment, or if it is unknown.",

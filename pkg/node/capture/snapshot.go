@@ -46,6 +46,7 @@ func (s *Session) CaptureSnapshot(ctx context.Context, d Decision, begun *snapsh
 	o.Size = r.Size
 	o.PromisedSize = r.PromisedSize
 	o.Inexact = r.Inexact
+	o.OnlyPrivateExact = r.OnlyPrivateExact
 	if traced {
 		o.AfterStacksMicros = r.AfterStacks.Microseconds()
 	}

@@ -95,6 +95,10 @@ func TestSnapshotIsRecordedBeforeItsCoreAndMarkedAfterwards(t *testing.T) {
 			spool.Outcome{HoldMicros: 300, AfterStacksMicros: 2_000_000},
 			v1alpha1.SnapshotStatus{Exact: true, PauseMilliseconds: 1, AfterStacksMilliseconds: 2000},
 		},
+		"shared memory has changed": {
+			spool.Outcome{HoldMicros: 300, Inexact: true, OnlyPrivateExact: true},
+			v1alpha1.SnapshotStatus{OnlyPrivateExact: true, PauseMilliseconds: 1},
+		},
 		"inexact":           {spool.Outcome{HoldMicros: 500_000, Inexact: true}, v1alpha1.SnapshotStatus{PauseMilliseconds: 500}},
 		"writer was killed": {spool.Outcome{Error: spool.ReasonAbandoned.Text()}, v1alpha1.SnapshotStatus{}},
 	} {

@@ -46,6 +46,7 @@ func (c *Crash) snapshotStatus() *v1alpha1.SnapshotStatus {
 	recovered := o.HoldMicros == 0 // the writer was killed, maybe before it corrected the memory
 	return &v1alpha1.SnapshotStatus{
 		Exact:                   !o.Inexact && !recovered,
+		OnlyPrivateExact:        o.OnlyPrivateExact,
 		AfterStacksMilliseconds: milliseconds(o.AfterStacksMicros),
 		PauseMilliseconds:       milliseconds(o.HoldMicros),
 	}

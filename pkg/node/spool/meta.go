@@ -113,6 +113,8 @@ type Outcome struct {
 	HoldMicros      int64 `json:"holdMicros,omitempty"`
 	// Inexact is true if the core of a snapshot contains memory of different moments.
 	Inexact bool `json:"inexact,omitempty"`
+	// OnlyPrivateExact is true if Inexact applies only to the shared memory.
+	OnlyPrivateExact bool `json:"onlyPrivateExact,omitempty"`
 	// AfterStacksMicros is the time in microseconds from the stack traces of a snapshot to the
 	// registers in its core. It is 0 if both are from the same moment.
 	AfterStacksMicros int64 `json:"afterStacksMicros,omitempty"`

@@ -13,6 +13,11 @@ type SnapshotStatus struct {
 	// If the process ends during the copy, or a debugger attaches to it, the core is truncated. It
 	// then has the registers of the first stop, which may not match its stacks.
 	Exact bool `json:"exact"`
+	// onlyPrivateExact is true if the private memory in the core is from one moment, but other
+	// processes changed its shared memory while the process was stopped. exact is then false, and a
+	// longer stop does not help.
+	// +optional
+	OnlyPrivateExact bool `json:"onlyPrivateExact,omitempty"`
 	// afterStacksMilliseconds is the time from the stack traces in the summary to the registers in
 	// the core. It is 0 if both are from the same moment, or if it is unknown.
 	// +optional

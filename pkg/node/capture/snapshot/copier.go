@@ -32,6 +32,8 @@ type copier struct {
 	exact      bool
 	stacks     []page
 	stackLimit int64
+	// sharedChanged is true if shared memory has changed during the second stop.
+	sharedChanged bool
 }
 
 // copyUnread copies the memory that the image lacks, while the process runs.

@@ -44,6 +44,9 @@ type Result struct {
 	Cut error
 	// Inexact is true unless all memory in the core is that of the moment of its registers.
 	Inexact bool
+	// OnlyPrivateExact is true if the core is inexact only because its shared memory has changed
+	// during the stop.
+	OnlyPrivateExact bool
 	// AfterStacks is the time from the first stop to that moment. It is 0 if the core has the
 	// registers of the first stop. SecondStop is the duration of the second stop.
 	AfterStacks, SecondStop time.Duration
@@ -80,7 +83,9 @@ func (s *Snapshot) WriteCore(ctx context.Context, o Options) (r Result, err erro
 	}
 	r.Size = l.size
 	r.PromisedSize = l.promised
-	r.Inexact = !c.exact || slices.ContainsFunc(last.threads, func(t *thread) bool { return !t.known })
+	privateExact := c.exact && !slices.ContainsFunc(last.threads, func(t *thread) bool { return !t.known })
+	r.Inexact = !privateExact || c.sharedChanged
+	r.OnlyPrivateExact = privateExact && c.sharedChanged
 	if l.size < l.promised {
 		r.Cut = c.cut
 	}

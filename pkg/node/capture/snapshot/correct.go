@@ -56,7 +56,7 @@ func (c *copier) correct(stop context.Context, m *moment) {
 	if !m.current {
 		return
 	}
-	switch err := c.compare(stop, m); {
+	switch err := c.compareAll(stop, m); {
 	case err == nil:
 		if c.exact = true; c.cut == nil {
 			cancel()
@@ -66,16 +66,36 @@ func (c *copier) correct(stop context.Context, m *moment) {
 	}
 }
 
-// compare copies all pages that have changed. It returns the error of the context if the stop ends
-// earlier.
-func (c *copier) compare(stop context.Context, m *moment) error {
+// compareAll copies all pages that have changed, and sets c.sharedChanged.
+//
+// Other processes continue to write shared memory during the stop. It is from one moment only if
+// two passes in a row find the same content. The copy before the stop is the first pass.
+func (c *copier) compareAll(stop context.Context, m *moment) error {
+	shared := func(m *process.Mapping) bool { return m.Has("ms") } // read-only ones can lack "sh"
+	if err := c.compare(stop, m, func(m *process.Mapping) bool { return !shared(m) }); err != nil {
+		return err
+	}
+	before := c.image.changes.Load()
+	changed := func() bool { return c.image.changes.Load() != before }
+	if err := c.compare(stop, m, shared); err != nil || !changed() {
+		return err
+	}
+	before = c.image.changes.Load()
+	err := c.compare(stop, m, func(m *process.Mapping) bool { return shared(m) && !changed() })
+	c.sharedChanged = changed()
+	return err
+}
+
+// compare copies the changed pages of the selected mappings. It calls selected for each block. It
+// returns the error of the context if the stop ends earlier.
+func (c *copier) compare(stop context.Context, m *moment, selected func(*process.Mapping) bool) error {
 	errs := make([]error, comparers)
 	var workers sync.WaitGroup
 	for worker := range comparers {
 		workers.Go(func() {
 			r := c.newReader()
 			defer r.close()
-			for mapping, block := range c.blocksToCompare(m) {
+			for mapping, block := range c.blocksToCompare(m, selected) {
 				if int(block.start/shareSize%comparers) == worker {
 					errs[worker] = c.copyBlock(stop, r, mapping, block, true)
 				}
@@ -92,8 +112,9 @@ func (c *copier) compare(stop context.Context, m *moment) error {
 	return cmp.Or(c.checkAlive(), errors.Join(errs...))
 }
 
-// blocksToCompare returns the blocks of the core. Of a cut one, these are the ones that it has.
-func (c *copier) blocksToCompare(m *moment) iter.Seq2[*process.Mapping, span] {
+// blocksToCompare returns the selected blocks of the core. Of a cut one, these are only blocks that
+// it has.
+func (c *copier) blocksToCompare(m *moment, selected func(*process.Mapping) bool) iter.Seq2[*process.Mapping, span] {
 	return func(yield func(*process.Mapping, span) bool) {
 		for _, r := range m.smallestFirst() {
 			parts := []extent{{r.span, unread}}
@@ -102,6 +123,9 @@ func (c *copier) blocksToCompare(m *moment) iter.Seq2[*process.Mapping, span] {
 			}
 			for _, e := range parts {
 				for block := range e.blocks() {
+					if !selected(r.mapping) {
+						break
+					}
 					if !yield(r.mapping, block) {
 						return
 					}

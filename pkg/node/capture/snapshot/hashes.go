@@ -43,6 +43,7 @@ func (im *image) update(b []byte, at int64) error {
 	if !written {
 		return nil
 	}
+	im.changes.Add(1)
 	_, err := im.hashes.WriteAt(hashes, hashesAt)
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"hash/maphash"
 	"os"
 	"sync"
+	"sync/atomic"
 )
 
 // maxExtents limits the extents, because each becomes a segment, and debuggers search them one by
@@ -27,6 +28,8 @@ type image struct {
 	// does not grow with that of the process. 0 is the hash of zeros.
 	hashes *os.File
 	seed   maphash.Seed
+	// changes grows whenever store gets new or different memory.
+	changes atomic.Int64
 
 	mu      sync.Mutex
 	extents extents
@@ -106,5 +109,6 @@ func (im *image) place(e extent, used bool) (int64, error) {
 		im.end += e.size()
 	}
 	im.extents.set(e)
+	im.changes.Add(1)
 	return e.at, nil
 }
