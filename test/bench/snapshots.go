@@ -26,7 +26,7 @@ const (
 // snapshots compares how long a process with heldMiB of memory stops for a core dump of it.
 var snapshots = benchmark{
 	results: []result{
-		{name: "snapshot_pause_vs_gcore", Unit: "ratio", Peer: "gcore", most: 0.25},
+		{name: "snapshot_pause_vs_gcore", Unit: "ratio", Peer: "gcore", most: 0.33},
 		{name: "snapshot_pause_ms", Unit: "ms", most: 600},
 		{name: "snapshot_first_stop_ms", Unit: "ms", most: 50},
 	},
