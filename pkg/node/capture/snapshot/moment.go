@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/capture/process"
 )
 
@@ -101,15 +100,15 @@ func (s *Snapshot) describe(m *moment) (err error) {
 // checkDumpable returns ErrNoCore unless the user of the process may read its memory.
 func (s *Snapshot) checkDumpable() error {
 	dumpable, err := s.process.Dumpable()
+	if err == nil && !dumpable { // a thread without memory looks the same; see isFromEndedThread
+		if _, err = s.readFilter(); err == nil {
+			dumpable, err = s.process.Dumpable()
+		}
+	}
 	if err == nil && !dumpable {
 		return fmt.Errorf("%w: the process forbids it (PR_SET_DUMPABLE), has changed its user, or runs a setuid program", ErrNoCore)
 	}
 	return err
-}
-
-// hasMemory reports whether the memory that Begin has opened still exists.
-func (s *Snapshot) hasMemory() bool {
-	return s.readPagemap(make(corefile.Pagemap, corefile.PagemapEntry), 0) == nil
 }
 
 // used returns the number of bytes of the regions that are in memory or in the swap space.

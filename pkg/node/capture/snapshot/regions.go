@@ -41,15 +41,27 @@ const (
 	hugeShared
 )
 
-// selectRegions returns the memory that the kernel would dump, sorted by address.
-func (s *Snapshot) selectRegions(mappings []process.Mapping) (regions []region, err error) {
+// readFilter returns the filter of the process, or ErrGone if its thread no longer has any memory.
+func (s *Snapshot) readFilter() (filter, error) {
 	text, err := s.process.Read("coredump_filter", 32)
 	if err != nil {
-		return nil, fmt.Errorf("read coredump_filter: %w", err)
+		return 0, fmt.Errorf("read coredump_filter: %w", err)
+	}
+	if len(text) == 0 {
+		return 0, ErrGone
 	}
 	f, err := strconv.ParseUint(strings.TrimSpace(string(text)), 16, 64)
 	if err != nil {
-		return nil, fmt.Errorf("read coredump_filter: %w", err)
+		return 0, fmt.Errorf("read coredump_filter: %w", err)
+	}
+	return filter(f), nil
+}
+
+// selectRegions returns the memory that the kernel would dump, sorted by address.
+func (s *Snapshot) selectRegions(mappings []process.Mapping) (regions []region, err error) {
+	f, err := s.readFilter()
+	if err != nil {
+		return nil, err
 	}
 	r := s.newReader()
 	defer r.close()
@@ -57,8 +69,8 @@ func (s *Snapshot) selectRegions(mappings []process.Mapping) (regions []region, 
 		m := &mappings[i]
 		selected := region{span{m.Start, m.End}, m}
 		switch kind := s.classify(m); {
-		case kind&filter(f) != 0, m.Path == "[vdso]":
-		case kind&filePrivate != 0 && filter(f)&elfHeaders != 0 && r.hasELFHeader(m):
+		case kind&f != 0, m.Path == "[vdso]":
+		case kind&filePrivate != 0 && f&elfHeaders != 0 && r.hasELFHeader(m):
 			selected.end = m.Start + pageSize
 		default:
 			continue

@@ -41,8 +41,8 @@ import (
 
 // These errors explain to users why there is no snapshot. They are wrapped with details.
 var (
-	// ErrGone is returned if the process has ended.
-	ErrGone = errors.New("the process has ended")
+	// ErrGone is returned if the process has ended, or has called execve(2).
+	ErrGone = errors.New("the process has ended, or has replaced its program with execve")
 	// ErrBusy is returned if a debugger traces the process, or if it is dumping core.
 	ErrBusy = errors.New("the process cannot be stopped now")
 	// ErrUnsupported is returned if the kind of process is not supported.
@@ -121,11 +121,3 @@ func (s *Snapshot) Close() {
 // Used returns the number of bytes that the core would have without unused memory. It is an
 // estimate: it lacks pages of files and shared memory that the process has not accessed.
 func (s *Snapshot) Used() int64 { return s.first.used() }
-
-// explain returns ErrGone instead of an error that the end of the process has caused.
-func (s *Snapshot) explain(err error) error {
-	if err != nil && (s.process.Killed() || s.pages != nil && !s.hasMemory()) {
-		return ErrGone
-	}
-	return err
-}
