@@ -81,7 +81,7 @@ func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, 
 // ownerOrPod adds a name to a target: that of a ReplicaSet or Job that has crashed, or else that of
 // a pod.
 func (s *Session) ownerOrPod(ctx context.Context, namespace string, t Target, name string) (Target, error) {
-	c, err := s.anyCrash(ctx, namespace, Target{ownerName: name})
+	c, err := s.AnyCrash(ctx, namespace, Target{ownerName: name})
 	if c != nil && c.Spec.Owner != nil && ownerKinds[strings.ToLower(c.Spec.Owner.Kind)] != "" {
 		t.ownerKind = c.Spec.Owner.Kind
 		t.ownerName = name
@@ -94,8 +94,9 @@ func (s *Session) ownerOrPod(ctx context.Context, namespace string, t Target, na
 	return t, err
 }
 
-// anyCrash returns a crash of a target without its stacks, or nil if there is none.
-func (s *Session) anyCrash(ctx context.Context, namespace string, t Target) (found *v1alpha1.PodCrash, err error) {
+// AnyCrash returns a crash of a target without its stacks, or nil if there is none.
+// It is the newest one, unless the server or the role lacks podcrashes.
+func (s *Session) AnyCrash(ctx context.Context, namespace string, t Target) (found *v1alpha1.PodCrash, err error) {
 	small := *s
 	small.WithoutStacks = true
 	err = eachPage(ctx, t.Options(), 1, small.crashPages(namespace), func(page *v1alpha1.PodCrashList) (more bool) {
@@ -116,7 +117,7 @@ func (s *Session) anyCrash(ctx context.Context, namespace string, t Target) (fou
 // isPod reports whether a pod with the name exists or has crashed. It is also true if the user
 // cannot read crashes, which the command then explains.
 func (s *Session) isPod(ctx context.Context, namespace, name string) (bool, error) {
-	c, err := s.anyCrash(ctx, namespace, Target{Pod: name})
+	c, err := s.AnyCrash(ctx, namespace, Target{Pod: name})
 	if c != nil || LacksResource(err) {
 		return true, nil
 	}

@@ -141,6 +141,9 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) (e
 	if err != nil {
 		return err
 	}
+	if len(records) == 0 && l.onlyDumps {
+		defer l.noteOmitted(ctx)
+	}
 	if len(records) == 0 && !l.output.Objects() {
 		objects := "core dumps or recent crashes"
 		if l.onlyDumps {
