@@ -18,6 +18,8 @@ type Action struct {
 	// Either Dump or Upload is nil.
 	Dump   *Dump
 	Upload *storage.Upload
+	// Distrusted is set by Plan.Distrust.
+	Distrusted bool
 }
 
 // Key returns the key of the dump or the upload.

@@ -45,20 +45,21 @@ import (
 const maxModules = 10_000
 
 // Limits contains the rules that can differ between namespaces. The value 0 turns a rule off.
+// SavedLimits stores it as JSON, with durations in nanoseconds.
 type Limits struct {
 	// MaxAge is the maximum age of a dump.
-	MaxAge time.Duration
+	MaxAge time.Duration `json:"maxAge"`
 	// KeepLast is the number of dumps of each container, the newest ones, that MaxAge does not
 	// apply to. The other rules ignore it.
-	KeepLast int
+	KeepLast int `json:"keepLast"`
 	// MaxPerContainer is the maximum number of dumps of a container. The oldest are removed first.
-	MaxPerContainer int
+	MaxPerContainer int `json:"maxPerContainer"`
 	// MaxBytes is the maximum size of all dumps of the namespace, as stored. The oldest are removed
 	// first.
-	MaxBytes int64
+	MaxBytes int64 `json:"maxBytes"`
 	// MinRetention is the minimum time for which MaxAge, MaxCrashAge, MaxCountedAge and
 	// GoneNamespaceGrace keep a dump or a crash record after it was stored. Other rules ignore it.
-	MinRetention time.Duration
+	MinRetention time.Duration `json:"minRetention"`
 }
 
 // Policy contains all rules. The value 0 turns a rule off.

@@ -31,6 +31,7 @@ type PostponedRemovals []byte
 // Postpone moves the removals of dumps and modules from p.Actions to p.Postponed if they exceed
 // percent of all dumps or bytes in inv. Removals that all plans have contained for at least
 // RemovalDelay stay in p.Actions. It does the same for crash records, which it counts separately.
+// It moves the removals that Distrust has marked also if they do not exceed percent.
 //
 // previous is the result of Postpone in the previous run. If the previous plan did not contain a
 // removal, its delay begins again.
@@ -39,15 +40,15 @@ type PostponedRemovals []byte
 // list of the bucket.
 func (p *Plan) Postpone(inv *Inventory, percent int, previous PostponedRemovals) PostponedRemovals {
 	d := &delays{now: p.Now, previous: previous}
-	if exceeds(p.Actions, inv, percent) {
-		p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool {
-			if a.Dump == nil || d.ended(a.Dump.Record()) {
-				return false
-			}
-			p.Postponed = append(p.Postponed, a)
-			return true
-		})
-	}
+	tooMany := exceeds(p.Actions, inv, percent)
+	p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool {
+		suspicious := tooMany || a.Distrusted
+		if !suspicious || a.Dump == nil || d.ended(a.Dump.Record()) {
+			return false
+		}
+		p.Postponed = append(p.Postponed, a)
+		return true
+	})
 	p.Crashes.postpone(percent, d)
 	p.PostponedUntil = d.until
 	return d.removals()

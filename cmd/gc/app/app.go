@@ -86,12 +86,16 @@ that, and the namespaces that have limits but no dumps, because their names may 
 namespace _unknown contains the unidentified dumps, with one pod for each node, and never counts as
 deleted.
 
+gc saves the limits of --config below _gc/. If the file later becomes empty, gc postpones each removal
+that these limits would have prevented by 3 days. To end that, restore the file, write
+"namespaces: {}" into it, or run gc once with --force.
+
 Durations have the format 30d, 12h or 1d12h; the minimum is 1h. Sizes have the format 500Mi or
 1.5Gi; the minimum is 1Mi.
 
 Exit codes:
   0  success
-  1  incomplete: a removal failed or was postponed (--max-delete-percent), a rule was skipped, or metrics were not delivered
+  1  incomplete: a removal failed or was postponed, a rule was skipped, or metrics were not delivered
   2  invalid command line or configuration file; nothing was removed
   3  the store is unavailable or denies access; the log lists the dumps that were removed before
   4  stopped by a signal or by --timeout; the next run continues`

@@ -5,7 +5,6 @@ package app
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -30,7 +29,7 @@ func (r *run) updateHistories(ctx context.Context, bucket storage.Bucket, cluste
 	if failed > 0 {
 		r.skipped = append(r.skipped, retention.RuleInHistory)
 	}
-	if errors.Is(err, storage.ErrDenied) && !errors.Is(err, storage.ErrCredentials) {
+	if lacksPermission(err) {
 		klog.FromContext(ctx).Info("[coredump] Some crashes are not added to the history, because gc has no permission to read records or to write objects below _gc/ in the store; on Amazon S3, allow s3:GetObject and s3:PutObject",
 			"err", err)
 		return nil

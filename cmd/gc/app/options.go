@@ -32,6 +32,7 @@ type options struct {
 	keepLast, maxPerContainer                   int
 	maxDeletePercent                            int
 	force, dryRun                               bool
+	policyFileEmpty                             bool // no flag; policy sets it
 	timeout                                     time.Duration
 	metricsTextfile, pushGateway                string
 	logs                                        *logsapi.LoggingConfiguration
@@ -62,7 +63,8 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 			"still select. Buckets with up to 20 dumps are not protected. Crash records are counted separately, in the "+
 			"same way. 100 turns the protection off.")
 	fs.BoolVar(&o.force, "force", o.force,
-		"Remove everything that the rules select now, even if it exceeds --max-delete-percent.")
+		"Remove everything that the rules select now, even if it exceeds --max-delete-percent "+
+			"or the file for --config has become empty.")
 
 	fs = nfs.FlagSet("run")
 	fs.BoolVar(&o.dryRun, "dry-run", o.dryRun,

@@ -4,6 +4,7 @@
 package app
 
 import (
+	"bytes"
 	"maps"
 	"os"
 	"slices"
@@ -22,14 +23,14 @@ import (
 //
 // The namespaces do not have to exist, but their names must be valid. The administrator controls
 // the file, so its limits can be higher than those of the flags. --max-bytes always limits all
-// namespaces together.
-func (p *problems) namespaceLimits(path string, defaults retention.Limits) map[string]retention.Limits {
+// namespaces together. empty is true if the file contains nothing but white space.
+func (p *problems) namespaceLimits(path string, defaults retention.Limits) (_ map[string]retention.Limits, empty bool) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		p.add("--config: %w", err)
-		return nil
+		return nil, false
 	}
-	return p.parseNamespaceLimits("--config "+path+": ", data, defaults)
+	return p.parseNamespaceLimits("--config "+path+": ", data, defaults), len(bytes.TrimSpace(data)) == 0
 }
 
 // parseNamespaceLimits accepts the files that release 3dd5ff1 accepts, with a warning if they may

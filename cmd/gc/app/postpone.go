@@ -5,7 +5,6 @@ package app
 
 import (
 	"context"
-	"errors"
 
 	"k8s.io/klog/v2"
 
@@ -13,8 +12,8 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// postpone delays removals if they exceed the limit, and logs them. state is nil if the cluster is
-// unknown.
+// postpone delays removals if they exceed the limit or are distrusted, and logs them. state is nil
+// if the cluster is unknown.
 func (r *run) postpone(ctx context.Context, bucket storage.Bucket, state *retention.State) {
 	if r.force {
 		return
@@ -37,9 +36,14 @@ func (r *run) postpone(ctx context.Context, bucket storage.Bucket, state *retent
 			klog.FromContext(ctx).Error(err, "[coredump] Failed to save the state for later runs; the next run may postpone the same removals for 3 days again")
 		}
 	}
+	if waitsForLimits(r.plan) {
+		n := sum(retention.CountByRule(r.plan.Postponed))
+		klog.FromContext(ctx).Error(nil, "[coredump] Postponed removals, because the file for --config has become empty; restore its limits, or write 'namespaces: {}' into it",
+			"path", r.policyFile, "dumps", n.N, "bytes", n.Bytes, "until", r.plan.PostponedUntil)
+		return
+	}
 	// Early releases did not need this permission. Without it, the delay would never end.
-	forbidden := errors.Is(err, storage.ErrDenied) && !errors.Is(err, storage.ErrCredentials)
-	if forbidden && before == nil && !r.policy.AgesUnknown && len(r.plan.Postponed)+len(r.plan.Crashes.Postponed) > 0 {
+	if lacksPermission(err) && before == nil && !r.policy.AgesUnknown && len(r.plan.Postponed)+len(r.plan.Crashes.Postponed) > 0 {
 		r.plan.RemoveSome(r.inventory, r.maxDeletePercent)
 		klog.FromContext(ctx).Error(nil, "[coredump] Each run removes at most --max-delete-percent, because gc has no permission to write objects below _gc/ in the store; on Amazon S3, allow s3:PutObject",
 			"percent", r.maxDeletePercent)

@@ -66,6 +66,7 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 	}
 	r.inventory = inventory
 	r.logUnusedLimits(ctx)
+	r.saveLimits(ctx, bucket)
 	if r.policy.UnfinishedUploadGrace > 0 && !r.policy.AgesUnknown {
 		if err := r.inventory.ScanUploads(ctx, bucket); err != nil {
 			r.skip(ctx, err, retention.RuleUnfinishedUpload)
@@ -79,15 +80,16 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 	if err := r.updateHistories(ctx, bucket, cluster, now); err != nil {
 		return err
 	}
-	plan := r.policy.Plan(r.inventory, cluster, now)
-	echoes, err := plan.ReadEchoes(ctx, bucket, r.inventory)
-	if errors.Is(err, storage.ErrDenied) { // the budget of the bucket must not depend on the permission to read records
-		klog.FromContext(ctx).Error(err, "[coredump] Failed to read which dumps are those of launchers; removing dumps by their age")
-	} else if err != nil {
+	plan, err := r.newPlan(ctx, bucket, r.policy, cluster, now)
+	if err != nil {
 		return err
 	}
-	if echoes {
-		plan = r.policy.Plan(r.inventory, cluster, now)
+	if before, lost := r.lostPolicy(ctx, bucket); lost {
+		trusted, err := r.newPlan(ctx, bucket, before, cluster, now)
+		if err != nil {
+			return err
+		}
+		plan.Distrust(trusted)
 	}
 	r.plan = plan
 	r.postpone(ctx, bucket, state)
@@ -98,6 +100,23 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 		journal.Clear(ctx, bucket)
 	}
 	return err
+}
+
+// newPlan applies a policy to the inventory.
+func (r *run) newPlan(
+	ctx context.Context, bucket storage.Bucket, policy retention.Policy, cluster *retention.Cluster, now time.Time,
+) (*retention.Plan, error) {
+	plan := policy.Plan(r.inventory, cluster, now)
+	echoes, err := plan.ReadEchoes(ctx, bucket, r.inventory)
+	if errors.Is(err, storage.ErrDenied) { // the budget of the bucket must not depend on the permission to read records
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to read which dumps are those of launchers; removing dumps by their age")
+	} else if err != nil {
+		return nil, err
+	}
+	if echoes {
+		plan = policy.Plan(r.inventory, cluster, now)
+	}
+	return plan, nil
 }
 
 // logUnusedLimits logs the namespaces that have limits but no dumps. A misspelled name is one of

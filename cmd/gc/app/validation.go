@@ -48,7 +48,7 @@ func (o *options) policy(p *problems) retention.Policy {
 		p.add("--push-gateway %q: must be an http or https URL", o.pushGateway)
 	}
 	if o.policyFile != "" {
-		policy.Namespaces = p.namespaceLimits(o.policyFile, policy.Limits)
+		policy.Namespaces, o.policyFileEmpty = p.namespaceLimits(o.policyFile, policy.Limits)
 	}
 	minRetention := defaultMinRetention
 	if o.minRetention != "" {
