@@ -20,7 +20,7 @@
 #   hack/build-tools.sh delve          dlv, a debugger for Go programs
 #   hack/build-tools.sh corpus         the files of the image for test/corpus; needs apt and micromamba
 #   hack/build-tools.sh smallcorpus    those of them that make e2e needs; needs apt
-#   hack/build-tools.sh release        apiserver gc kubectl-coredump of a release; needs the history of git
+#   hack/build-tools.sh release        apiserver gc kubectl-coredump in a directory for each release; needs git
 #   hack/build-tools.sh vm             the kernel and the disk for hack/vm/run.sh; needs root
 #   hack/build-tools.sh vm-VARIANT     the same for a variant of hack/vm/variants.sh
 #   hack/build-tools.sh kernels        Linux for emulated machines: amd64 arm64; needs Debian
@@ -226,10 +226,13 @@ build_vm() {
 }
 
 build_release() {
-  mkdir "$1/source"
-  git -C "$here/.." archive "$(cat commit)" | tar -xC "$1/source"
-  (cd "$1/source" && compile "$1/" -gcflags=work=-dwarf=false ./cmd/{apiserver,gc,kubectl-coredump})
-  rm -rf "$1/source"
+  local release commit
+  while read -r release commit; do
+    mkdir "$1/source"
+    git -C "$here/.." archive "$commit" | tar -xC "$1/source"
+    (cd "$1/source" && compile "$1/$release/" -gcflags=work=-dwarf=false ./cmd/{apiserver,gc,kubectl-coredump})
+    rm -rf "$1/source"
+  done <commits
 }
 
 build_vm-linux-5.10() { build_vm "$1" linux-5.10; }

@@ -7,7 +7,7 @@
 #   stores    the servers for the tests of the storage drivers
 #   runtimes  compilers, runtimes and debuggers that Debian lacks, for crashes in many languages
 #   kernels   Linux for emulated processors
-#   release   the programs of a release, unless COREDUMP_RELEASE_BIN is the directory of others
+#   release   the programs of releases, unless COREDUMP_RELEASE_BIN has a directory for each
 #   corpus    the packages for test/corpus; smallcorpus: only those for make e2e
 #
 # Tests without their program are skipped. Source this script at the top of the repository.

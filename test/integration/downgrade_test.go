@@ -24,16 +24,14 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// COREDUMP_RELEASE_BIN is a directory with apiserver and gc of release 21d51f4 or a later one.
 func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
-	release := releasedPrograms(t)
+	release := releasedPrograms(t, "21d51f4")
 	f := newFixture(t, cluster.Options{})
 	ns := f.namespace(t, "downgrade")
 	stacks, err := corpus.ReadStacks("../corpus/testdata/latest.jsonl")
 	required.NoError(t, err)
 	f.storeStacks(t, ns, stacks, time.Now().Add(-72*time.Hour))
 	d := f.dump(t, core{namespace: ns, pod: "web-1", container: "app", seed: 1})
-	f.updateHistory(t)
 	check := func(when string, want served, groupsStay bool) {
 		t.Helper()
 		got := f.served(t, ns)
@@ -47,13 +45,16 @@ func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
 	}
 
 	counted := f.served(t, ns)
-	f.switchPrograms(t, release)
-	check("with a new history", counted, true)
-	f.updateHistory(t)
-	f.switchPrograms(t, f.bin)
-	check("after the release has rewritten the history", counted, true)
+	for _, name := range []string{"5eb836a2", "21d51f4"} {
+		f.updateHistory(t)
+		f.switchPrograms(t, releasedPrograms(t, name))
+		check(name+" with a new history", counted, true)
+		f.updateHistory(t)
+		f.switchPrograms(t, f.bin)
+		check("after "+name+" has rewritten the history", counted, true)
+	}
 
-	// The release applies its own rule to the records that it counts itself.
+	// Release 21d51f4 applies its own rule to the records that it counts itself.
 	f.storeStacks(t, ns, stacks, time.Now().Add(-time.Hour))
 	all := f.served(t, ns)
 	t.Logf("%d records count %d crashes in %d groups", len(all.names), all.total, len(all.groups))
@@ -150,12 +151,13 @@ func (f *fixture) served(t *testing.T, namespace string) served {
 	return s
 }
 
-// releasedPrograms returns the directory with the programs of a release; see required.Missing.
-func releasedPrograms(t *testing.T) string {
+// releasedPrograms returns the directory with the programs of a release in hack/release/commits;
+// see required.Missing.
+func releasedPrograms(t *testing.T, release string) string {
 	t.Helper()
 	dir := os.Getenv("COREDUMP_RELEASE_BIN")
 	if dir == "" {
 		required.Missing(t, "COREDUMP_RELEASE_BIN is not set: hack/build-tools.sh release")
 	}
-	return dir
+	return filepath.Join(dir, release)
 }

@@ -59,18 +59,17 @@ func TestExitsHaveGroupsWithTheirOwnHistory(t *testing.T) {
 	}
 }
 
-// COREDUMP_RELEASE_BIN is a directory with apiserver, gc and kubectl-coredump of release 21d51f4.
 func TestProgramsOfReleaseWorkWithExits(t *testing.T) {
-	release := releasedPrograms(t)
+	all := []string{releasedPrograms(t, "21d51f4"), releasedPrograms(t, "5eb836a2")}
 	f := newFixture(t, cluster.Options{})
 	ns := f.namespace(t, "exits")
 	alice := f.user(t, "exits-alice", ns, "coredump-downloader")
 	f.storeExits(t, ns, time.Now().Add(-2*time.Hour))
-	both := []string{release, f.bin}
-	for _, server := range both {
+	all = append(all, f.bin)
+	for _, server := range all {
 		f.switchPrograms(t, server)
 		f.updateHistory(t)
-		for _, f.bin = range both {
+		for _, f.bin = range all {
 			if groups := f.showExits(t, alice, ns); len(groups) != 3 {
 				t.Errorf("the server in %s has the groups %v, want three", server, groups)
 			}
