@@ -25,7 +25,6 @@ import (
 	"example.io/coredump/pkg/registry/inflight"
 	"example.io/coredump/pkg/registry/podcrash"
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/pkg/storage/journal"
 )
 
@@ -110,7 +109,8 @@ func (c Config) resources(store *storage.Dumps, index *journal.Index, modules *s
 	shared := generic.NewStore(store, journal.Records{Index: index}, checker, c.WatchInterval, c.Now)
 	crashes := generic.NewStore(store.Crashes(), withCrashes, checker, c.WatchInterval, c.Now)
 	crashes.Memory = shared.Memory
-	groups := generic.NewStore(crashgroup.NewReader(history.NewReader(store), checker, c.Now), withCrashes, checker, c.WatchInterval, c.Now)
+	groupReader := crashgroup.NewReader(store, checker, c.Now)
+	groups := generic.NewStore(groupReader, withCrashes, checker, c.WatchInterval, c.Now)
 	groups.Memory = shared.Memory
 	downloads := download.NewServer(download.Config{
 		Cores:        store,
@@ -128,7 +128,7 @@ func (c Config) resources(store *storage.Dumps, index *journal.Index, modules *s
 		"coredumps/dump":          dumps.NewDownloadREST(downloads),
 		"coredumps/proxy":         dumps.NewDownloadREST(downloads),
 		"podcrashes":              podcrash.NewREST(crashes),
-		"crashgroups":             crashgroup.NewREST(groups),
+		"crashgroups":             crashgroup.NewREST(groups, groupReader),
 		"coredumpendpoints":       endpoints,
 		"coredumpendpoints/dump":  endpoints.NewDownloadREST(downloads),
 		"coredumpendpoints/proxy": endpoints.NewDownloadREST(downloads),

@@ -43,7 +43,7 @@ func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, 
 	case !storage.ValidPod(name) || kind == "crash":
 		return t, invalidName(args[0])
 	case kind == "group":
-		t.Group = name
+		t.Group = cmp.Or(s.currentGroup(ctx, namespace, name), name)
 		return t, nil
 	case kind == "" || kind == "pod":
 		if isPod, err := s.isPod(ctx, namespace, name); isPod || err != nil {
@@ -71,6 +71,9 @@ func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, 
 		t.ownerKind = ownerKinds[kind]
 		t.ownerName = name
 	case kind == "":
+		if t.Group = s.currentGroup(ctx, namespace, name); t.Group != "" {
+			return t, nil
+		}
 		return s.ownerOrPod(ctx, namespace, t, name)
 	default:
 		t.Pod = name

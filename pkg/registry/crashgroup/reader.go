@@ -45,20 +45,22 @@ type Namespaces interface {
 // use.
 type Reader struct {
 	history       *history.Reader
+	crashes       *storage.Crashes
 	current       Namespaces
 	now           func() time.Time
 	cache         *lru.Cache[namespaceID, *computed]
 	withoutStacks *lru.Cache[namespaceID, withoutStacks]
 	times         atomic.Pointer[claimTimes]
 	slots         chan struct{} // semaphore for maxComputing
+	searching     chan struct{} // lets successor, which has no cache, use only one of the slots
 }
 
 // NewReader returns a Reader.
-func NewReader(h *history.Reader, current Namespaces, now func() time.Time) *Reader {
+func NewReader(d *storage.Dumps, current Namespaces, now func() time.Time) *Reader {
 	return &Reader{
-		history: h, current: current, now: now,
+		history: history.NewReader(d), crashes: d.Crashes(), current: current, now: now,
 		cache: lru.New[namespaceID, *computed](cacheSize), withoutStacks: lru.New[namespaceID, withoutStacks](shortSize),
-		slots: make(chan struct{}, maxComputing),
+		slots: make(chan struct{}, maxComputing), searching: make(chan struct{}, 1),
 	}
 }
 

@@ -8,6 +8,7 @@ package crashgroup
 
 import (
 	"context"
+	"errors"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
@@ -27,13 +28,14 @@ var _ generic.Storage = (*REST)(nil)
 // concurrent use.
 type REST struct {
 	generic.REST[v1alpha1.CrashGroup]
+	reader *Reader
 }
 
-// NewREST returns the storage for the resource.
-func NewREST(store generic.Store[v1alpha1.CrashGroup]) *REST {
+// NewREST returns the storage for the resource. reader is that of the store.
+func NewREST(store generic.Store[v1alpha1.CrashGroup], reader *Reader) *REST {
 	store.Resource = v1alpha1.Resource("crashgroups")
 	store.KeysHaveUID = true
-	return &REST{generic.REST[v1alpha1.CrashGroup]{
+	return &REST{reader: reader, REST: generic.REST[v1alpha1.CrashGroup]{
 		Store: store,
 		Kind: generic.Kind[v1alpha1.CrashGroup]{
 			Singular:  "crashgroup",
@@ -55,16 +57,28 @@ func NewREST(store generic.Store[v1alpha1.CrashGroup]) *REST {
 	}}
 }
 
-// Get implements rest.Getter.
+// Get implements rest.Getter. If no group has the name, it returns the group that has replaced it.
 func (r *REST) Get(ctx context.Context, name string, _ *metav1.GetOptions) (runtime.Object, error) {
+	g, err := r.named(ctx, name)
+	if errors.Is(err, storage.ErrNotFound) {
+		var current string
+		if current, err = r.reader.currentName(ctx, request.NamespaceValue(ctx), name); err == nil {
+			g, err = r.named(ctx, current)
+		}
+	}
+	if err != nil {
+		return nil, r.Status(ctx, err, name)
+	}
+	return generic.Served(g), nil
+}
+
+// named returns a group that the user can see, or storage.ErrNotFound.
+func (r *REST) named(ctx context.Context, name string) (*v1alpha1.CrashGroup, error) {
 	for l, err := range r.Select(ctx, generic.Selection[v1alpha1.CrashGroup]{
 		Scope: storage.Scope{Namespace: request.NamespaceValue(ctx)},
 		Match: func(g *v1alpha1.CrashGroup) bool { return g.Name == name },
 	}) {
-		if err != nil {
-			return nil, r.Status(ctx, err, name)
-		}
-		return generic.Served(l.Record), nil
+		return l.Record, err
 	}
-	return nil, r.Status(ctx, storage.ErrNotFound, name)
+	return nil, storage.ErrNotFound
 }
