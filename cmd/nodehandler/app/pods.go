@@ -97,6 +97,9 @@ func (o *options) clientConfig() (config *rest.Config, err error) {
 	config.UserAgent = "coredump-nodehandler/" + version.Get()
 	config.AcceptContentTypes = "application/vnd.kubernetes.protobuf,application/json" // needs less memory than JSON
 	config.ContentType = "application/vnd.kubernetes.protobuf"
+	// A crash needs up to three requests. At the default of 5 a second, tenants delay each other.
+	config.QPS = 20
+	config.Burst = 40
 	return config, nil
 }
 

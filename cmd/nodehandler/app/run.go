@@ -155,6 +155,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		Copier: copier, Trace: decide.NewTracer(corestack.PathFor(o.kernel.Corepipe)).Trace, Reporter: reporter, Recorder: recorder,
 		Offer: pool.Offer, StoreModules: modules.Add, DecideTest: kernel.DecideTest, Interval: spoolInterval,
 		Exits: watcher, Memory: sampler, FatalTrace: o.context.Logs.FatalTrace,
+		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize,
 	})
 	probes.Observe(pool, files, crashes)
 	loops.Go(func() error {
@@ -176,7 +177,9 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		captures.Go(func() { watcher.Run(ctx, crashes.Exited) })
 	}
 	if sampler != nil {
-		sampler.ReadHeap = decide.HeapProfiles{Lookup: pods.Lookup, Admitter: admitter, ReadHeap: kernel.ReadHeap}.Read
+		sampler.ReadHeap = decide.HeapProfiles{
+			Lookup: pods.Lookup, Confirm: pods.Kubernetes.Confirm, Admitter: admitter, ReadHeap: kernel.ReadHeap,
+		}.Read
 		captures.Go(func() { sampler.Run(ctx) })
 	}
 

@@ -56,6 +56,10 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 	if o == nil || o.Suppressed != "" {
 		return // there is no dump, or it is incomplete
 	}
+	// The volume of the pod cannot wait for an unavailable API server.
+	if pod, _ := h.confirmedPod(s); !h.opts.Admitter.CaptureEnabled(pod) {
+		return
+	}
 	path := s.target.Path()
 	err := h.withEntry(s.crash.Entry, func(e *spool.Entry) error {
 		core, err := e.OpenCore()

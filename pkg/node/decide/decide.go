@@ -41,8 +41,11 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	pod := s.container.AdmissionPod()
 	pod.SettingsUnknown = errors.Is(s.identityErr, identity.ErrUnavailable)
 	pod.Spare = crash.Meta.Snapshot && h.opts.Exits != nil && isStanding(pod.Annotations[coredump.SnapshotAnnotation])
+	// Without the mark, as on a full disk, the dump counts as captured without a decision.
+	unmarked := pod.Unconfirmed && h.markProvisional(crash.Entry, pod) != nil
 	s.decision = h.opts.Admitter.Admit(pod)
-	s.decision.Provisional = s.decision.Action == capture.Keep && pod.SettingsUnknown
+	keptUnknown := s.decision.Action == capture.Keep && pod.SettingsUnknown
+	s.decision.Provisional = keptUnknown || unmarked
 	s.decision.Traces = true
 	h.opts.Reporter.Decided(ctx, crash.Meta.Mode, s.container, s.decision, time.Since(start))
 	switch s.decision.Action {

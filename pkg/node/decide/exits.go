@@ -32,10 +32,16 @@ var stopErrors = []string{"KeyboardInterrupt", "Interrupt", "SIGQUIT", "SignalEx
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
 	j := &job{Crash: publish.NewExit(e)}
 	var first sync.Once // the counters of the kernel change while the exit waits
+	remaining := []moment{exited, described}
 	return func(ctx context.Context) error {
 		first.Do(func() { e.ActualReason = h.actualReason(ctx, e) })
-		if err := h.run(ctx, exited, j); !errors.Is(err, errNoCrash) && !errors.Is(err, errOptedOut) {
-			return err
+		for ; len(remaining) > 0; remaining = remaining[1:] {
+			err := h.run(ctx, remaining[0], j)
+			if errors.Is(err, errNoCrash) || errors.Is(err, errOptedOut) {
+				return nil
+			} else if err != nil {
+				return err
+			}
 		}
 		return nil
 	}

@@ -27,6 +27,20 @@ type fakeLookup struct {
 	requests int
 	id       cgroup.ID   // of the last request
 	crashes  []time.Time // of all requests
+	// labels are those that confirm finds for the namespace. While they are nil, it fails.
+	labels map[string]string
+}
+
+func (l *fakeLookup) confirm(_ context.Context, c identity.Container, _ time.Time) (identity.Container, error) {
+	if !c.Unconfirmed {
+		return c, nil
+	}
+	if l.labels == nil {
+		return c, identity.ErrUnavailable
+	}
+	c.Unconfirmed = false
+	c.NamespaceLabels = l.labels
+	return c, nil
 }
 
 func (l *fakeLookup) lookup(ctx context.Context, id cgroup.ID, at time.Time) (identity.Container, error) {

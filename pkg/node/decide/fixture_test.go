@@ -52,6 +52,7 @@ type fixture struct {
 	recorded []string
 	reports  []*publish.Crash
 	offered  []upload.Dump
+	lost     int
 }
 
 func checkout() identity.Container {
@@ -82,6 +83,7 @@ func (f *fixture) restart(t *testing.T, changes ...func(*Options)) {
 	o := Options{
 		Spool: f.spool, Node: identity.Node{NodeName: "n1", ClusterName: "c"}, Resolver: identity.NewResolver(f.identity.lookup, started),
 		Admitter: f.admitter, Reporter: f, Recorder: f, Trace: f.tracer.Trace, Interval: time.Minute,
+		Confirm: f.identity.confirm, CutSize: 64 << 20,
 		ClusterUID: func(context.Context) (string, error) { return "cluster-1", nil },
 		Offer:      func(d upload.Dump) bool { f.offered = append(f.offered, d); return true },
 		Copier:     podcopy.New(podcopy.Limits{MaxSize: 1 << 30, FreePercent: 0, Preparing: 2, Writing: 2}),
@@ -117,6 +119,9 @@ func (f *fixture) CaptureEnded(_ context.Context, c *publish.Crash, _ admission.
 	defer f.mu.Unlock()
 	f.reports = append(f.reports, c)
 }
+
+// CaptureFailed implements Reporter.
+func (f *fixture) CaptureFailed(context.Context, string, error) { f.lost++ }
 
 // Exited implements Reporter.
 func (f *fixture) Exited(ctx context.Context, c *publish.Crash) {

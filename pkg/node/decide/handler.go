@@ -46,6 +46,8 @@ type Reporter interface {
 	// identified. It is called again if the program was killed meanwhile. counts are the counts of
 	// the workload.
 	CaptureEnded(ctx context.Context, c *publish.Crash, counts admission.Counts)
+	// CaptureFailed is called for a crash that is lost.
+	CaptureFailed(ctx context.Context, mode string, err error)
 	// Exited is called once for each container that has failed without a core.
 	Exited(ctx context.Context, c *publish.Crash)
 }
@@ -61,6 +63,9 @@ type Options struct {
 	Spool    *spool.Spool
 	Node     identity.Node
 	Resolver *identity.Resolver
+	Confirm  Confirm
+	// CutSize is that of capture.Limits.
+	CutSize int64
 	// ClusterUID returns the UID of the cluster, or "" if there is none.
 	ClusterUID func(ctx context.Context) (string, error)
 	Admitter   *admission.Admitter

@@ -23,7 +23,8 @@ import (
 
 // HeapProfiles reads the heap profiles of running Go programs.
 type HeapProfiles struct {
-	Lookup identity.Lookup
+	Lookup  identity.Lookup
+	Confirm Confirm
 	// Admitter knows the pods that have opted out.
 	Admitter *admission.Admitter
 	// ReadHeap lets corestack read the memory of a container.
@@ -41,9 +42,17 @@ func (h HeapProfiles) Read(ctx context.Context, id cgroup.ID) *v1alpha1.HeapProf
 }
 
 func (h HeapProfiles) read(ctx context.Context, id cgroup.ID) (profile *v1alpha1.HeapProfile, err error) {
-	c, err := h.Lookup(ctx, id, time.Now())
-	if err != nil || !c.Verified || !h.Admitter.CaptureEnabled(c.AdmissionPod()) {
+	now := time.Now()
+	c, err := h.Lookup(ctx, id, now)
+	if err != nil || !c.Verified {
 		return nil, err
+	}
+	// The process may soon be killed, so the newest known settings apply after an error. The
+	// profile only leaves the node with an exit, whose settings are confirmed.
+	limited, cancel := context.WithTimeout(ctx, settingsTimeout)
+	defer cancel()
+	if c, _ = h.Confirm(limited, c, now); !h.Admitter.CaptureEnabled(c.AdmissionPod()) {
+		return nil, nil
 	}
 	heap, err := h.ReadHeap(ctx, id.ContainerID)
 	if err != nil {

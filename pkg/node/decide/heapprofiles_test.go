@@ -23,6 +23,7 @@ func TestHeapProfileIsReadOnlyForKnownPodsThatHaveNotOptedOut(t *testing.T) {
 	for name, c := range map[string]struct {
 		heap      *stacktrace.Heap
 		optedOut  bool
+		labels    map[string]string
 		lookupErr error
 		want      *v1alpha1.HeapProfile
 	}{
@@ -32,16 +33,18 @@ func TestHeapProfileIsReadOnlyForKnownPodsThatHaveNotOptedOut(t *testing.T) {
 		"disabled":         {heap: &stacktrace.Heap{Disabled: true}, want: &v1alpha1.HeapProfile{Disabled: true}},
 		"not Go":           {},
 		"opted out":        {heap: leak, optedOut: true},
+		"opted out lately": {heap: leak, labels: disabled},
 		"unknown settings": {heap: leak, lookupErr: identity.ErrUnavailable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			profiles := HeapProfiles{
 				Admitter: admission.New(admission.Config{Capture: !c.optedOut}),
+				Confirm:  (&fakeLookup{labels: c.labels}).confirm,
 				Lookup: func(context.Context, cgroup.ID, time.Time) (identity.Container, error) {
-					return identity.Container{Namespace: "shop", Pod: "checkout", Verified: true}, c.lookupErr
+					return identity.Container{Namespace: "shop", Pod: "checkout", Verified: true, Unconfirmed: true}, c.lookupErr
 				},
 				ReadHeap: func(context.Context, string) (*capture.Heap, error) {
-					if c.optedOut || c.lookupErr != nil {
+					if c.optedOut || c.labels != nil || c.lookupErr != nil {
 						t.Error("the memory of the process was read")
 					}
 					profile, err := json.Marshal(c.heap)

@@ -13,7 +13,6 @@ import (
 
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
-	"example.io/coredump/pkg/node/spool"
 )
 
 const (
@@ -23,9 +22,6 @@ const (
 	clusterTimeout = time.Second
 )
 
-// errOptedOut ends the steps while the core is being captured. The scan removes the dump.
-var errOptedOut = errors.New(spool.ReasonOptedOut.Text())
-
 // identify identifies the pod, and changes the outcome if the pod has opted out. A crash that
 // cannot be identified gets the identity of publish.Unidentified: only administrators see it.
 func (h *Handler) identify(ctx context.Context, j *job) (err error) {
@@ -34,15 +30,8 @@ func (h *Handler) identify(ctx context.Context, j *job) (err error) {
 	} else if !j.pod.Verified { // the runtime can remove the container between two attempts
 		j.pod, err = h.opts.Resolver.ResolveExit(ctx, j.Exit.ID, j.Exit.Finished)
 	}
-	// A dump that was kept by a decision stays if the pod has opted out since. The other decisions
-	// may have been made without the settings of the pod.
-	decided := j.Outcome != nil && j.Outcome.Answered && j.Suppressed() == ""
-	if j.pod.Verified && !decided && !h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) {
-		if j.Outcome == nil {
-			return errOptedOut
-		}
-		j.Outcome.Suppressed = spool.ReasonOptedOut
-		j.Outcome.Truncated = ""
+	if err := h.checkOptOut(ctx, j); err != nil {
+		return err
 	}
 	if err == nil {
 		j.Container = j.pod

@@ -38,8 +38,13 @@ func (h *Handler) Opened(crash *ipc.Request, files []corestack.File) {
 // mayStoreModules reports whether the executable and the libraries of the process are stored. All
 // users who can read the dumps of the namespace can then read them. Therefore, the pod must be
 // identified during the crash, and the user of the process must have had access to the files.
-func (s *session) mayStoreModules() bool {
-	return s.decision.StoreModules && s.identityErr == nil && s.container.NamespaceUID != "" && !s.crash.Meta.Privileged()
+// The files cannot stay open until an unavailable API server confirms the settings.
+func (h *Handler) mayStoreModules(s *session) bool {
+	if s.identityErr != nil || s.container.NamespaceUID == "" || s.crash.Meta.Privileged() {
+		return false
+	}
+	pod, err := h.confirmedPod(s)
+	return err == nil && h.opts.Admitter.StoresModules(pod)
 }
 
 // releaseFiles closes the mapped files of the process, because open files keep the file systems of
@@ -49,7 +54,7 @@ func (h *Handler) releaseFiles(s *session, store bool) {
 	files := s.files
 	s.files = nil
 	h.mu.Unlock()
-	if store && s.mayStoreModules() {
+	if store && len(files) > 0 && h.mayStoreModules(s) {
 		files = h.storeModules(s, files)
 	}
 	// Closing the last descriptor of a deleted file can take long. Other crashes must not wait.

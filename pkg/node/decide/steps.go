@@ -30,6 +30,9 @@ const (
 	scanned
 	// exited is when the container runtime reports a failed container. There is no entry.
 	exited
+	// described follows when the steps of exited have succeeded. They are not repeated while the
+	// exit waits for the API server, because their sources disappear.
+	described
 )
 
 // steps completes a crash after the decision, in this order. A crash runs each step as early as it
@@ -47,16 +50,18 @@ var steps = []struct {
 	{(*Handler).noteCrash, scanned},
 	{(*Handler).skipDumped, exited},
 	{(*Handler).identify, dropped | kept | traced | repeated | scanned | exited}, // identity.json
-	{(*Handler).gatherContext, kept | scanned},                                   // context/pod.json and others
+	{(*Handler).applyLimits, scanned},
+	{(*Handler).gatherContext, kept | scanned}, // context/pod.json and others
 	{(*Handler).identifyCluster, traced | scanned | exited},
 	{(*Handler).loadStacks, traced | repeated | scanned},       // context/stacks.json
 	{(*Handler).readLog, traced | repeated | scanned | exited}, // logtrace.json
 	{(*Handler).classify, exited},
 	{(*Handler).linkSnapshot, traced | repeated | scanned | exited},
 	{(*Handler).addMemory, exited},
-	{(*Handler).report, scanned},                   // told
-	{(*Handler).record, traced | scanned | exited}, // recorded
-	{(*Handler).reportExit, exited},
+	{(*Handler).confirm, traced | described},          // in a scan, identify runs it
+	{(*Handler).report, scanned},                      // told
+	{(*Handler).record, traced | scanned | described}, // recorded
+	{(*Handler).reportExit, described},
 	{(*Handler).offer, scanned},
 }
 

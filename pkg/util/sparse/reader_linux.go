@@ -59,3 +59,20 @@ func knowsHoles(f *os.File) bool {
 	err := unix.Fstatfs(int(f.Fd()), &fs)
 	return err == nil && (fs.Type == unix.EXT4_SUPER_MAGIC || fs.Type == unix.XFS_SUPER_MAGIC)
 }
+
+// DataSize returns the size of a synced file without its holes, in bytes. It changes the offset of
+// the file.
+func DataSize(f *os.File) (size int64, err error) {
+	for end := int64(0); ; {
+		start, err := f.Seek(end, unix.SEEK_DATA)
+		if errors.Is(err, unix.ENXIO) {
+			return size, nil
+		} else if err != nil {
+			return 0, err
+		}
+		if end, err = f.Seek(start, unix.SEEK_HOLE); err != nil {
+			return 0, err
+		}
+		size += end - start
+	}
+}

@@ -80,13 +80,13 @@ func New(c Config) *Admitter {
 // decision when the capture has ended, whatever the decision is.
 func (a *Admitter) Admit(p Pod) *Decision {
 	s := a.config.settingsFor(&p)
-	d := &Decision{Workload: p.Workload(), StoreModules: s.storeModules, Invalid: s.invalid, settings: s}
+	d := &Decision{Workload: p.Workload(), Invalid: s.invalid, settings: s}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for i := range d.Invalid {
 		d.Invalid[i].First = a.firstTime(&p, &d.Invalid[i])
 	}
-	if !s.capture && !p.SettingsUnknown {
+	if !s.capture && !a.config.mayHaveOptedIn(&p) {
 		d.Decision = capture.Decision{Action: capture.Drop, Reason: spool.ReasonOptedOut}
 		if a.config.OptedOutAction == capture.Forward {
 			d.Decision = capture.Decision{Action: capture.Forward}
@@ -143,9 +143,6 @@ func (a *Admitter) keep(d *Decision, workload, namespace *window) {
 	a.activeIn[d.Workload.Namespace]++
 	d.active = true
 }
-
-// CaptureEnabled reports whether the pod has not opted out. It does not change any counter.
-func (a *Admitter) CaptureEnabled(p Pod) bool { return a.config.settingsFor(&p).capture }
 
 // Count counts a dump that was captured or suppressed without a decision, because the node handler
 // did not respond in time.

@@ -12,8 +12,6 @@ import (
 type Decision struct {
 	capture.Decision
 	Workload Workload
-	// StoreModules reports whether the executable and the libraries of the process are stored too.
-	StoreModules bool
 	// Invalid contains the invalid settings of the namespace and the pod.
 	Invalid []InvalidSetting
 

@@ -6,6 +6,8 @@ package admission
 import (
 	"cmp"
 	"strings"
+
+	"example.io/coredump/pkg/node/capture"
 )
 
 // KeyCapture is the label of a namespace, or the annotation of a pod, that enables or disables core
@@ -45,6 +47,20 @@ func (c *Config) captureEnabled(p *Pod, invalid *invalidSettings) bool {
 		return value == Enabled
 	}
 	return c.Capture
+}
+
+// mayHaveOptedIn reports whether the dump of a pod is kept on the node although capture seems to be
+// disabled. Outdated settings are sufficient to drop it if they contain an opt-out, because that
+// memory must not be on the disk either, and to forward it, which is not possible later.
+func (c *Config) mayHaveOptedIn(p *Pod) bool {
+	final := OptsOut(p.NamespaceLabels) || OptsOut(p.Annotations) || c.OptedOutAction == capture.Forward
+	outdatedDefault := p.Unconfirmed && !final
+	return p.SettingsUnknown || outdatedDefault
+}
+
+// OptsOut reports whether the labels of a namespace, or the annotations of a pod, disable capture.
+func OptsOut(settings map[string]string) bool {
+	return parseSwitch(settings, "", KeyCapture, Disabled, &invalidSettings{}) == Disabled
 }
 
 // parseSwitch returns Enabled or Disabled, or "" if the setting is missing. For an invalid value,

@@ -5,6 +5,7 @@ package admission
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 
 	"example.io/coredump/pkg/util/safetext"
@@ -68,6 +69,7 @@ type settings struct {
 	storeModules bool
 	maxSize      int64
 	maxPerHour   int
+	own          Limits
 	spare        bool // see Pod
 	invalid      invalidSettings
 }
@@ -89,8 +91,9 @@ func (c *Config) settingsFor(p *Pod) settings {
 	}
 	namespace := parseLimits(p.NamespaceLabels, OnNamespace, &s.invalid)
 	pod := parseLimits(p.Annotations, OnPod, &s.invalid)
-	s.maxSize = c.limit(c.MaxSize, namespace.maxSize, pod.maxSize)
-	s.maxPerHour = int(c.limit(int64(c.MaxPerHour), namespace.maxPerHour, pod.maxPerHour))
+	s.own = Limits{c.limit(namespace.maxSize, pod.maxSize), c.limit(namespace.maxPerHour, pod.maxPerHour)}
+	s.maxSize = min(c.MaxSize, s.own.MaxSize)
+	s.maxPerHour = int(min(int64(c.MaxPerHour), s.own.MaxPerHour))
 	for i := range s.invalid {
 		switch invalid := &s.invalid[i]; invalid.Key {
 		case KeyMaxSize:
@@ -105,7 +108,8 @@ func (c *Config) settingsFor(p *Pod) settings {
 // limit returns the limit that applies. 0 means that the namespace or the pod has no setting. The
 // setting of the pod replaces that of the namespace, unless Config.NamespaceOverridesPod is set.
 // Then the lower one applies.
-func (c *Config) limit(limit, namespace, pod int64) int64 {
+func (c *Config) limit(namespace, pod int64) int64 {
+	limit := int64(math.MaxInt64)
 	if namespace > 0 && (pod == 0 || c.NamespaceOverridesPod) {
 		limit = min(limit, namespace)
 	}

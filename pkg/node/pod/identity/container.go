@@ -51,7 +51,10 @@ type Container struct {
 	NamespaceLabels map[string]string `json:"namespaceLabels,omitempty"`
 	// NamespaceAnnotations contains the annotations of the namespace with AnnotationPrefix.
 	NamespaceAnnotations map[string]string `json:"namespaceAnnotations,omitempty"`
-	Pod                  string            `json:"pod"`
+	// Unconfirmed is true if the labels and annotations may have changed before the crash. Nothing
+	// about the crash may leave the node until Kubernetes.Confirm succeeds.
+	Unconfirmed bool   `json:"unconfirmed,omitempty"`
+	Pod         string `json:"pod"`
 	// PodUID is the UID of the pod in the API. For a static pod without a mirror pod, it is the UID
 	// that the kubelet uses.
 	PodUID string `json:"podUID"`
@@ -129,7 +132,7 @@ func (c Container) AdmissionPod() admission.Pod {
 	}
 	p := admission.Pod{
 		Namespace: c.Namespace, Name: c.Pod, UID: c.PodUID, NamespaceLabels: c.NamespaceLabels, Annotations: c.Annotations,
-		NamespaceAnnotations: c.NamespaceAnnotations,
+		NamespaceAnnotations: c.NamespaceAnnotations, Unconfirmed: c.Unconfirmed,
 	}
 	if c.Owner != nil {
 		p.OwnerKind = c.Owner.Kind
@@ -142,8 +145,9 @@ func (c Container) AdmissionPod() admission.Pod {
 	return p
 }
 
-// maxIdentityFile is the maximum size of identity.json in bytes.
-const maxIdentityFile = 256 << 10
+// maxIdentityFile is the maximum size of identity.json in bytes. It fits the result of
+// limitEntries even if JSON needs six bytes for each one.
+const maxIdentityFile = 1 << 20
 
 // Save writes identity.json to the entry of a dump.
 func (c Container) Save(e *spool.Entry) error {

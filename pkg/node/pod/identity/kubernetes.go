@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/cache"
@@ -33,7 +34,7 @@ type Kubernetes struct {
 	node       string
 	client     corev1client.CoreV1Interface
 	cache      *podCache
-	namespaces *lru.Cache
+	namespaces *namespaceCache
 	// owners contains the results of workloadName.
 	owners *lru.Cache
 	// fetchSlot is a semaphore for fetching a pod. It limits memory, because tenants can create
@@ -47,9 +48,10 @@ type Kubernetes struct {
 
 // NewKubernetes returns a Kubernetes for the node with the given name.
 func NewKubernetes(client corev1client.CoreV1Interface, node string) *Kubernetes {
+	pods := newPodCache()
 	return &Kubernetes{
-		node: node, client: client, cache: newPodCache(), namespaces: lru.New(maxNamespaces), fetchSlot: make(chan struct{}, 1),
-		owners: lru.New(maxOwners),
+		node: node, client: client, cache: pods, fetchSlot: make(chan struct{}, 1), owners: lru.New(maxOwners),
+		namespaces: &namespaceCache{Cache: lru.New(maxNamespaces), client: client, received: pods.updateNamespace},
 	}
 }
 
@@ -70,6 +72,7 @@ func (k *Kubernetes) Run(ctx context.Context) {
 	go cache.NewReflector(pods, &corev1.Pod{}, k.cache, 0).RunWithContext(ctx)
 	var loops sync.WaitGroup
 	loops.Go(func() { k.prefetch(ctx) })
+	loops.Go(func() { wait.UntilWithContext(ctx, k.refreshOptedOut, refreshInterval) })
 	loops.Go(func() { k.persist(ctx) })
 	loops.Wait()
 }
@@ -83,17 +86,17 @@ func (k *Kubernetes) HasSynced() bool {
 
 // PodsWithAnnotation returns the pods of this node with the given annotation, which must have
 // AnnotationPrefix. It omits mirror pods of static pods, because any pod can claim to be a mirror
-// pod.
+// pod. The results are Unconfirmed.
 func (k *Kubernetes) PodsWithAnnotation(key string) []Container {
 	var list []Container
 	for _, p := range k.cache.list() {
 		if _, ok := p.Annotations[key]; !ok || p.StaticUID != "" || !p.Deleted.IsZero() {
 			continue
 		}
-		c := Container{Verified: true}
+		c := Container{Verified: true, Unconfirmed: true}
 		c.setPod(p, "")
 		if p.NS != nil {
-			c.NamespaceLabels = p.NS.Labels
+			c.setNamespace(*p.NS)
 		}
 		list = append(list, c)
 	}
@@ -106,11 +109,11 @@ func (k *Kubernetes) PodsWithAnnotation(key string) []Container {
 func (k *Kubernetes) identify(ctx context.Context, c *Container, crash time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	ns, err := k.namespaceAt(ctx, c.Namespace, crash)
+	ns, err := k.namespaces.get(ctx, c.Namespace, time.Time{})
 	if err != nil {
 		return fmt.Errorf("get namespace %s: %w", c.Namespace, err)
 	}
-	c.NamespaceUID = ns.UID
+	c.NamespaceUID = ns.at(crash).UID
 	if err := k.fetchPod(ctx, c.Namespace, c.Pod); err != nil {
 		return err
 	}

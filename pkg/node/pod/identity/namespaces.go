@@ -8,18 +8,14 @@ import (
 	"fmt"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
+
+	"example.io/coredump/pkg/node/pod/admission"
 )
 
-const (
-	// namespaceTTL is how long a namespace stays in the cache. It is short, because a new namespace
-	// of the same name has another UID.
-	namespaceTTL = 10 * time.Second
-	// maxNamespaces limits the number of namespaces in the cache.
-	maxNamespaces = 1024
-)
+// refreshInterval is the interval in which the namespaces that have opted out are requested again.
+const refreshInterval = time.Minute
 
 // namespace contains the required fields of a namespace. The zero value stands for a namespace that
 // does not exist. It is immutable.
@@ -28,29 +24,6 @@ type namespace struct {
 	Created     time.Time         `json:"created"`
 	Labels      map[string]string `json:"labels,omitempty"`
 	Annotations map[string]string `json:"annotations,omitempty"` // only those with AnnotationPrefix
-	requested   time.Time
-}
-
-// currentNamespace returns the namespace with the given name, from the cache or the API server.
-func (k *Kubernetes) currentNamespace(ctx context.Context, name string) (namespace, error) {
-	cached, _ := k.namespaces.Get(name)
-	if ns, ok := cached.(namespace); ok && time.Since(ns.requested) <= namespaceTTL {
-		return ns, nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	requested := time.Now()
-	got, err := k.client.Namespaces().Get(ctx, name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
-		k.namespaces.Remove(name)
-		return namespace{}, nil
-	}
-	if err != nil {
-		return namespace{}, err
-	}
-	ns := namespace{string(got.UID), got.CreationTimestamp.Time, limitEntries(got.Labels, false), limitEntries(got.Annotations, true), requested}
-	k.namespaces.Add(name, ns)
-	return ns, nil
 }
 
 // clusterUID returns the UID of the namespace kube-system, which identifies the cluster. It caches
@@ -59,7 +32,7 @@ func (k *Kubernetes) clusterUID(ctx context.Context) (string, error) {
 	if uid, ok := k.cluster.Load().(string); ok {
 		return uid, nil
 	}
-	ns, err := k.currentNamespace(ctx, metav1.NamespaceSystem)
+	ns, err := k.namespaces.get(ctx, metav1.NamespaceSystem, time.Time{})
 	if err != nil {
 		return "", fmt.Errorf("identify cluster: get namespace %s: %w", metav1.NamespaceSystem, err)
 	}
@@ -69,39 +42,47 @@ func (k *Kubernetes) clusterUID(ctx context.Context) (string, error) {
 	return ns.UID, nil
 }
 
-// namespaceAt returns the namespace if it existed at the given time. Otherwise the dump belongs to
-// an earlier namespace of the same name, perhaps of another tenant.
-func (k *Kubernetes) namespaceAt(ctx context.Context, name string, at time.Time) (namespace, error) {
-	ns, err := k.currentNamespace(ctx, name)
-	if err != nil || at.Before(ns.Created) {
-		return namespace{}, err
+// at returns the namespace if it existed at the given time, or else the zero value. A dump of that
+// time then belongs to an earlier namespace of the same name, perhaps of another tenant.
+func (ns namespace) at(t time.Time) namespace {
+	if t.Before(ns.Created) {
+		return namespace{}
 	}
-	return ns, nil
+	return ns
 }
 
-// namespaceFor returns the namespace of a pod. If p is nil, it returns the namespace that had the
-// name at the given time.
+// addNamespace adds the namespace of the pod p to a container, with its labels at the time of a
+// crash or later. If p is nil, it adds the namespace that had the name at the time created.
 //
 // A namespace cannot be deleted before its pods. So if the namespace of a pod was requested once,
-// the result remains valid while the API server is unavailable and after the namespace was deleted.
-func (k *Kubernetes) namespaceFor(ctx context.Context, p *pod, name string, at time.Time) (namespace, error) {
-	if p == nil {
-		return k.namespaceAt(ctx, name, at)
-	}
-	if p.NS != nil {
+// its UID remains valid. Without a quick response, the container then gets the newest labels that
+// are known, and is Unconfirmed.
+func (k *Kubernetes) addNamespace(ctx context.Context, c *Container, p *pod, created, crash time.Time) error {
+	if p != nil && p.NS != nil {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, confirmTimeout)
 		defer cancel()
 	}
-	ns, err := k.currentNamespace(ctx, name)
-	switch {
-	case err == nil && ns.UID != "" && !ns.Created.After(p.Created):
-		k.cache.setNamespace(p.UID, &ns)
-		return ns, nil
-	case p.NS != nil:
-		return *p.NS, nil
+	ns, err := k.namespaces.get(ctx, c.Namespace, crash.Truncate(time.Second)) // the crashes of a second share a request
+	c.Unconfirmed = err != nil
+	if p == nil {
+		c.setNamespace(ns.at(created))
+		return err
 	}
-	return namespace{}, err
+	c.Unconfirmed = c.Unconfirmed || !k.HasSynced() // the annotations of the pod can be from the file
+	k.cache.adoptNamespace(p.UID, &ns)
+	if ns = ns.at(p.Created); ns.UID == "" && p.NS != nil {
+		c.setNamespace(*p.NS)
+		return nil
+	}
+	c.setNamespace(ns)
+	return err
+}
+
+func (c *Container) setNamespace(ns namespace) {
+	c.NamespaceUID = ns.UID
+	c.NamespaceLabels = ns.Labels
+	c.NamespaceAnnotations = ns.Annotations
 }
 
 // prefetch requests the namespaces and owners of new pods until ctx ends, so that crashes do not
@@ -112,11 +93,23 @@ func (k *Kubernetes) prefetch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case p := <-k.cache.added:
-			if _, err := k.namespaceFor(ctx, p, p.Namespace, time.Now()); err != nil && ctx.Err() == nil {
+			ns, err := k.namespaces.get(ctx, p.Namespace, p.Created)
+			if err != nil && ctx.Err() == nil {
 				klog.FromContext(ctx).V(2).Info("Failed to get the namespace of a new pod; retrying if the pod crashes",
 					"namespace", p.Namespace, "err", err)
 			}
+			k.cache.adoptNamespace(p.UID, &ns)
 			k.workloadName(ctx, p, requestTimeout)
+		}
+	}
+}
+
+// refreshOptedOut requests the namespaces that have opted out. Their cores are dropped also if the
+// label is not confirmed in time, so its removal must be known before the next crash.
+func (k *Kubernetes) refreshOptedOut(ctx context.Context) {
+	for _, p := range k.cache.list() {
+		if ctx.Err() == nil && p.Deleted.IsZero() && p.NS != nil && admission.OptsOut(p.NS.Labels) {
+			_, _ = k.namespaces.get(ctx, p.Namespace, time.Time{}) // the next call tries again
 		}
 	}
 }

@@ -96,7 +96,7 @@ type Attempt func(ctx context.Context, m *spool.Meta) (Container, error)
 
 // ResolveEntry identifies the process of an entry with attempt, unless the entry contains its
 // identity, and saves the result in the entry. It returns ErrUnidentified if the dump is for
-// administrators only. The result is then valid if the container is known, but only to find out
+// administrators only. The result is then valid if the pod is known, but only to find out
 // whether the pod has opted out. After other errors, the caller retries later.
 func (r *Resolver) ResolveEntry(ctx context.Context, e *spool.Entry, m *spool.Meta, attempt Attempt) (Container, error) {
 	c, err := r.resolveEntry(ctx, e, m, attempt)
@@ -129,7 +129,7 @@ func (r *Resolver) resolveEntry(ctx context.Context, e *spool.Entry, m *spool.Me
 	case c.Verified && c.Container != "":
 		return c, nil // only the namespace UID is missing
 	}
-	return Container{}, fmt.Errorf("%w within %v: %w", ReasonUnavailable, IdentifyTimeout, err)
+	return c, fmt.Errorf("%w within %v: %w", ReasonUnavailable, IdentifyTimeout, err)
 }
 
 // ResolveExit is like ResolveEntry, for a container that has ended at a time. It returns an empty

@@ -40,8 +40,8 @@ type Sources struct {
 }
 
 // Lookup returns the container with the given cgroup, for a crash at the given time. It implements
-// the type Lookup. It only sends requests for information that is not cached, so it usually returns
-// within milliseconds.
+// the type Lookup. It waits only briefly for requests that confirm cached information, so it
+// usually returns within milliseconds.
 func (s *Sources) Lookup(ctx context.Context, id cgroup.ID, crash time.Time) (Container, error) {
 	c, err := s.find(ctx, id, crash)
 	if err != nil {
@@ -92,16 +92,12 @@ func (s *Sources) find(ctx context.Context, id cgroup.ID, crash time.Time) (Cont
 	}
 	c.Verified = true
 	if s.Kubernetes != nil {
-		if !created.IsZero() && created.Before(crash) {
-			crash = created // a namespace that is newer than the container is not the namespace of the pod
+		if created.IsZero() || created.After(crash) {
+			created = crash
 		}
-		ns, err := s.Kubernetes.namespaceFor(ctx, p, c.Namespace, crash)
-		if err != nil {
+		if err := s.Kubernetes.addNamespace(ctx, &c, p, created, crash); err != nil {
 			missing = errors.Join(missing, fmt.Errorf("get namespace %s: %w", c.Namespace, err))
 		}
-		c.NamespaceUID = ns.UID
-		c.NamespaceLabels = ns.Labels
-		c.NamespaceAnnotations = ns.Annotations
 	}
 	if missing == nil && c.Container == "" {
 		missing = errors.New("the status of the pod does not contain the container")

@@ -1,0 +1,99 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package decide
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/node/pod/admission"
+	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/spool"
+)
+
+// errOptedOut ends the steps while the core is being captured. The scan removes the dump.
+var errOptedOut = errors.New(spool.ReasonOptedOut.Text())
+
+// settingsTimeout limits the wait for the settings of a pod before its running process is read.
+const settingsTimeout = time.Second
+
+// minWaitingOfPod is the number of entries of each pod that can wait for the API server even beyond
+// maxUnidentified.
+const minWaitingOfPod = 32
+
+// Confirm returns a container with its settings at a time or later. It is implemented by
+// identity.Kubernetes.Confirm.
+type Confirm func(ctx context.Context, c identity.Container, since time.Time) (identity.Container, error)
+
+// checkOptOut runs confirm early where the steps before it would be in vain: if the pod seems to
+// have opted out, and in a scan, which repeats them while the API server is unavailable.
+func (h *Handler) checkOptOut(ctx context.Context, j *job) error {
+	if j.dump == nil && h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) {
+		return nil
+	}
+	return h.confirm(ctx, j)
+}
+
+// confirm fails until the settings of the pod are confirmed, and changes the outcome if it has
+// opted out. It precedes all steps whose results leave the node.
+func (h *Handler) confirm(ctx context.Context, j *job) error {
+	if !j.pod.Verified || j.Suppressed() == spool.ReasonOptedOut {
+		return nil
+	}
+	if j.pod.Unconfirmed {
+		if err := h.updateSettings(ctx, j); err != nil {
+			return h.dropExcess(ctx, j, err)
+		}
+	}
+	if h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) || j.isFinal() {
+		return nil
+	}
+	if j.Outcome == nil {
+		return errOptedOut
+	}
+	j.Outcome.Suppressed = spool.ReasonOptedOut
+	j.Outcome.Truncated = ""
+	return nil
+}
+
+// updateSettings replaces the settings in a job and its entry by confirmed ones.
+func (h *Handler) updateSettings(ctx context.Context, j *job) (err error) {
+	if j.pod, err = h.opts.Confirm(ctx, j.pod, j.Time()); err != nil {
+		return err
+	}
+	if j.Container.Verified {
+		j.Identify(j.pod)
+	}
+	if j.entry != nil {
+		_ = j.pod.Save(j.entry) // after an error, the next job confirms them again
+	}
+	return nil
+}
+
+// dropExcess removes an entry without a core if too many wait for the API server, so that crash
+// loops leave space for other pods. It returns cause if the entry stays, and else fs.ErrNotExist.
+func (h *Handler) dropExcess(ctx context.Context, j *job, cause error) error {
+	if j.dump == nil || ctx.Err() != nil || j.Suppressed() == "" || h.excess <= 0 {
+		return cause
+	}
+	names, err := h.opts.Spool.EntriesOf(cmp.Or(j.pod.StaticUID, j.pod.PodUID))
+	slices.Sort(names) // oldest first
+	if err != nil || slices.Index(names, j.Entry) < minWaitingOfPod {
+		return cause
+	}
+	h.excess--
+	h.opts.Reporter.CaptureFailed(ctx, j.Meta.Mode, fmt.Errorf("too many crashes without a core wait on this node: %w", cause))
+	return cmp.Or(h.opts.Spool.Remove(j.Entry), fs.ErrNotExist)
+}
+
+// confirmedPod returns the pod of a session. With an error, it has the newest known settings.
+func (h *Handler) confirmedPod(s *session) (admission.Pod, error) {
+	c, err := h.opts.Confirm(s.ctx, s.container, time.Unix(0, s.crash.Meta.CrashTime))
+	return c.AdmissionPod(), err
+}

@@ -1,0 +1,58 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package decide
+
+import (
+	"context"
+	"encoding/json"
+
+	"example.io/coredump/pkg/node/capture"
+	"example.io/coredump/pkg/node/pod/admission"
+	"example.io/coredump/pkg/node/spool"
+)
+
+// provisionalFile contains a provisional as JSON.
+const provisionalFile = "provisional.json"
+
+// provisional describes a decision with unconfirmed settings.
+type provisional struct {
+	// Limits are those with which the dump was captured.
+	admission.Limits
+	// Earlier is the number of dumps of the workload that were kept before in this hour.
+	Earlier int64 `json:"earlier"`
+}
+
+// markProvisional saves that the following decision uses unconfirmed settings.
+func (h *Handler) markProvisional(entry string, pod admission.Pod) error {
+	data, err := json.Marshal(provisional{h.opts.Admitter.Limits(pod), int64(h.opts.Admitter.Counts(pod.Workload()).Kept)})
+	if err != nil {
+		return err
+	}
+	return h.withEntry(entry, func(e *spool.Entry) error { return e.WriteFile(provisionalFile, data) })
+}
+
+// isFinal reports whether a decision with confirmed settings has kept the dump. It then stays,
+// also if the settings have changed since.
+func (j *job) isFinal() bool {
+	return j.Outcome != nil && j.Outcome.Answered && j.Suppressed() == "" && !j.entry.Has(provisionalFile)
+}
+
+// applyLimits applies the limits of the pod and its namespace that the capture did not know.
+func (h *Handler) applyLimits(_ context.Context, j *job) error {
+	if !j.pod.Verified || j.Suppressed() != "" || j.isFinal() || j.dump.finished() {
+		return nil
+	}
+	applied := provisional{Limits: admission.NoLimits}
+	if data, err := j.entry.ReadFile(provisionalFile, 1<<10); err == nil && j.Outcome.Answered {
+		_ = json.Unmarshal(data, &applied) // after a power failure, the file can be empty
+	}
+	limits := h.opts.Admitter.Limits(j.pod.AdmissionPod())
+	switch {
+	case limits.MaxPerHour < applied.MaxPerHour && applied.Earlier >= limits.MaxPerHour:
+		return j.entry.Suppress(j.Outcome, spool.ReasonRateLimit)
+	case limits.MaxSize < applied.MaxSize:
+		return capture.TruncateCore(j.entry, j.Outcome, limits.MaxSize, h.opts.CutSize)
+	}
+	return nil
+}

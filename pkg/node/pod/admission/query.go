@@ -1,0 +1,28 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package admission
+
+import "math"
+
+// CaptureEnabled reports whether the pod has not opted out. It does not change any counter.
+func (a *Admitter) CaptureEnabled(p Pod) bool { return a.config.settingsFor(&p).capture }
+
+// StoresModules reports whether the executables and the libraries of a pod are stored.
+func (a *Admitter) StoresModules(p Pod) bool {
+	s := a.config.settingsFor(&p)
+	return s.capture && s.storeModules
+}
+
+// Limits are the limits that a pod and its namespace set. A limit that they do not lower is
+// math.MaxInt64.
+type Limits struct {
+	MaxSize    int64 `json:"maxSize"` // in bytes
+	MaxPerHour int64 `json:"maxPerHour"`
+}
+
+// NoLimits are the Limits of a pod without settings.
+var NoLimits = Limits{math.MaxInt64, math.MaxInt64}
+
+// Limits returns the limits that a pod and its namespace set, regardless of those of the node.
+func (a *Admitter) Limits(p Pod) Limits { return a.config.settingsFor(&p).own }

@@ -1,0 +1,124 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package identity
+
+import (
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"example.io/coredump/pkg/node/linux/cgroup"
+	"example.io/coredump/pkg/node/pod/admission"
+)
+
+// lateCluster is a cluster of package synctest. Its node has known the namespace of its pod for two
+// seconds.
+type lateCluster struct {
+	*cluster
+	down atomic.Bool
+	// delay is the time that each request for a namespace takes.
+	delay atomic.Int64
+}
+
+func newLateCluster(t *testing.T) *lateCluster {
+	t.Helper()
+	p := livePod(uid1, ctr1)
+	p.Annotations = map[string]string{AnnotationPrefix + "snapshot": "app"}
+	c := &lateCluster{cluster: newCluster(t, teamNamespace(), p)}
+	time.Sleep(2 * time.Second)
+	c.PrependReactor("get", "namespaces", func(clienttesting.Action) (bool, runtime.Object, error) {
+		time.Sleep(time.Duration(c.delay.Load()))
+		return c.down.Load(), nil, errors.New("refused")
+	})
+	return c
+}
+
+func (c *lateCluster) label(t *testing.T, capture string) {
+	t.Helper()
+	n := teamNamespace()
+	n.Labels = map[string]string{admission.KeyCapture: capture}
+	_, err := c.CoreV1().Namespaces().Update(t.Context(), n, metav1.UpdateOptions{})
+	must(t, err)
+}
+
+// crash returns the identity for the decision about a crash now.
+func (c *lateCluster) crash(t *testing.T) Container {
+	t.Helper()
+	w, err := c.sources(nil).Lookup(t.Context(), cgroup.ID{PodUID: uid1, ContainerID: ctr1}, time.Now())
+	must(t, err)
+	return w
+}
+
+func checkLabel(t *testing.T, what string, w Container, want string, unconfirmed bool) {
+	t.Helper()
+	if got := w.NamespaceLabels[admission.KeyCapture]; got != want || w.Unconfirmed != unconfirmed {
+		t.Errorf("%s: capture=%q with Unconfirmed=%t, want %q with %t", what, got, w.Unconfirmed, want, unconfirmed)
+	}
+}
+
+func TestRunningPodsGetTheNewestLabelsOfTheirNamespace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLateCluster(t)
+		c.label(t, "disabled")
+		checkLabel(t, "crash directly after the label", c.crash(t), "disabled", false)
+		checkLabel(t, "request for a snapshot", c.PodsWithAnnotation(AnnotationPrefix + "snapshot")[0], "disabled", true)
+		c.down.Store(true)
+		time.Sleep(time.Second)
+		checkLabel(t, "crash during an outage", c.crash(t), "disabled", true)
+
+		c.down.Store(false)
+		c.label(t, "enabled")
+		time.Sleep(refreshInterval)
+		c.down.Store(true)
+		checkLabel(t, "first crash after the end of the opt-out", c.crash(t), "enabled", true)
+	})
+}
+
+func TestSlowAnswerConfirmsTheLabelsAfterTheDecision(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLateCluster(t)
+		c.label(t, "disabled")
+		c.delay.Store(int64(5 * time.Second))
+		c.ClearActions()
+		crash := time.Now()
+		w := c.crash(t)
+		if !w.Unconfirmed || time.Since(crash) > confirmTimeout {
+			t.Errorf("Lookup = %+v after %v, want Unconfirmed within %v", w, time.Since(crash), confirmTimeout)
+		}
+		w, err := c.Confirm(t.Context(), w, crash)
+		must(t, err)
+		checkLabel(t, "Confirm", w, "disabled", false)
+		if n := len(c.Actions()); n != 1 {
+			t.Errorf("%d requests, want one for Lookup and Confirm together", n)
+		}
+	})
+}
+
+func TestAnnotationsThatTheWatchHasMissedApplyAfterAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLateCluster(t)
+		c.down.Store(true)
+		crash := time.Now().Truncate(time.Second)
+		w := c.crash(t)
+		if _, err := c.Confirm(t.Context(), w, crash); !errors.Is(err, ErrUnavailable) {
+			t.Errorf("Confirm during the outage = %v, want ErrUnavailable", err)
+		}
+		c.PrependReactor("get", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
+			p := livePod(uid1, ctr1)
+			p.Annotations = map[string]string{admission.KeyCapture: "disabled"}
+			return true, p, nil
+		})
+		c.down.Store(false)
+		time.Sleep(outageInterval)
+		if w, err := c.Confirm(t.Context(), w, crash); err != nil || !admission.OptsOut(w.Annotations) {
+			t.Errorf("Confirm = %+v, %v; want the annotation capture=disabled", w, err)
+		}
+	})
+}
