@@ -21,6 +21,9 @@ const (
 // maxNames limits the names in an annotation.
 const maxNames = 64
 
+// MaxListBytes limits the length of an annotation. It fits maxNames long names with indentation.
+const MaxListBytes = 16 << 10
+
 // validName matches at most 200 printable characters without spaces.
 var validName = regexp.MustCompile(`^[!-~]{1,200}$`)
 
@@ -43,6 +46,10 @@ func (p *Pod) names(key string, invalid *invalidSettings) []string {
 
 // parseNames returns the names in an annotation, or none if it is invalid.
 func parseNames(annotations map[string]string, where, key string, invalid *invalidSettings) (names []string) {
+	if len(annotations[key]) > MaxListBytes {
+		invalid.add(where, key, "must have at most %d bytes; ignoring the list", MaxListBytes)
+		return nil
+	}
 	for name := range strings.FieldsFuncSeq(annotations[key], func(r rune) bool { return r == ',' || r == '\n' }) {
 		name = strings.TrimSpace(name)
 		switch {
