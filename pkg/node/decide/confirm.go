@@ -51,7 +51,9 @@ func (h *Handler) confirm(ctx context.Context, j *job) error {
 			return h.dropExcess(ctx, j, err)
 		}
 	}
-	if h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) || j.isFinal() {
+	pod := j.pod.AdmissionPod()
+	h.opts.Reporter.InvalidSettings(ctx, j.pod, h.opts.Admitter.Unreported(pod))
+	if h.opts.Admitter.CaptureEnabled(pod) || j.isFinal() {
 		return nil
 	}
 	if j.Outcome == nil {

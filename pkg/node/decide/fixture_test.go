@@ -52,6 +52,7 @@ type fixture struct {
 	recorded []string
 	reports  []*publish.Crash
 	offered  []upload.Dump
+	invalid  []admission.InvalidSetting
 	lost     int
 }
 
@@ -118,6 +119,13 @@ func (f *fixture) CaptureEnded(_ context.Context, c *publish.Crash, _ admission.
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.reports = append(f.reports, c)
+}
+
+// InvalidSettings implements Reporter.
+func (f *fixture) InvalidSettings(_ context.Context, _ identity.Container, settings []admission.InvalidSetting) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.invalid = append(f.invalid, settings...)
 }
 
 // CaptureFailed implements Reporter.

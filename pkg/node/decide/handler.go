@@ -42,6 +42,8 @@ type Reporter interface {
 	// Decided reports a decision, with the capture mode (pipe or socket) and the time that the
 	// decision took.
 	Decided(ctx context.Context, mode string, c identity.Container, d *admission.Decision, took time.Duration)
+	// InvalidSettings reports those that no decision has reported.
+	InvalidSettings(ctx context.Context, c identity.Container, settings []admission.InvalidSetting)
 	// CaptureEnded is called once for each crash, when its pod is identified or cannot be
 	// identified. It is called again if the program was killed meanwhile. counts are the counts of
 	// the workload.

@@ -125,6 +125,7 @@ func (r *SnapshotRequests) begin(ctx context.Context, pod identity.Container, va
 	if err != nil {
 		return false, err
 	}
+	r.Reporter.InvalidSettings(ctx, pod, r.Admitter.Unreported(pod.AdmissionPod()))
 	exact, err := r.exact(pod, request)
 	if err != nil {
 		return false, err

@@ -65,5 +65,6 @@ func parseNames(annotations map[string]string, where, key string, invalid *inval
 			names = append(names, name)
 		}
 	}
+	checkNames(names, where, key, invalid)
 	return names
 }

@@ -26,3 +26,17 @@ var NoLimits = Limits{math.MaxInt64, math.MaxInt64}
 
 // Limits returns the limits that a pod and its namespace set, regardless of those of the node.
 func (a *Admitter) Limits(p Pod) Limits { return a.config.settingsFor(&p).own }
+
+// Unreported returns the invalid settings of a pod and its namespace that were not reported
+// recently, and marks them as reported.
+func (a *Admitter) Unreported(p Pod) (list []InvalidSetting) {
+	invalid := a.config.settingsFor(&p).invalid
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, s := range invalid {
+		if s.First = a.firstTime(&p, &s); s.First {
+			list = append(list, s)
+		}
+	}
+	return list
+}

@@ -83,12 +83,9 @@ func (c *Config) settingsFor(p *Pod) settings {
 	if value := parseSwitch(p.NamespaceLabels, OnNamespace, KeyStoreModules, "", &s.invalid); value != "" {
 		s.storeModules = value == Enabled
 	}
-	for _, key := range []string{KeyHelpers, KeyOwnLibraries} {
-		p.names(key, &s.invalid)
-		if _, ok := p.NamespaceLabels[key]; ok {
-			s.invalid.add(OnNamespace, key, "must be an annotation; ignoring the label")
-		}
-	}
+	p.names(KeyHelpers, &s.invalid)
+	p.names(KeyOwnLibraries, &s.invalid)
+	p.checkNearMisses(&s.invalid)
 	namespace := parseLimits(p.NamespaceLabels, OnNamespace, &s.invalid)
 	pod := parseLimits(p.Annotations, OnPod, &s.invalid)
 	s.own = Limits{c.limit(namespace.maxSize, pod.maxSize), c.limit(namespace.maxPerHour, pod.maxPerHour)}

@@ -64,7 +64,7 @@ var eventKinds = map[EventReason]eventKind{
 	Crashed:             {"Record", 2, 15 * time.Minute},
 	CopyFailed:          {"Copy", 1, 15 * time.Minute},
 	SnapshotFailed:      {"Snapshot", 10, time.Minute},
-	InvalidSetting:      {"Configure", 2, time.Hour},
+	InvalidSetting:      {"Configure", 5, time.Hour},
 	HostSettingsChanged: {"Configure", 2, 15 * time.Minute},
 	HostSettingsRefused: {"Configure", 1, time.Hour},
 	SpoolFull:           {"Capture", 1, 15 * time.Minute},

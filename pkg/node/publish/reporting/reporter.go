@@ -62,7 +62,7 @@ func New(recorder events.EventRecorder, node string) *Reporter {
 // decide.Reporter.
 func (r *Reporter) Decided(ctx context.Context, mode string, c identity.Container, d *admission.Decision, took time.Duration) {
 	decisionSeconds.WithLabelValues().Observe(took.Seconds())
-	r.invalidSettings(ctx, c, d.Invalid)
+	r.InvalidSettings(ctx, c, d.Invalid)
 	if d.Action == capture.Forward {
 		r.Forwarded(ctx, mode, ForwardedOptedOut)
 	}

@@ -6,6 +6,7 @@ package reporting
 import (
 	"context"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/node/pod/admission"
@@ -20,24 +21,33 @@ func (r *Reporter) SnapshotFailed(ctx context.Context, c identity.Container, val
 	if pod == nil {
 		return
 	}
-	request := *pod
-	request.FieldPath = safetext.Line(value, 256)
 	problem = safetext.Line(problem, 700)
-	r.emit(pod, &request, SnapshotFailed, note("No snapshot of a running process was taken: "+problem))
+	r.emit(pod, settingReference(c, value), SnapshotFailed, note("No snapshot of a running process was taken: "+problem))
 	klog.FromContext(ctx).Info("[coredump] Failed to take a snapshot",
 		"namespace", safetext.Line(c.Namespace, 63), "pod", safetext.Line(c.Pod, 253), "reason", problem)
 }
 
-// invalidSettings counts the invalid settings of a pod and its namespace. It creates an Event for
+// InvalidSettings counts the invalid settings of a pod and its namespace. It creates an Event for
 // each of them only once.
-func (r *Reporter) invalidSettings(ctx context.Context, c identity.Container, settings []admission.InvalidSetting) {
+func (r *Reporter) InvalidSettings(ctx context.Context, c identity.Container, settings []admission.InvalidSetting) {
 	for _, s := range settings {
 		invalidTotal.WithLabelValues(s.Where).Inc()
 		if !s.First {
 			continue
 		}
-		r.emit(podReference(c), nil, InvalidSetting, invalidSettingNote(&s))
+		r.emit(podReference(c), settingReference(c, s.Where+" "+s.Key), InvalidSetting, invalidSettingNote(&s))
 		klog.FromContext(ctx).Info("[coredump] Found invalid label or annotation",
 			"namespace", safetext.Line(c.Namespace, 63), "pod", safetext.Line(c.Pod, 253), "where", s.Where, "key", s.Key, "err", s.Problem)
 	}
+}
+
+// settingReference returns the related object for an Event about a setting of a pod, or nil if the
+// pod is unknown. Without it, client-go would join the Events of different settings to a series,
+// and keep only the first text.
+func settingReference(c identity.Container, setting string) *corev1.ObjectReference {
+	ref := podReference(c)
+	if ref != nil {
+		ref.FieldPath = safetext.Line(setting, 256)
+	}
+	return ref
 }

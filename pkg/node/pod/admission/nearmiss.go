@@ -1,0 +1,49 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package admission
+
+import (
+	"regexp"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump"
+)
+
+var (
+	// unlikelyName matches a call, and the punctuation of other kinds of lists. Parentheses and
+	// brackets inside a name are common, as in main.(*Cart).Add.
+	unlikelyName = regexp.MustCompile(`[;"]|^['[]|\)$`)
+	// likeUnready matches the words of a request for a snapshot that probably mean ",unready".
+	likeUnready = regexp.MustCompile(`(?i)(un|not)[-_]?ready`)
+)
+
+// checkNames reports the first name of a valid list that probably matches nothing.
+func checkNames(names []string, where, key string, invalid *invalidSettings) {
+	for _, name := range names {
+		if unlikelyName.MatchString(strings.TrimSuffix(name, "operator()")) {
+			invalid.add(where, key, "%s probably matches nothing: write names such as check_* with commas between them, "+
+				"without parentheses, brackets or quotes", quote(name))
+			return
+		}
+	}
+}
+
+// checkNearMisses reports settings in the wrong place, and valid ones with a surprising effect.
+func (p *Pod) checkNearMisses(invalid *invalidSettings) {
+	for _, key := range []string{KeyHelpers, KeyOwnLibraries} {
+		if _, ok := p.NamespaceLabels[key]; ok {
+			invalid.add(OnNamespace, key, "must be an annotation; ignoring the label")
+		}
+	}
+	for _, key := range []string{KeyCapture, KeyMaxSize, KeyMaxPerHour, KeyStoreModules} {
+		if value, ok := p.NamespaceAnnotations[key]; ok && value != p.NamespaceLabels[key] {
+			invalid.add(OnNamespace, key, "must be a label; ignoring the annotation")
+		}
+	}
+	value := p.Annotations[coredump.SnapshotAnnotation]
+	if r, err := coredump.ParseSnapshotRequest(value); err == nil && !r.WhenUnready && likeUnready.MatchString(r.Word) {
+		invalid.add(OnPod, coredump.SnapshotAnnotation, "%s takes a snapshot at once: to wait until the container stops being ready, "+
+			`write "%s,unready"`, quote(value), r.Container)
+	}
+}

@@ -1,0 +1,46 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package admission
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"example.io/coredump/pkg/apis/coredump"
+)
+
+func TestNearMissesAreReported(t *testing.T) {
+	for key, values := range map[string]map[string]string{
+		KeyHelpers: {
+			"f()": "without parentheses", "a;b": "with commas", `["a", "b"]`: "brackets or quotes", "[a, b]": "brackets",
+			"main.(*Cart).Add, Check::operator(), main.Map[...], <module>": "",
+		},
+		coredump.SnapshotAnnotation: {
+			"app,Unready": `write "app,unready"`, "app,when-unready": `write "app,unready"`, "app,2,unready": `write "app,unready"`,
+			"app,unready": "", "app,unready,unready-2": "", "app,2": "", "unready": "",
+		},
+	} {
+		for value, want := range values {
+			got := New(Config{}).Unreported(Pod{Annotations: map[string]string{key: value}})
+			if (len(got) == 0) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
+				t.Errorf("%s=%s has the problems %v, want %q", key, value, got, want)
+			}
+		}
+	}
+}
+
+func TestListWithANearMissStillApplies(t *testing.T) {
+	p := Pod{Annotations: map[string]string{KeyHelpers: "f(), check"}}
+	if names := p.Names(KeyHelpers); names == nil || !names.MatchString("check") {
+		t.Errorf("Names = %v, want that it matches check", names)
+	}
+}
+
+func TestOptOutInAnAnnotationOfANamespaceIsReported(t *testing.T) {
+	got := New(Config{}).Unreported(Pod{NamespaceAnnotations: map[string]string{KeyCapture: Disabled}})
+	if !strings.Contains(fmt.Sprint(got), "must be a label") {
+		t.Errorf("the problems are %v, want that it must be a label", got)
+	}
+}
