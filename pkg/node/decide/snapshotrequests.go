@@ -4,10 +4,10 @@
 package decide
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"strings"
+	"maps"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -27,9 +27,6 @@ const (
 	snapshotInterval = time.Second
 	// snapshotPause is the minimum time between snapshots of a pod, because each has a record.
 	snapshotPause = 10 * time.Second
-	// beginTimeout is the time after which a snapshot fails if corepipe does not take it. After an
-	// update, the node handler needs some seconds to install corepipe.
-	beginTimeout = 30 * time.Second
 )
 
 // ErrFileMode is the error of SnapshotRequests.Take that is not retried.
@@ -52,27 +49,36 @@ type SnapshotRequests struct {
 
 	// tried contains the time of the first attempt to begin the current request of a pod.
 	tried map[string]time.Time
+	// began contains the pods with a snapshot within snapshotPause. Unlike their state in the
+	// spool, it remains if the annotation is removed.
+	began map[string]time.Time
 }
 
 // Run handles the requests until ctx ends.
 func (r *SnapshotRequests) Run(ctx context.Context) {
 	r.tried = map[string]time.Time{}
-	wait.UntilWithContext(ctx, func(ctx context.Context) {
-		if !r.Pods.HasSynced() {
-			return
+	r.began = map[string]time.Time{}
+	wait.UntilWithContext(ctx, r.handleAll, snapshotInterval)
+}
+
+// handleAll handles the requests of all pods, and forgets those that were withdrawn.
+func (r *SnapshotRequests) handleAll(ctx context.Context) {
+	if !r.Pods.HasSynced() {
+		return
+	}
+	maps.DeleteFunc(r.began, func(_ string, t time.Time) bool { return time.Since(t) >= snapshotPause })
+	requested := map[string]bool{}
+	for _, pod := range r.Pods.PodsWithAnnotation(coredump.SnapshotAnnotation) {
+		requested[pod.PodUID] = true
+		if err := r.handle(ctx, pod); err != nil && ctx.Err() == nil {
+			klog.FromContext(ctx).Error(err, "Failed to handle the request for a snapshot; will retry", "namespace", pod.Namespace, "pod", pod.Pod)
 		}
-		requested := map[string]bool{}
-		for _, pod := range r.Pods.PodsWithAnnotation(coredump.SnapshotAnnotation) {
-			requested[pod.PodUID] = true
-			if err := r.handle(ctx, pod); err != nil && ctx.Err() == nil {
-				klog.FromContext(ctx).Error(err, "Failed to handle the request for a snapshot; will retry", "namespace", pod.Namespace, "pod", pod.Pod)
-			}
-		}
-		// Without the state, the same request can be made again.
-		if err := snapshotrequest.Prune(r.Spool, func(uid string) bool { return requested[uid] }); err != nil {
-			klog.FromContext(ctx).V(2).Info("Failed to remove the states of earlier snapshots", "err", err)
-		}
-	}, snapshotInterval)
+	}
+	maps.DeleteFunc(r.tried, func(uid string, _ time.Time) bool { return !requested[uid] })
+	// Without the state, the same request can be made again.
+	if err := snapshotrequest.Prune(r.Spool, func(uid string) bool { return requested[uid] }); err != nil {
+		klog.FromContext(ctx).V(2).Info("Failed to remove the states of earlier snapshots", "err", err)
+	}
 }
 
 // handle begins the snapshot that a pod requests, or reports how it has ended.
@@ -84,12 +90,15 @@ func (r *SnapshotRequests) handle(ctx context.Context, pod identity.Container) e
 	}
 	request, _ := coredump.ParseSnapshotRequest(value) // begin returns the error
 	container, _ := r.Pods.ContainerState(pod.PodUID, request.Container)
-	again := r.EachRun && isStanding(value) && container.StoppedBeingReady && container.ID != state.ContainerID
+	nextRun := r.EachRun && container.ID != state.ContainerID
+	refused := state.Value == value && state.Problem == errOptedOut.Error() // the opt-out can end
+	open := nextRun || refused
+	again := open && isStanding(value) && container.StoppedBeingReady
 	if state.Value == value && state.Reported && !again {
 		return nil
 	}
 	if state.Value != value || state.Reported {
-		if time.Since(state.Began).Abs() < snapshotPause {
+		if time.Since(cmp.Or(state.Began, r.began[pod.PodUID])).Abs() < snapshotPause {
 			return nil
 		}
 		began, err := r.begin(ctx, pod, value)
@@ -97,6 +106,7 @@ func (r *SnapshotRequests) handle(ctx context.Context, pod identity.Container) e
 			return err
 		}
 		state = snapshotrequest.State{Value: value, ContainerID: container.ID, Began: time.Now(), Ended: true, Problem: err.Error()}
+		state.Reported = refused && errors.Is(err, errOptedOut)
 	}
 	if !state.Ended {
 		if time.Since(state.Began).Abs() < r.Timeout {
@@ -117,70 +127,4 @@ func (r *SnapshotRequests) handle(ctx context.Context, pod identity.Container) e
 func isStanding(value string) bool {
 	request, err := coredump.ParseSnapshotRequest(value)
 	return err == nil && request.WhenUnready && request.Word == ""
-}
-
-// begin begins the snapshot, unless it must wait. It returns an error if there will be none.
-func (r *SnapshotRequests) begin(ctx context.Context, pod identity.Container, value string) (began bool, err error) {
-	request, err := coredump.ParseSnapshotRequest(value)
-	if err != nil {
-		return false, err
-	}
-	r.Reporter.InvalidSettings(ctx, pod, r.Admitter.Unreported(pod.AdmissionPod()))
-	exact, err := r.exact(pod, request)
-	if err != nil {
-		return false, err
-	}
-	container, exists := r.Pods.ContainerState(pod.PodUID, request.Container)
-	switch {
-	case !exists:
-		return false, fmt.Errorf("the pod has no container %s", request.Container)
-	case !r.Admitter.CaptureEnabled(pod.AdmissionPod()):
-		return false, errors.New(spool.ReasonOptedOut.Text())
-	case request.WhenUnready && container.Unprobed && r.EachRun:
-		return false, fmt.Errorf(`container %s has no readiness probe, which ",unready" needs; `+
-			"add one that fails before the liveness probe", request.Container)
-	case request.WhenUnready && !container.StoppedBeingReady:
-		return false, nil
-	case container.ID == "":
-		return false, fmt.Errorf("container %s is not running", request.Container)
-	}
-	err = r.Take(ctx, &capture.Snapshot{PodUID: pod.PodUID, Value: value, ContainerID: container.ID, Exact: exact})
-	if err == nil {
-		state, loadErr := snapshotrequest.Load(r.Spool, pod.PodUID)
-		if loadErr == nil && state.Value == value && !state.Reported {
-			return true, nil
-		}
-		err = errors.New("the node did not begin it: too many snapshots are taken at the same time, or corepipe is being updated")
-	}
-	if errors.Is(err, ErrFileMode) {
-		return false, err
-	}
-	if r.tried[pod.PodUID].IsZero() {
-		r.tried[pod.PodUID] = time.Now()
-	}
-	if time.Since(r.tried[pod.PodUID]) < beginTimeout || ctx.Err() != nil {
-		return false, nil // try again
-	}
-	delete(r.tried, pod.PodUID)
-	return false, err
-}
-
-// exact reports whether a request is for an exact core. The annotation of an earlier request has no
-// effect. One that cannot belong to any request of the pod, such as "true", is an error.
-func (r *SnapshotRequests) exact(pod identity.Container, request coredump.SnapshotRequest) (bool, error) {
-	value, annotated := pod.Annotations[coredump.SnapshotExactAnnotation]
-	if !annotated {
-		return false, nil
-	}
-	container, _, _ := strings.Cut(value, ",")
-	if _, exists := r.Pods.ContainerState(pod.PodUID, container); !exists && container != request.Container {
-		return false, fmt.Errorf("the value %.80q of %s is invalid: it must be that of %s; set both to a new value",
-			value, coredump.SnapshotExactAnnotation, coredump.SnapshotAnnotation)
-	}
-	exact := value == pod.Annotations[coredump.SnapshotAnnotation]
-	if exact && request.WhenUnready {
-		return false, fmt.Errorf(`%s is not allowed with ",unready", because the liveness probe could fail during the pause; `+
-			"set %s to a new value", coredump.SnapshotExactAnnotation, coredump.SnapshotAnnotation)
-	}
-	return exact, nil
 }

@@ -73,6 +73,7 @@ func newSnapshotFixture(t *testing.T) *snapshotFixture {
 // restart forgets everything that is not in the spool.
 func (f *snapshotFixture) restart() {
 	f.requests.tried = map[string]time.Time{}
+	f.requests.began = map[string]time.Time{}
 }
 
 // handle handles the annotation twice, as after an interval.

@@ -20,6 +20,7 @@ import (
 	"k8s.io/klog/v2"
 	"k8s.io/utils/lru"
 
+	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/pod/admission"
@@ -108,6 +109,8 @@ func (r *Reporter) suppressed(ctx context.Context, c *publish.Crash, counts admi
 	suppressedTotal.WithLabelValues(namespaceLabel(c), reason).Inc()
 	if c.Outcome.Suppressed != spool.ReasonOptedOut { // no Events for pods that opted out
 		r.emit(podReference(c.Container), nil, Suppressed, suppressed(c, counts))
+	} else if c.Meta.Snapshot { // the opt-out came after its beginning, and a user waits for it
+		r.SnapshotFailed(ctx, c.Container, c.Container.Annotations[coredump.SnapshotAnnotation], c.Outcome.Suppressed.Text())
 	}
 	if !r.allowLine() {
 		return
