@@ -45,7 +45,7 @@ func TestP5_BurstsOfOneTenantCostAnotherNoCore(t *testing.T) {
 	for _, c := range []struct {
 		m       mode
 		workers int
-	}{{socket, 20}, {pipe, 10}, {pipe, 20}} {
+	}{{socket, 100}, {pipe, 10}, {pipe, 20}} {
 		name := fmt.Sprintf("%s-%d", c.m.mode, c.workers)
 		t.Run(name, func(t *testing.T) {
 			f.deploy(t, c.m.with(defaultCaptures))
