@@ -14,7 +14,7 @@ import (
 var (
 	dotNetBegin = newPattern("", `^(?:Unhandled [Ee]xception[.:]|Fatal error\.) `+className)
 	dotNetInner = newPattern(" ---> ", `^ ---> `+className)
-	dotNetCall  = newPattern("   at ", `^   at ([^\s([]+)[^(]*\(.*?\)(?:\+\S+)?(?: in (.+):line (\d+))?$`)
+	dotNetCall  = newPattern("   at ", `^   at ([^\s([]+)(?:[^(]*[^\s(])?\(.*?\)(?:\+\S+)?(?: in (.+):line (\d+))?$`)
 )
 
 type dotNetTrace struct {

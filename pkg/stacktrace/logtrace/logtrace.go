@@ -18,6 +18,7 @@
 //     crashes, so they cannot change later.
 //   - Add a fatal and a handled error to logtrace_test.go. The logs of real programs are in
 //     pkg/node/pod/podcontext/testdata.
+//   - Add a program with secrets and its log to secrets_test.go.
 //   - Add it to the table in docs/exits.md.
 package logtrace
 

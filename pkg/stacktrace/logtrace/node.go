@@ -14,9 +14,9 @@ import (
 // Node.js prints the place of the throw statement, the error as util.inspect does, and its own
 // version; see ReportFatalException in src/node_errors.cc.
 var (
-	nodePlace = newPattern(":", `^(?:file://)?(/[^\s:?=]*|node:[\w/-]+|\[[\w-]+\]|<\w+>):(\d+)$`)
+	nodePlace = newPattern(":", `^((?:file://)?/[^\s:?=]*|node:[\w/-]+|\[[\w-]+\]|<\w+>):(\d+)$`)
 	nodeError = newPattern("", `^(?:Uncaught |\[|<ref \*\d+> )?(?:((?:[A-Z]\w*)?(?:Error|Exception))(?: \[\w+\])?|([A-Z]\w*) \[\w*Error\])(?:: |:?$)`)
-	nodeCall  = newPattern("    at ", `^( +)at (?:async )?(?:(?:new )?([^\s(]+)(?: \[as \S+\])? \()?(?:file://)?([^\s()]+):(\d+):\d+\)?(?: \{|,)?$`)
+	nodeCall  = newPattern("    at ", `^( +)at (?:async )?(?:(?:new )?([^\s(]+)(?: \[as \S+\])? \()?([^\s()]+):(\d+):\d+\)?(?: \{|,)?$`)
 )
 
 type nodeTrace struct {
@@ -33,12 +33,19 @@ type nodeTrace struct {
 
 func beginNode(line string) parser {
 	if m := nodePlace.find(line); m != nil {
-		return &nodeTrace{thrown: stack{frame("", m[1], m[2])}, indent: "    "}
+		return &nodeTrace{thrown: stack{nodeFrame("", m[1], m[2])}, indent: "    "}
 	}
 	if err := nodeErrorOf(line); err != "" {
 		return &nodeTrace{err: err, indent: "    "}
 	}
 	return nil
+}
+
+// nodeFrame is like frame, for a script that can have the URL of a file as its name.
+func nodeFrame(function, script, line string) stacktrace.Frame {
+	f := frame(function, script, line)
+	f.File = strings.TrimPrefix(f.File, "file://")
+	return f
 }
 
 func nodeErrorOf(line string) string {
@@ -59,7 +66,7 @@ func (n *nodeTrace) read(line string) bool {
 			*n = nodeTrace{err: n.cause, indent: m[1]}
 		}
 		if m[1] == n.indent {
-			n.frames.add(frame(cmp.Or(m[2], "<anonymous>"), m[3], m[4]))
+			n.frames.add(nodeFrame(cmp.Or(m[2], "<anonymous>"), m[3], m[4]))
 		}
 		return true
 	}

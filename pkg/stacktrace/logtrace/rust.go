@@ -7,16 +7,18 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"example.io/coredump/pkg/stacktrace"
 )
 
 // The format is that of default_hook in library/std/src/panicking.rs. Before Rust 1.73, the message
-// precedes the place. The calls follow only with RUST_BACKTRACE.
+// precedes the place. The calls follow only with RUST_BACKTRACE. Their numbers fill four columns;
+// see print.rs of the crate backtrace.
 var (
 	rustBegin = newPattern(" panicked at ", `^thread '(.*?)'(?: \(\d+\))? panicked at (?:'.*', )?(\S+\.rs):(\d+):\d+:?$`)
-	rustCall  = newPattern(": ", `^ +(\d+): +(?:0x[\da-f]+ - )?([\w<{&].*?)(?:::h[\da-f]{16})?$`)
-	rustPlace = newPattern(" at ", `^ +at (\S+?):(\d+)(?::\d+)?$`)
+	rustCall  = newPattern(": ", `^( [ \d]{2}\d): +(0x[\da-f]+ - )?([A-Za-z_<{].*?)(?:::h[\da-f]{16})?$`)
+	rustPlace = newPattern(" at ", `^ {13,}at (\S+?):(\d+)(?::\d+)?$`)
 	// rustCrate matches the hash after the name of a crate, which differs between builds.
 	rustCrate = regexp.MustCompile(`\[[\da-f]{8,16}\]`)
 )
@@ -30,6 +32,8 @@ type rustTrace struct {
 	fatal, done bool
 	// next is the lowest number that the next call can have.
 	next int
+	// full is true if the calls have addresses, and needsPlace if the last one has no file yet.
+	full, needsPlace bool
 }
 
 func beginRust(line string) parser {
@@ -64,26 +68,58 @@ func (r *rustTrace) read(line string) bool {
 	return true
 }
 
+// readCall reads a line of a backtrace. The program continues during and after it, so the log can
+// have any other lines. Only the short format has a line that marks its end.
 func (r *rustTrace) readCall(line string) bool {
-	if m := rustCall.find(line); m != nil {
-		number, _ := strconv.Atoi(m[1])
-		if number < r.next { // another list, such as the messages of an error of the crate anyhow
-			r.backtrace = false
-			return false
-		}
-		r.next = number + 1
-		if r.frames[0].Function == "" { // the calls replace the place of the panic
-			r.frames = nil
-		}
-		r.frames.add(frame(rustCrate.ReplaceAllString(m[2], ""), "", ""))
-		return true
-	}
-	m := rustPlace.find(line)
-	if m != nil {
+	if m := rustPlace.find(line); m != nil && r.needsPlace {
 		last := &r.frames[len(r.frames)-1]
 		*last = frame(last.Function, m[1], m[2])
+		r.needsPlace = false
+		return true
 	}
-	return m != nil
+	m := rustCall.find(line)
+	if m == nil {
+		r.done = strings.HasPrefix(line, "note: Some details are omitted")
+		return false
+	}
+	number, _ := strconv.Atoi(strings.TrimSpace(m[1]))
+	if number < r.next { // another list, such as the messages of an error of the crate anyhow
+		r.done = true
+		return false
+	}
+	r.needsPlace = false
+	hasAddress := m[2] != ""
+	function := rustCrate.ReplaceAllString(m[3], "")
+	otherFormat := r.next > 0 && hasAddress != r.full
+	if otherFormat || !isRustSymbol(function) {
+		return false
+	}
+	r.next = number + 1
+	r.full = hasAddress
+	r.needsPlace = true
+	if r.frames[0].Function == "" { // the calls replace the place of the panic
+		r.frames = nil
+	}
+	r.frames.add(frame(function, "", ""))
+	return true
+}
+
+// isRustSymbol reports whether a text can be the name of a function. Rust writes a name in pieces,
+// so a line of another thread can replace its end. Only the types in angle brackets can contain
+// spaces and most punctuation.
+func isRustSymbol(text string) bool {
+	depth := 0
+	for _, c := range strings.ReplaceAll(text, "->", " ") {
+		switch {
+		case c == '<':
+			depth++
+		case c == '>' && depth > 0:
+			depth--
+		case depth == 0 && !unicode.In(c, unicode.Letter, unicode.Digit) && !strings.ContainsRune("_:{}#.$", c):
+			return false
+		}
+	}
+	return depth == 0
 }
 
 func (r *rustTrace) result() (Trace, bool) {

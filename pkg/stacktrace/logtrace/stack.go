@@ -45,7 +45,7 @@ func (s stack) reversed() (r stack) {
 // frame returns the frame for the parts of a line.
 func frame(function, file, line string) stacktrace.Frame {
 	number, _ := strconv.Atoi(line) // 0 means unknown
-	return stacktrace.Frame{Function: function, File: file, Line: number}
+	return stacktrace.Frame{Function: function, File: stacktrace.SourceName(file), Line: number}
 }
 
 // pattern is a regular expression with a text that all its matches contain. Most lines lack that

@@ -53,7 +53,7 @@ func (v *vm) method(address uint64) method {
 	}
 	m := method{
 		name: strings.ReplaceAll(class, "/", ".") + "." + name,
-		file: v.constant(pool, v.Uint16(pool+v.offsets["ConstantPool._source_file_name_index"])),
+		file: stacktrace.SourceName(v.constant(pool, v.Uint16(pool+v.offsets["ConstantPool._source_file_name_index"]))),
 	}
 	if v.Uint16(static+v.offsets["ConstMethod._flags._flags"])&hasLines != 0 {
 		// The table follows the bytecodes; see the picture in oops/constMethod.hpp.

@@ -3,7 +3,11 @@
 
 package javascript
 
-import "net/url"
+import (
+	"net/url"
+
+	"example.io/coredump/pkg/stacktrace"
+)
 
 // Offsets of the fields of a Script; see src/objects/script.tq.
 const (
@@ -14,7 +18,7 @@ const (
 
 // file returns the path of a script, or its name if it is not a file, for example node:fs.
 func (v *engine) file(script uint64) string {
-	name := v.text(v.field(script, scriptName))
+	name := stacktrace.SourceName(v.text(v.field(script, scriptName)))
 	if u, err := url.Parse(name); err == nil && u.Scheme == "file" {
 		return u.Path
 	}

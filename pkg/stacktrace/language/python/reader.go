@@ -92,7 +92,7 @@ func (r *reader) frame(at uint64) stacktrace.Frame {
 	code := r.Word(at+r.code) &^ tag
 	return stacktrace.Frame{
 		Function: r.text(r.Word(code + r.function)),
-		File:     r.text(r.Word(code + r.file)),
+		File:     stacktrace.SourceName(r.text(r.Word(code + r.file))),
 		Line:     r.lineOf(at, code),
 		Language: stacktrace.Python,
 	}
