@@ -39,6 +39,7 @@ func RunFaults(t *testing.T, server *Server,
 		{"Put returns ErrCorrupt if data changes in transit", putChecksum},
 		{"a reader fails if the connection breaks", readFails},
 		{"a hanging store returns ErrUnavailable", hanging},
+		{"a missing field of a response causes an error or changes nothing", missingFields},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			open := create(t)

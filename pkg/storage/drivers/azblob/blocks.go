@@ -88,6 +88,9 @@ func (s *store) removeBlocks(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	if unquote(out.ETag) == "" { // a deletion without a condition could remove the blob of another upload
+		return httpstore.Missing("ETag")
+	}
 	_, err = s.container.NewBlobClient(name).Delete(ctx, &blob.DeleteOptions{AccessConditions: ifMatch(unquote(out.ETag))})
 	switch {
 	case changed(err) == storage.ErrChanged, kindOf(err) == storage.ErrNotFound:

@@ -38,13 +38,21 @@ func (s *store) blobs(ctx context.Context, prefix string, include container.List
 	return func(yield func(storage.Object, error) bool) {
 		pager := s.container.NewListBlobsFlatPager(&container.ListBlobsFlatOptions{Prefix: &prefix, Include: include, MaxResults: s.opts.PageSize})
 		for page, err := range pages(ctx, pager) {
+			if err == nil && page.Segment == nil {
+				err = httpstore.Missing("list of blobs")
+			}
 			if err != nil {
 				yield(storage.Object{}, err)
 				return
 			}
 			for _, item := range page.Segment.BlobItems {
-				if !yield(storage.Object{Key: deref(item.Name), Size: deref(item.Properties.ContentLength),
-					ETag: unquote(item.Properties.ETag), LastModified: deref(item.Properties.LastModified).UTC()}, nil) {
+				p := deref(item.Properties)
+				obj := storage.Object{Key: deref(item.Name), Size: deref(p.ContentLength), ETag: unquote(p.ETag),
+					LastModified: deref(p.LastModified).UTC()}
+				if !include.UncommittedBlobs || obj.Key == "" { // an uncommitted blob can lack its properties
+					err = httpstore.CheckObject(obj, p.ContentLength != nil)
+				}
+				if !yield(obj, err) || err != nil {
 					return
 				}
 			}
@@ -56,6 +64,9 @@ func (s *store) dirs(ctx context.Context, prefix string) iter.Seq2[storage.Objec
 	return func(yield func(storage.Object, error) bool) {
 		pager := s.container.NewListBlobsHierarchyPager("/", &container.ListBlobsHierarchyOptions{Prefix: &prefix, MaxResults: s.opts.PageSize})
 		for page, err := range pages(ctx, pager) {
+			if err == nil && page.Segment == nil {
+				err = httpstore.Missing("list of blobs")
+			}
 			if err != nil {
 				yield(storage.Object{}, err)
 				return

@@ -11,6 +11,8 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/bloberror"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/service"
+
+	"example.io/coredump/pkg/storage/drivers/httpstore"
 )
 
 const (
@@ -37,7 +39,7 @@ func (b *Bucket) Presign(ctx context.Context, key string, ttl time.Duration) (ur
 }
 
 // delegate returns a URL that is signed with a delegated key.
-func (s *store) delegate(ctx context.Context, values sas.BlobSignatureValues) (string, error) {
+func (s *store) delegate(ctx context.Context, values sas.BlobSignatureValues) (_ string, err error) {
 	start := time.Now().UTC().Add(-clockSkew)
 	if earliest := values.ExpiryTime.Add(-maxDelegation); start.Before(earliest) {
 		start = earliest
@@ -47,6 +49,11 @@ func (s *store) delegate(ctx context.Context, values sas.BlobSignatureValues) (s
 	if err != nil {
 		return "", err
 	}
+	defer func() { // The SDK hides the fields of the key, and panics if one is missing.
+		if recover() != nil {
+			err = httpstore.Missing("complete delegation key")
+		}
+	}()
 	query, err := values.SignWithUserDelegation(delegated)
 	return s.container.NewBlobClient(values.BlobName).URL() + "?" + query.Encode(), err
 }

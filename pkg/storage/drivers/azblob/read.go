@@ -22,8 +22,9 @@ func (s *store) Stat(ctx context.Context, name, etag string) (storage.Object, er
 	if err != nil {
 		return storage.Object{}, changed(err)
 	}
-	return storage.Object{Size: deref(out.ContentLength), ETag: unquote(out.ETag),
-		LastModified: deref(out.LastModified).UTC(), Checksum: checksumOf(out.Metadata)}, nil
+	obj := storage.Object{Key: name, Size: deref(out.ContentLength), ETag: unquote(out.ETag),
+		LastModified: deref(out.LastModified).UTC(), Checksum: checksumOf(out.Metadata)}
+	return obj, httpstore.CheckObject(obj, out.ContentLength != nil)
 }
 
 // Get implements httpstore.Client.

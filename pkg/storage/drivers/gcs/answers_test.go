@@ -86,7 +86,7 @@ func TestInvalidListIsNotEmptyBucket(t *testing.T) {
 
 func TestListRequestsAllPages(t *testing.T) {
 	b := answering(t, func(w http.ResponseWriter, r *http.Request) {
-		names := `"items": [{"name": %q}]`
+		names := `"items": [{"name": %q, "generation": "1", "timeCreated": "2020-02-29T12:00:00Z"}]`
 		if r.URL.Query().Has("delimiter") {
 			names = `"prefixes": ["%s/"]`
 		}

@@ -35,9 +35,9 @@ func (s *store) List(ctx context.Context, prefix, start string, dirs bool) iter.
 				return
 			}
 			for _, item := range page.Items {
-				obj := object(item)
+				obj, err := checkedObject(item)
 				obj.Checksum = ""
-				if !yield(obj, nil) {
+				if !yield(obj, err) || err != nil {
 					return
 				}
 			}
@@ -57,7 +57,7 @@ func (s *store) List(ctx context.Context, prefix, start string, dirs bool) iter.
 // list requests a page of a list.
 func list(ctx context.Context, call *client.ObjectsListCall) (*client.Objects, error) {
 	page, err := call.Context(ctx).Do()
-	if err == nil && page.Kind != "storage#objects" {
+	if isList := page != nil && page.Kind == "storage#objects"; err == nil && !isList {
 		err = fmt.Errorf("%w: the response is not a list of objects", storage.ErrUnavailable)
 	}
 	return page, err

@@ -50,8 +50,11 @@ func (s *store) insert(ctx context.Context, name string, data io.Reader, partSiz
 		s.cancel(ctx, upload)
 		return storage.Object{}, err
 	}
+	if out == nil || out.Generation == 0 { // remove needs it to spare the object of another upload
+		return storage.Object{}, errNoGeneration
+	}
 	if err := sent.confirm(out); err != nil {
-		s.remove(ctx, out)
+		s.remove(ctx, name, out.Generation)
 		return storage.Object{}, err
 	}
 	return object(out), nil
@@ -74,10 +77,10 @@ func readAhead(ctx context.Context, data *httpstore.Upload) (content io.Reader, 
 
 // remove removes a corrupt object, even if ctx has ended. It ignores errors, because Cloud Storage
 // does not create such an object, and emulators do not need more.
-func (s *store) remove(ctx context.Context, out *client.Object) {
+func (s *store) remove(ctx context.Context, name string, generation int64) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.opts.Timeout)
 	defer cancel()
-	_ = s.objects.Delete(s.opts.Bucket, out.Name).Generation(out.Generation).Context(ctx).Do()
+	_ = s.objects.Delete(s.opts.Bucket, name).Generation(generation).Context(ctx).Do()
 }
 
 // measure computes the size and the checksum of data.

@@ -24,7 +24,10 @@ func (s *store) Stat(ctx context.Context, name, etag string) (storage.Object, er
 	if err != nil {
 		return storage.Object{}, err
 	}
-	obj := object(out)
+	obj, err := checkedObject(out)
+	if err != nil {
+		return storage.Object{}, err
+	}
 	if etag != "" && obj.ETag != etag {
 		return storage.Object{}, storage.ErrChanged
 	}
@@ -41,6 +44,21 @@ func object(out *client.Object) storage.Object {
 	}
 	return obj
 }
+
+// checkedObject is like object, but returns an error if a necessary field is missing. out is nil
+// for the JSON value null.
+func checkedObject(out *client.Object) (storage.Object, error) {
+	if out == nil || out.Generation == 0 {
+		return storage.Object{}, errNoGeneration
+	}
+	// The library returns 0 for a missing size, so only the checksum shows that there is content.
+	const emptyCRC32C = "AAAAAA=="
+	hasSize := out.Size > 0 || out.Crc32c == "" || out.Crc32c == emptyCRC32C
+	obj := object(out)
+	return obj, httpstore.CheckObject(obj, hasSize)
+}
+
+var errNoGeneration = httpstore.Missing("generation of an object")
 
 // Get implements httpstore.Client.
 func (s *store) Get(ctx context.Context, name, etag string, r httpstore.Range) (*httpstore.Response, error) {

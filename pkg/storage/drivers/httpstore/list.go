@@ -51,6 +51,9 @@ func (b *Bucket) ListDirs(ctx context.Context, prefix, after string) iter.Seq2[s
 			start = b.Prefix + prefix + after + "0" // "0" follows "/", so this skips all keys below after
 		}
 		for obj, err := range b.Client.List(ctx, b.Prefix+prefix, start, true) {
+			if err == nil && obj.Key == "" {
+				err = Missing("name of a directory")
+			}
 			dir, isDir := strings.CutSuffix(strings.TrimPrefix(obj.Key, b.Prefix+prefix), "/")
 			if err == nil && (!isDir || last != "" && dir+"/" <= last+"/") {
 				continue

@@ -37,6 +37,8 @@ func guarded(t *testing.T, accepted *atomic.Value, code string) *Bucket {
 			_, _ = io.WriteString(w, `<ListBucketResult></ListBucketResult>`)
 		default:
 			w.Header().Set("ETag", `"0"`)
+			w.Header().Set("Content-Length", "0")
+			w.Header().Set("Last-Modified", "Sat, 29 Feb 2020 12:00:00 GMT")
 			w.Header().Set("X-Amz-Checksum-Crc64nvme", r.Header.Get("X-Amz-Checksum-Crc64nvme"))
 		}
 	})

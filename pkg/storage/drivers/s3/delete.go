@@ -67,5 +67,9 @@ func (s *store) deleteBatch(ctx context.Context, names []string) ([]types.Error,
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(out.Errors, func(e types.Error) bool { return aws.ToString(e.Code) == "NoSuchKey" }), nil
+	left := slices.DeleteFunc(out.Errors, func(e types.Error) bool { return aws.ToString(e.Code) == "NoSuchKey" })
+	if slices.ContainsFunc(left, func(e types.Error) bool { return aws.ToString(e.Key) == "" }) {
+		return nil, httpstore.Missing("Key of an object that it did not delete")
+	}
+	return left, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/drivers/httpstore"
 )
 
 // List implements httpstore.Client.
@@ -44,11 +45,10 @@ func (s *store) List(ctx context.Context, prefix, start string, dirs bool) iter.
 				return
 			}
 			for _, o := range out.Contents {
-				name, err := unescaped(o.Key, out.EncodingType)
-				if err == nil && name <= skip {
+				obj, err := listed(o, out.EncodingType)
+				if err == nil && obj.Key <= skip {
 					continue
 				}
-				obj := storage.Object{Key: name, Size: aws.ToInt64(o.Size), ETag: unquote(o.ETag), LastModified: modified(o.LastModified)}
 				if !yield(obj, err) || err != nil {
 					return
 				}
@@ -59,12 +59,31 @@ func (s *store) List(ctx context.Context, prefix, start string, dirs bool) iter.
 					return
 				}
 			}
-			if !aws.ToBool(out.IsTruncated) {
+			if !continues(out.IsTruncated, out.NextContinuationToken) {
 				return
 			}
 			in.ContinuationToken = out.NextContinuationToken
 		}
 	}
+}
+
+// listed returns the description of an object in a list.
+func listed(o types.Object, encoding types.EncodingType) (storage.Object, error) {
+	name, err := unescaped(o.Key, encoding)
+	if err != nil {
+		return storage.Object{}, err
+	}
+	obj := storage.Object{Key: name, Size: aws.ToInt64(o.Size), ETag: unquote(o.ETag), LastModified: modified(o.LastModified)}
+	return obj, httpstore.CheckObject(obj, o.Size != nil)
+}
+
+// continues reports whether a list has another page. Without IsTruncated, the marker of the next
+// page shows that.
+func continues(truncated *bool, next *string) bool {
+	if truncated == nil {
+		return aws.ToString(next) != ""
+	}
+	return *truncated
 }
 
 var errNoNext = fmt.Errorf("%w list: the store returned an incomplete list without a continuation token",
@@ -105,11 +124,14 @@ func (s *store) Uploads(ctx context.Context, prefix string) iter.Seq2[storage.Up
 			for _, u := range out.Uploads {
 				name, err := unescaped(u.Key, out.EncodingType)
 				upload := storage.Upload{Key: name, ID: aws.ToString(u.UploadId), Initiated: aws.ToTime(u.Initiated)}
+				if named := name != "" && upload.ID != ""; err == nil && !named {
+					err = httpstore.Missing("Key or UploadId of an upload")
+				}
 				if !yield(upload, err) || err != nil {
 					return
 				}
 			}
-			if !aws.ToBool(out.IsTruncated) {
+			if !continues(out.IsTruncated, out.NextKeyMarker) {
 				return
 			}
 			next, err := unescaped(out.NextKeyMarker, out.EncodingType)

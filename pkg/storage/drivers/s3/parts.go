@@ -43,6 +43,9 @@ func (s *store) PutParts(ctx context.Context, name string, data *httpstore.Uploa
 		in.ChecksumType = types.ChecksumTypeFullObject
 	}
 	created, err := s.client.CreateMultipartUpload(ctx, in)
+	if err == nil && aws.ToString(created.UploadId) == "" {
+		err = httpstore.Missing("UploadId")
+	}
 	if err != nil {
 		return storage.Object{}, err
 	}
@@ -82,6 +85,9 @@ func (p *parts) sendPart(ctx context.Context, part *types.CompletedPart, data []
 	}
 	*c.field(&in.ChecksumCRC64NVME, &in.ChecksumCRC32C, &in.ChecksumSHA256, &in.ContentMD5) = sum
 	out, err := p.client.UploadPart(ctx, in, unsignedOverTLS(p.opts.Endpoint))
+	if err == nil && out.ETag == nil {
+		err = errNoETag
+	}
 	if err != nil {
 		return fmt.Errorf("part %d: %w", *part.PartNumber, err)
 	}

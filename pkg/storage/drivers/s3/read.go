@@ -28,10 +28,11 @@ func (s *store) Stat(ctx context.Context, name, etag string) (storage.Object, er
 	if err != nil {
 		return storage.Object{}, err
 	}
-	return storage.Object{
-		Size: aws.ToInt64(out.ContentLength), ETag: unquote(out.ETag), LastModified: modified(out.LastModified),
+	obj := storage.Object{
+		Key: name, Size: aws.ToInt64(out.ContentLength), ETag: unquote(out.ETag), LastModified: modified(out.LastModified),
 		Checksum: anyChecksum(out.ChecksumCRC64NVME, out.ChecksumCRC32C, out.ChecksumSHA256),
-	}, nil
+	}
+	return obj, httpstore.CheckObject(obj, out.ContentLength != nil)
 }
 
 // Get implements httpstore.Client. If the whole object is read at once, the SDK verifies the
