@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/google/cel-go/cel"
-	"github.com/google/cel-go/common/types"
-	"github.com/google/cel-go/common/types/ref"
 	"sigs.k8s.io/yaml"
 )
 
@@ -42,11 +40,12 @@ func TestGCSPolicyAllowsOnlyTheRequiredOperations(t *testing.T) {
 	const crash, unidentifiedCrash = "PREFIX/_crashes/ns/uid/1.json", "PREFIX/_unknown/_crashes/node/1.json"
 	const module, description = "PREFIX/_modules/ns/uid/00ff.zst", "PREFIX/_modules/ns/uid/00ff.json"
 	const journal = "PREFIX/_node/changes/NAME"
+	prefixes := []string{"", "PREFIX/", "PREFIX/ns/", "OTHER/"}
 	want := map[string]map[string][]string{ // objects by program and operation; prefixes for List
 		"nodehandler": {"Create": {core, record, unidentified, crash, unidentifiedCrash, module, description, journal},
 			"Delete": {core, unidentified, module, description, journal}, "Get": {record, crash, unidentifiedCrash, state, description}},
-		"apiserver": {"List": {"PREFIX/", "PREFIX/ns/"}, "Get": {core, record, crash, state, module, description, journal}},
-		"gc": {"List": {"PREFIX/", "PREFIX/ns/"}, "Delete": {core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal},
+		"apiserver": {"List": prefixes, "Get": {core, record, crash, state, module, description, journal}},
+		"gc": {"List": prefixes, "Delete": {core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal},
 			"Get": {record, crash, unidentifiedCrash, state, description}, "Create": {state}},
 	}
 	for _, program := range programs {
@@ -54,7 +53,7 @@ func TestGCSPolicyAllowsOnlyTheRequiredOperations(t *testing.T) {
 		for _, operation := range []string{"Create", "Delete", "Get", "List"} {
 			names := []string{core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, foreign}
 			if operation == "List" {
-				names = []string{"", "PREFIX", "PREFIX/", "PREFIX/ns/", "OTHER/"}
+				names = prefixes
 			}
 			for _, name := range names {
 				for _, b := range policy.Bindings {
@@ -71,24 +70,18 @@ func TestGCSPolicyAllowsOnlyTheRequiredOperations(t *testing.T) {
 	}
 }
 
-// holds evaluates a condition for an operation, with the attributes that Cloud Storage provides.
+// holds evaluates a condition for an operation, with the attributes that Cloud Storage provides to
+// role bindings. A binding without a condition always applies.
 func holds(t *testing.T, expression, operation, name string) bool {
 	t.Helper()
+	if expression == "" {
+		return true
+	}
 	resource := "projects/_/buckets/BUCKET/objects/" + name
-	prefix := ""
 	if operation == "List" {
 		resource = "projects/_/buckets/BUCKET"
-		prefix = name
 	}
-	env, err := cel.NewEnv(cel.Variable("resource", cel.MapType(cel.StringType, cel.StringType)),
-		cel.Variable("api", cel.DynType),
-		cel.Function("getAttribute", cel.MemberOverload("getAttribute", []*cel.Type{cel.DynType, cel.StringType, cel.StringType},
-			cel.StringType, cel.FunctionBinding(func(args ...ref.Val) ref.Val {
-				if args[1].Value() == "storage.googleapis.com/objectListPrefix" && operation == "List" {
-					return types.String(prefix)
-				}
-				return args[2]
-			}))))
+	env, err := cel.NewEnv(cel.Variable("resource", cel.MapType(cel.StringType, cel.StringType)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +93,7 @@ func holds(t *testing.T, expression, operation, name string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, _, err := program.Eval(map[string]any{"resource": map[string]string{"name": resource}, "api": ""})
+	result, _, err := program.Eval(map[string]any{"resource": map[string]string{"name": resource}})
 	if err != nil {
 		t.Fatal(err)
 	}

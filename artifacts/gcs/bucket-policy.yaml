@@ -31,11 +31,10 @@ bindings:
     expression: |-
       resource.name.startsWith("projects/_/buckets/BUCKET/objects/PREFIX/") &&
       !resource.name.startsWith("projects/_/buckets/BUCKET/objects/PREFIX/_unknown/")
+# This permission applies to the whole bucket. Google supports a condition on the prefix of a list
+# only in Credential Access Boundaries, not in role bindings.
 - role: projects/PROJECT/roles/coredumpList
   members: [SUBJECT/coredump-apiserver, SUBJECT/coredump-gc]
-  condition:
-    title: List dumps
-    expression: api.getAttribute("storage.googleapis.com/objectListPrefix", "").startsWith("PREFIX/")
 - role: projects/PROJECT/roles/coredumpDelete
   members: [SUBJECT/coredump-gc]
   condition:
