@@ -18,7 +18,9 @@ cluster_group=$5
 here=$(dirname "${BASH_SOURCE[0]}")
 
 az group create --name=coredumps --location="$location"
-az storage account create --name="$account" --resource-group=coredumps --allow-blob-public-access=false
+# The default, Standard_RAGRS, would copy all cores to a second region. In a region without
+# availability zones, use Standard_LRS.
+az storage account create --name="$account" --resource-group=coredumps --sku=Standard_ZRS --allow-blob-public-access=false
 az storage container-rm create --name="$container" --storage-account="$account" --resource-group=coredumps
 issuer=$(az aks show --name="$cluster" --resource-group="$cluster_group" --query=oidcIssuerProfile.issuerUrl --output=tsv)
 subscription=$(az account show --query=id --output=tsv)
