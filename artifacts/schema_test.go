@@ -119,7 +119,7 @@ func compareWithParsers(t *testing.T, examples map[string]quantity) {
 }
 
 // rejectedPath matches the value in an error of the schema, or of a template.
-var rejectedPath = regexp.MustCompile(`at '/([^']+)'|(retention\.[\w.]+)`)
+var rejectedPath = regexp.MustCompile(`at '/([^']+)'|((?:retention|quickStart|\w+\.env)\.[\w.]+)`)
 
 // renderAccepted removes the examples that Helm rejects, and renders the others.
 func renderAccepted(t *testing.T, examples map[string]quantity) objects {

@@ -1,3 +1,4 @@
+{{- include "coredump.checkQuantities" . }}
 {{- /* hostPath volumes require the Pod Security level "privileged". */}}
 {{- $label := "pod-security.kubernetes.io/enforce" }}
 {{- $namespace := lookup "v1" "Namespace" "" .Release.Namespace }}
