@@ -45,7 +45,7 @@ func Programs(ctx context.Context, names ...string) (map[string]string, error) {
 // Debugger returns the files of an image with gdb and the programs that a debug pod of kubectl
 // coredump needs. If gdb has Python, they include the modules that it loads at the start.
 func Debugger(ctx context.Context) (map[string]string, error) {
-	files, err := Programs(ctx, "gdb", "/bin/sh", "cat", "tr", "grep", "sha256sum", "sleep")
+	files, err := Programs(ctx, "gdb", "/bin/sh", "cat", "tr", "grep", "sha256sum", "sleep", "uname", "chmod")
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -23,7 +24,7 @@ import (
 	"example.io/coredump/test/transcript"
 )
 
-// holdCommand keeps the container running with --share=process. The image has no sleep command.
+// holdCommand is a command of the crashed image that keeps its container running.
 const holdCommand = "--hold-command=/crash,-s,100000"
 
 // TestDebuggersOpenDumpsInPods: a user who may download dumps, create pods and exec into them opens
@@ -55,7 +56,8 @@ func TestDebuggersOpenDumpsInPods(t *testing.T) {
 	f.grant(t, ns, "create", "pods/exec")
 	inImage := []string{"debug", "crashed", "-n", ns, "--debugger-image=" + toolImage, "--share=image"}
 	inProcess := []string{"debug", dump.Name, "-n", ns, "--debugger-image=" + toolImage, "--share=process", holdCommand}
-	for _, args := range [][]string{inImage, inProcess} {
+	// The crashed image has no sleep and no libraries.
+	for _, args := range [][]string{inImage, slices.Clone(inProcess[:6])} {
 		t.Run(args[5], func(t *testing.T) {
 			stdout, stderr, code := f.runPlugin(t, user, append(args, "--", "-batch", "-ex", "bt", "-ex", "info threads", "-ex", "quit 42")...)
 			if !strings.Contains(stdout, "crash_here (where=0x0)") || !strings.Contains(stdout, "SIGSEGV") || strings.Count(stdout, "LWP ") < 4 {
@@ -80,8 +82,8 @@ func TestDebuggersOpenDumpsInPods(t *testing.T) {
 	})
 	t.Run("on a terminal", func(t *testing.T) { f.debugOnATerminal(t, ns, user, inProcess) })
 	t.Run("image without the hold command", func(t *testing.T) {
-		_, stderr, code := f.runPlugin(t, user, inProcess[:6]...)
-		if code != 1 || !strings.Contains(stderr, `exec: "sleep": executable file not found`) || !strings.Contains(stderr, "--hold-command") {
+		_, stderr, code := f.runPlugin(t, user, append(inProcess[:6:6], "--hold-command=pause")...)
+		if code != 1 || !strings.Contains(stderr, `exec: "pause": executable file not found`) || !strings.Contains(stderr, "--hold-command") {
 			t.Errorf("exit code %d, want 1 and an error with --hold-command:\n%s", code, stderr)
 		}
 		f.debugPodsAreGone(t, ns)

@@ -17,7 +17,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/hack/images/image"
-	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/required"
 	"example.io/coredump/test/transcript"
 )
@@ -40,9 +39,7 @@ func TestDocumentedSessionsSucceed(t *testing.T) {
 	f := &shared
 	f.deploy(t, pipe)
 	f.loadDebugger(t)
-	files, err := cluster.Programs(t.Context(), "sleep") // debug needs it before Kubernetes 1.35
-	required.NoError(t, err)
-	files["app/server"] = program("crash")
+	files := map[string]string{"app/server": program("crash")}
 	required.NoError(t, f.node.LoadImage(t.Context(), shopImage, image.Image{Files: files}))
 	f.namespace(t, shop)
 	users := f.shopUsers(t)

@@ -83,7 +83,9 @@ pods, and to create pods/exec.
   process  as a second container that sleeps
   auto     image if the cluster supports it, otherwise process
 
-The debugger image must contain the debugger, sh, cat, sleep and sha256sum; for --image-access=process also tr and grep.
+The debugger image must contain the debugger, sh, cat, sleep and sha256sum; for
+--image-access=process also tr and grep. If the crashed image has no sleep, like distroless images,
+"process" adds one to its container. For that, the debugger image also needs uname and chmod.
 
 The access "image" needs Kubernetes 1.35 and a runtime with image volumes, such as containerd 2.1.
 With "process", the user of the pod must be able to read the program of --hold-command, and no
@@ -131,7 +133,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringVar(&o.program, "program", "",
 		"path of the executable in the crashed image, if the dump does not name it")
 	f.StringVar(&o.imageAccess, "image-access", accessAuto, "how the debugger gets the files of the crashed image: from a volume (image), from a second container (process), or from a volume if possible (auto)")
-	f.StringSliceVar(&o.holdCommand, "hold-command", []string{"sleep", "infinity"},
+	f.StringSliceVar(&o.holdCommand, "hold-command", defaultHoldCommand,
 		"with --image-access=process: command that keeps a container with the crashed image running")
 	f.StringSliceVar(&o.pullSecrets, "image-pull-secret", nil,
 		"additional Secrets to pull images; those of the crashed pod are always used while it exists")

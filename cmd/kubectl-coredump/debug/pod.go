@@ -109,8 +109,9 @@ func waitForPod(ctx context.Context, d *download.Downloader, name string, o *opt
 	advice := "The debugger image needs sh and sleep. " +
 		"If the container runtime cannot mount images (containerd before 2.1), use --image-access=process."
 	if o.imageAccess == accessProcess {
-		advice = fmt.Sprintf("The debugger image needs sh and sleep, and the crashed image needs %q. "+
-			"Specify another --hold-command, or use --image-access=image.", strings.Join(o.holdCommand, " "))
+		advice = fmt.Sprintf("The debugger image needs sh, sleep, uname and chmod. "+
+			"If %q cannot run in the crashed image, specify another --hold-command, or use --image-access=image.",
+			strings.Join(o.holdCommand, " "))
 	}
 	limited, cancel := context.WithTimeoutCause(ctx, o.wait, fmt.Errorf("the debug pod is not running after %s", o.wait))
 	defer cancel()
@@ -147,7 +148,15 @@ func podState(pod *corev1.Pod) (running bool, reason string, err error) {
 		}
 	}
 	running = len(pod.Status.ContainerStatuses) == len(pod.Spec.Containers)
-	for _, c := range pod.Status.ContainerStatuses {
+	containers := pod.Status.ContainerStatuses
+	unfinished := func(c corev1.ContainerStatus) bool {
+		return c.State.Terminated == nil || c.State.Terminated.ExitCode != 0
+	}
+	if i := slices.IndexFunc(pod.Status.InitContainerStatuses, unfinished); i >= 0 && pod.Status.Phase != corev1.PodRunning {
+		containers = pod.Status.InitContainerStatuses[i : i+1] // the others only wait for it
+		running = false
+	}
+	for _, c := range containers {
 		switch s := c.State; {
 		case s.Terminated != nil:
 			return false, "", fmt.Errorf("container %s of the debug pod exited with code %d: %s",

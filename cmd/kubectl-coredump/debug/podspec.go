@@ -5,6 +5,7 @@ package debug
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -90,12 +91,16 @@ func newPod(d *v1alpha1.CoreDump, image string, o *options) *corev1.Pod {
 	}
 	if o.imageAccess == accessProcess {
 		pod.Spec.ShareProcessNamespace = new(true)
-		pod.Spec.Containers = append(pod.Spec.Containers, corev1.Container{
+		target := corev1.Container{
 			Name: targetContainer, Image: image, Command: o.holdCommand,
 			Env:             []corev1.EnvVar{{Name: targetEnv, Value: "1"}},
 			SecurityContext: restricted,
 			Resources:       idleResources(o.resources),
-		})
+		}
+		if slices.Equal(o.holdCommand, defaultHoldCommand) {
+			provideSleep(&pod.Spec, &target, o.image)
+		}
+		pod.Spec.Containers = append(pod.Spec.Containers, target)
 		return pod
 	}
 	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "image", VolumeSource: corev1.VolumeSource{
