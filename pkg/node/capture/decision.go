@@ -49,6 +49,8 @@ type Snapshot struct {
 	// PodUID is the UID of the pod in the API, and Value that of its annotation.
 	PodUID string `json:"podUID"`
 	Value  string `json:"value"`
+	// Namespace is that of the pod. It is empty in requests of release 5eb836a2.
+	Namespace string `json:"namespace,omitempty"`
 	// ContainerID has 64 hex digits.
 	ContainerID string `json:"containerID"`
 	// Exact stops the process for as long as an exact core needs.

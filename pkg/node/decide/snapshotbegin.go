@@ -58,7 +58,9 @@ func (r *SnapshotRequests) begin(ctx context.Context, pod identity.Container, va
 	case container.ID == "":
 		return false, fmt.Errorf("container %s is not running", request.Container)
 	}
-	err = r.take(ctx, &capture.Snapshot{PodUID: pod.PodUID, Value: value, ContainerID: container.ID, Exact: exact})
+	err = r.take(ctx, &capture.Snapshot{
+		Namespace: pod.Namespace, PodUID: pod.PodUID, Value: value, ContainerID: container.ID, Exact: exact,
+	})
 	if err == nil || errors.Is(err, ErrFileMode) {
 		return err == nil, err
 	}
@@ -86,11 +88,14 @@ func (r *SnapshotRequests) retry(ctx context.Context, pod identity.Container, er
 
 // take returns nil if the snapshot has begun.
 func (r *SnapshotRequests) take(ctx context.Context, s *capture.Snapshot) error {
+	if err := snapshotrequest.CheckSlot(r.Spool, s); err != nil {
+		return err
+	}
 	if err := r.Take(ctx, s); err != nil {
 		return err
 	}
 	if state, err := snapshotrequest.Load(r.Spool, s.PodUID); err != nil || state.Value != s.Value || state.Reported {
-		return errors.New("the node did not begin it: too many snapshots are taken at the same time, or corepipe is being updated")
+		return errors.New("the node did not begin it: the node is overloaded, or corepipe is being updated")
 	}
 	delete(r.tried, s.PodUID)
 	r.began[s.PodUID] = time.Now()

@@ -95,7 +95,7 @@ func TestSnapshotIsTakenOnceForEachValue(t *testing.T) {
 	f.handle(t, "app")
 	f.restart()
 	f.handle(t, "app")
-	if want := (capture.Snapshot{PodUID: "uid", Value: "app", ContainerID: "3f1c"}); len(f.taken) != 1 || f.taken[0] != want {
+	if want := (capture.Snapshot{Namespace: "shop", PodUID: "uid", Value: "app", ContainerID: "3f1c"}); len(f.taken) != 1 || f.taken[0] != want {
 		t.Fatalf("%+v, want %+v once", f.taken, want)
 	}
 	f.handle(t, "app,2") // too early

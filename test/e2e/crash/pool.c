@@ -4,12 +4,15 @@
  * pool kill NAME MS
  *                Six workers with this thread name crash. Each is killed as its dump begins, and
  *                reaped after MS milliseconds.
+ * pool reserve GIB
+ *                Reserves memory without using it, so that a snapshot takes minutes.
  */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -59,5 +62,7 @@ int main(int argc, char **argv) {
 		for (int i = 0; i < atoi(argv[2]); i++) crash_together(1, i % 2 ? 10 : 30, bugs[i % 10]);
 	if (!strcmp(argv[1], "kill"))
 		for (int i = 0; i < 6; i++) crash_and_kill(argv[2], atoi(argv[3]));
+	if (!strcmp(argv[1], "reserve"))
+		memset(mmap(0, atol(argv[2]) << 30, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0), 1, 1 << 20);
 	while (!stopped) sleep(1);
 }

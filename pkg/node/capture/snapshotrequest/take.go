@@ -26,10 +26,11 @@ import (
 )
 
 // maxSnapshots is the maximum number of simultaneous snapshots on a node. Each uses two CPUs.
+// A namespace can use half of them, because a tenant can make its snapshots slow.
 const maxSnapshots = 4
 
 // ErrBusy is returned if too many snapshots are taken at the same time. The request is not changed.
-var ErrBusy = errors.New("too many snapshots at the same time on this node")
+var ErrBusy = errors.New("too many snapshots at the same time in this namespace or on this node; try again later")
 
 // Take calls take, which captures the snapshot, and saves the state of the request. It calls began
 // when it has saved that the snapshot has begun.
@@ -37,12 +38,9 @@ var ErrBusy = errors.New("too many snapshots at the same time on this node")
 // take returns an error if the snapshot has no entry in the spool. That error is only in the state.
 // Take returns an error if it cannot save the state.
 func Take(ctx context.Context, s *spool.Spool, r *capture.Snapshot, take func(context.Context, *capture.Snapshot) error, began func()) error {
-	release, ok, err := s.StepSlot("snapshot", maxSnapshots)
+	release, err := acquire(s, r)
 	if err != nil {
 		return err
-	}
-	if !ok {
-		return ErrBusy
 	}
 	defer release()
 	state := State{Value: r.Value, ContainerID: r.ContainerID, Began: time.Now()}
@@ -53,6 +51,27 @@ func Take(ctx context.Context, s *spool.Spool, r *capture.Snapshot, take func(co
 	if err := take(ctx, r); err != nil {
 		state.Problem = err.Error()
 	}
+	if last, err := Load(s, r.PodUID); err == nil && !last.Began.Equal(state.Began) {
+		return nil // the request was withdrawn or replaced
+	}
 	state.Ended = true
 	return state.Save(s, r.PodUID)
+}
+
+// CheckSlot returns ErrBusy if Take would. It is much faster than the start of corepipe, so that
+// waiting requests delay no others.
+func CheckSlot(s *spool.Spool, r *capture.Snapshot) error {
+	release, err := acquire(s, r)
+	if err == nil {
+		release()
+	}
+	return err
+}
+
+func acquire(s *spool.Spool, r *capture.Snapshot) (release func(), err error) {
+	release, ok, err := s.SnapshotSlot(r.Namespace, maxSnapshots)
+	if err == nil && !ok {
+		return nil, ErrBusy
+	}
+	return release, err
 }

@@ -7,6 +7,9 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
 	"testing"
 
 	"example.io/coredump/pkg/node/capture"
@@ -62,5 +65,34 @@ func TestFurtherSnapshotsMustWait(t *testing.T) {
 	err := Take(t.Context(), s, &capture.Snapshot{PodUID: "uid", Value: "app"}, nil, nil)
 	if state, loadErr := Load(s, "uid"); !errors.Is(err, ErrBusy) || loadErr != nil || state != (State{}) {
 		t.Errorf("Take = %v, Load = %+v, %v; want ErrBusy and no saved state", err, state, loadErr)
+	}
+}
+
+// takeNested begins each snapshot while the previous ones run, and returns the results of Take.
+func takeNested(ctx context.Context, s *spool.Spool, requests ...capture.Snapshot) []error {
+	if len(requests) == 0 {
+		return nil
+	}
+	rest := sync.OnceValue(func() []error { return takeNested(ctx, s, requests[1:]...) })
+	err := Take(ctx, s, &requests[0], func(context.Context, *capture.Snapshot) error { rest(); return nil }, func() {})
+	return append([]error{err}, rest()...)
+}
+
+func TestNamespaceGetsHalfOfTheSnapshots(t *testing.T) {
+	var requests []capture.Snapshot
+	for i, namespace := range []string{"a", "a", "a", "a", "b", "c"} {
+		requests = append(requests, capture.Snapshot{Namespace: namespace, PodUID: strconv.Itoa(i)})
+	}
+	want := []error{nil, nil, ErrBusy, ErrBusy, nil, nil}
+	if got := takeNested(t.Context(), newSpool(t), requests...); !slices.Equal(got, want) {
+		t.Errorf("Take = %v, want %v", got, want)
+	}
+}
+
+func TestEndOfASlowSnapshotDoesNotRepeatTheNextRequest(t *testing.T) {
+	s := newSpool(t)
+	takeNested(t.Context(), s, capture.Snapshot{PodUID: "uid", Value: "app,1"}, capture.Snapshot{PodUID: "uid", Value: "app,2"})
+	if state, err := Load(s, "uid"); err != nil || state.Value != "app,2" {
+		t.Errorf("Load = %+v, %v; want the state of app,2", state, err)
 	}
 }
