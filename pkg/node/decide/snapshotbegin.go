@@ -64,6 +64,9 @@ func (r *SnapshotRequests) begin(ctx context.Context, pod identity.Container, va
 	if err == nil || errors.Is(err, ErrFileMode) {
 		return err == nil, err
 	}
+	if request.WhenUnready && errors.Is(err, snapshotrequest.ErrBusy) {
+		return false, nil // replicas often hang together
+	}
 	return false, r.retry(ctx, pod, err)
 }
 

@@ -120,3 +120,20 @@ func TestDeletedPodsAreForgotten(t *testing.T) {
 		}
 	})
 }
+
+func TestHangingPodWaitsForASlotOfItsNamespace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newHangingPod(t, "enabled")
+		first, _, err := f.spool.SnapshotSlot("shop", 4)
+		must(t, err)
+		defer first()
+		second, _, err := f.spool.SnapshotSlot("shop", 4)
+		must(t, err)
+		f.request(t, "app,unready", 2*beginTimeout)
+		early := len(f.taken)
+		second()
+		if f.request(t, "app,unready", snapshotPause); early != 0 || len(f.taken) != 1 {
+			t.Errorf("%d snapshots without a slot and %d with one, want 0 and 1", early, len(f.taken))
+		}
+	})
+}
