@@ -12,7 +12,7 @@ func FormatRemark(p *v1alpha1.Process) string {
 	case p.Echo:
 		return "This is an echo, not a crash: the process only repeated the signal that ended its child."
 	case p.Stopped:
-		return "This is a stop, not a crash: the pod was terminating, and this is the stop signal of its container."
+		return "This is a stop, not a crash: the kubelet was stopping the container, and this is its stop signal."
 	}
 	return ""
 }

@@ -23,12 +23,15 @@ var stops = map[string]string{
 }
 
 // describeStop returns lines that say why the kubelet has stopped a pod, or nil if it has not.
-func describeStop(p *corev1.Pod) []string {
+func describeStop(p *corev1.Pod, crashed bool) []string {
 	stop := stops[p.Status.Reason]
 	if stop == "" {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("Pod %s %s, which is no crash.", p.Name, stop)}
+	if !crashed {
+		stop += ", which is no crash"
+	}
+	lines := []string{fmt.Sprintf("Pod %s %s.", p.Name, stop)}
 	if why := strings.TrimSpace(p.Status.Message); why != "" {
 		lines = append(lines, "The kubelet reports: "+cli.Line(why))
 	}

@@ -40,8 +40,8 @@ func unrecorded(ctx context.Context, s *cluster.Session, t cluster.Target, newes
 	if e == nil || newest != nil && e.isKnownBy(newest) {
 		return ""
 	}
-	lines := describeStop(e.pod)
 	crashed := e.dumpsCore() || e.Reason == "OOMKilled"
+	lines := describeStop(e.pod, crashed)
 	switch {
 	case lines != nil && !crashed:
 		return cli.Lines(strings.Join(lines, "\n"))

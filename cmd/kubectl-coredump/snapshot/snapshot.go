@@ -43,7 +43,7 @@ func Command(a *cli.App) *cobra.Command {
 			"The limit is 30s plus 5s for each GiB.\n\n" +
 			"A core is exact only up to a smaller size on a busy node, with thousands of threads or mappings, " +
 			"and for memory that is shared with a parent process. Each 100 GiB of unused, but accessible memory take as long as 3 GiB in use. " +
-			"Memory that other processes share and change is never exact.\n\n" +
+			"If other processes change shared memory during the stop, only the private memory is exact, even with --exact.\n\n" +
 			"The core omits what the kernel omits after a crash: memory with MADV_DONTDUMP, that of devices, what coredump_filter excludes, " +
 			"and what a protection key hides from the main thread. It also omits pages of files on volumes that are not loaded. " +
 			"A thread that waits for a disk, or is frozen with cgroup v1, has only a few registers and its innermost function. " +

@@ -9,13 +9,14 @@
 package openapi
 
 import (
-	v1alpha1 "example.io/coredump/pkg/apis/coredump/v1alpha1"
 	resource "k8s.io/apimachinery/pkg/api/resource"
 	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	runtime "k8s.io/apimachinery/pkg/runtime"
 	version "k8s.io/apimachinery/pkg/version"
 	common "k8s.io/kube-openapi/pkg/common"
 	spec "k8s.io/kube-openapi/pkg/validation/spec"
+
+	v1alpha1 "example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
 func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenAPIDefinition {
@@ -2389,7 +2390,7 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 					},
 					"stopped": {
 						SchemaProps: spec.SchemaProps{
-							Description: "stopped is true if the stop signal of the container ended the process while its pod was terminating. An example is STOPSIGNAL SIGQUIT. A restart after a failed probe counts as a crash.",
+							Description: "stopped is true if the stop signal of the container ended the process while the kubelet was stopping it. An example is STOPSIGNAL SIGQUIT in a pod that is deleted or gets a new image. A restart after a failed probe counts as a crash.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},

@@ -41,7 +41,7 @@ groups:
     labels: {severity: critical}
     annotations:
       summary: Core dumps are lost or truncated on a node.
-      description: The disk of {{ $labels.instance }} is full or broken.
+      description: The disk of {{ $labels.instance }} is full or broken, or too many crashes wait for kube-apiserver.
       runbook_url: docs/runbook.md#coredumpdumpslost
   - alert: CoredumpDiskNearlyFull
     expr: coredump_nodehandler_spool_free_bytes <= 0.2 * (coredump_nodehandler_spool_free_bytes + coredump_nodehandler_spool_bytes)

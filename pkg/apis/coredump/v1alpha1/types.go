@@ -137,9 +137,9 @@ type Process struct {
 	// the child.
 	// +optional
 	Echo bool `json:"echo,omitempty"`
-	// stopped is true if the stop signal of the container ended the process while its pod was
-	// terminating. An example is STOPSIGNAL SIGQUIT. A restart after a failed probe counts as a
-	// crash.
+	// stopped is true if the stop signal of the container ended the process while the kubelet was
+	// stopping it. An example is STOPSIGNAL SIGQUIT in a pod that is deleted or gets a new image. A
+	// restart after a failed probe counts as a crash.
 	// +optional
 	Stopped bool `json:"stopped,omitempty"`
 	// exit is set if the container ended without a core dump. The signal is then empty, and
