@@ -5,6 +5,7 @@ package app
 
 import (
 	"context"
+	"slices"
 
 	"k8s.io/klog/v2"
 
@@ -37,24 +38,27 @@ func (r *run) postpone(ctx context.Context, bucket storage.Bucket, state *retent
 		}
 	}
 	if waitsForLimits(r.plan) {
-		n := sum(retention.CountByRule(r.plan.Postponed))
 		klog.FromContext(ctx).Error(nil, "[coredump] Postponed removals, because the file for --config has become empty; restore its limits, or write 'namespaces: {}' into it",
-			"path", r.policyFile, "dumps", n.N, "bytes", n.Bytes, "until", r.plan.PostponedUntil)
-		return
+			"path", r.policyFile, "until", r.plan.PostponedUntil)
 	}
 	// Early releases did not need this permission. Without it, the delay would never end.
-	if lacksPermission(err) && before == nil && !r.policy.AgesUnknown && len(r.plan.Postponed)+len(r.plan.Crashes.Postponed) > 0 {
+	if lacksPermission(err) && before == nil && !r.policy.AgesUnknown && exceedsPercent(r.plan) && !waitsForLimits(r.plan) {
 		r.plan.RemoveSome(r.inventory, r.maxDeletePercent)
 		klog.FromContext(ctx).Error(nil, "[coredump] Each run removes at most --max-delete-percent, because gc has no permission to write objects below _gc/ in the store; on Amazon S3, allow s3:PutObject",
 			"percent", r.maxDeletePercent)
 	}
 	n := sum(retention.CountByRule(r.plan.Postponed))
 	crashes := retention.CountCrashes(r.plan.Crashes.Postponed)
-	if n.N > 0 || crashes.N > 0 {
+	if exceedsPercent(r.plan) {
 		klog.FromContext(ctx).Error(nil, "[coredump] Postponed removals, because the rules select more dumps or crash records than --max-delete-percent allows; check the rules, or use --force to remove them now",
 			"dumps", n.N, "bytes", n.Bytes, "crashRecords", crashes.N, "percent", r.maxDeletePercent,
 			"byRule", byRule(retention.CountByRule(r.plan.Postponed)), "until", r.plan.PostponedUntil)
 	}
+}
+
+// exceedsPercent reports whether a plan postpones some removals only because they are too many.
+func exceedsPercent(p *retention.Plan) bool {
+	return len(p.Crashes.Postponed) > 0 || slices.ContainsFunc(p.Postponed, func(a retention.Action) bool { return !a.Distrusted })
 }
 
 // save writes the state, except in a dry run.

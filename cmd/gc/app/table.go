@@ -31,12 +31,16 @@ func printPlan(to io.Writer, p *retention.Plan) error {
 		fmt.Fprintf(buf, "\nWould remove the history of crashes of the deleted namespace %s (UID %s).\n", c.Namespace, c.Owner)
 	}
 	if len(p.Postponed) > 0 || len(p.Crashes.Postponed) > 0 {
-		reason := "the rules select more than --max-delete-percent allows"
+		var reasons []string
+		if exceedsPercent(p) {
+			reasons = append(reasons, "the rules select more than --max-delete-percent allows")
+		}
 		if waitsForLimits(p) {
-			reason = "the file for --config has become empty"
+			reasons = append(reasons, "the file for --config has become empty")
 		}
 		fmt.Fprintf(buf, "\nPostponed, because %s. gc removes these dumps and crash\n"+
-			"records after %v if the rules still select them, or now with --force:\n\n", reason, duration.HumanDuration(retention.RemovalDelay))
+			"records after %v if the rules still select them, or now with --force:\n\n",
+			strings.Join(reasons, ", and "), duration.HumanDuration(retention.RemovalDelay))
 		printActions(buf, p, p.Postponed)
 		printCrashes(buf, p, p.Crashes.Postponed)
 	}
