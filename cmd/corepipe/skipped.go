@@ -25,10 +25,10 @@ type logPosition struct {
 	Sequence uint64 `json:"sequence"`
 }
 
-// inBurst reports whether more crashes are being handled than one pod can capture.
+// inBurst reports whether other crashes are being handled at the same time.
 func (c *invocation) inBurst() bool {
 	names, err := c.spool.Incoming()
-	return err == nil && len(names) > c.config.MaxConcurrent/2
+	return err == nil && len(names) > 1
 }
 
 // countSkipped counts the crashes that the kernel has dropped because of core_pipe_limit. The
@@ -71,13 +71,20 @@ func (p *logPosition) advance() (skipped uint64, err error) {
 		case err == unix.EPIPE, err == unix.EINTR: // EPIPE reports overwritten records
 		case err != nil:
 			return 0, fmt.Errorf("read the kernel log: %w", err)
-		case bytes.Contains(record[:n], []byte(skippedMessage)):
-			_, rest, _ := bytes.Cut(record[:n], []byte(","))
-			number, _, _ := bytes.Cut(rest, []byte(","))
-			if sequence, err := strconv.ParseUint(string(number), 10, 64); err == nil && sequence >= p.Sequence {
-				p.Sequence = sequence + 1
-				skipped++
-			}
+		case p.pass(record[:n]):
+			skipped++
 		}
 	}
+}
+
+// pass reports whether a record is that of a new dropped crash, and then moves behind it.
+func (p *logPosition) pass(record []byte) bool {
+	_, rest, _ := bytes.Cut(record, []byte(","))
+	number, _, _ := bytes.Cut(rest, []byte(","))
+	sequence, err := strconv.ParseUint(string(number), 10, 63)
+	if err != nil || sequence < p.Sequence || !bytes.Contains(record, []byte(skippedMessage)) {
+		return false
+	}
+	p.Sequence = sequence + 1
+	return true
 }

@@ -39,3 +39,14 @@ func TestCrashThatTheKernelDropsIsCountedOnce(t *testing.T) {
 		}
 	}
 }
+
+func FuzzRecordOfKernelLogCountsOnce(f *testing.F) {
+	f.Add([]byte("4,812,1000,-;coredump: 7(app): over core_pipe_limit, skipping core dump"))
+	f.Add([]byte("4,18446744073709551615,1000,-; over core_pipe_limit"))
+	f.Fuzz(func(t *testing.T, record []byte) {
+		var p logPosition
+		if p.pass(record); p.pass(record) {
+			t.Errorf("%q counts twice, want at most once", record)
+		}
+	})
+}
