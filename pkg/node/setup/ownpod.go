@@ -16,6 +16,10 @@ var hostsMount = regexp.MustCompile(`/([0-9a-f-]{32,36})/etc-hosts /etc/hosts `)
 // show it, because a container usually has its own cgroup namespace.
 func ownPodUID() string {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	return podUIDIn(mounts)
+}
+
+func podUIDIn(mounts []byte) string {
 	if match := hostsMount.FindSubmatch(mounts); match != nil {
 		return string(match[1])
 	}
