@@ -5,9 +5,6 @@ package app
 
 import (
 	"context"
-	"errors"
-	"maps"
-	"slices"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -100,36 +97,6 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 		journal.Clear(ctx, bucket)
 	}
 	return err
-}
-
-// newPlan applies a policy to the inventory.
-func (r *run) newPlan(
-	ctx context.Context, bucket storage.Bucket, policy retention.Policy, cluster *retention.Cluster, now time.Time,
-) (*retention.Plan, error) {
-	plan := policy.Plan(r.inventory, cluster, now)
-	echoes, err := plan.ReadEchoes(ctx, bucket, r.inventory)
-	if errors.Is(err, storage.ErrDenied) { // the budget of the bucket must not depend on the permission to read records
-		klog.FromContext(ctx).Error(err, "[coredump] Failed to read which dumps are those of launchers; removing dumps by their age")
-	} else if err != nil {
-		return nil, err
-	}
-	if echoes {
-		plan = policy.Plan(r.inventory, cluster, now)
-	}
-	return plan, nil
-}
-
-// logUnusedLimits logs the namespaces that have limits but no dumps. A misspelled name is one of
-// them, and the dumps of the right namespace have the limits of the flags.
-func (r *run) logUnusedLimits(ctx context.Context) {
-	unused := maps.Clone(r.policy.Namespaces)
-	for _, d := range r.inventory.Dumps {
-		delete(unused, d.Namespace)
-	}
-	if len(unused) > 0 {
-		klog.FromContext(ctx).Info("[coredump] Some namespaces in the file for --config have no dumps; check their names",
-			"namespaces", slices.Sorted(maps.Keys(unused)))
-	}
 }
 
 // skip logs rules that this run cannot apply.

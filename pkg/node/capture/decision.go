@@ -33,6 +33,7 @@ type Decision struct {
 	MaxSize int64 `json:"maxSize,omitempty"`
 	// Provisional is true if the settings of the pod or its namespace were unknown. A kept dump
 	// then counts as captured without a decision, so that opt-outs are checked before the upload.
+	// Known, but unconfirmed settings are marked in the entry instead, unless that fails.
 	Provisional bool `json:"provisional,omitempty"`
 	// Traces is true if the node handler makes a second decision when the stack traces of the
 	// process are known. If it is false, the node handler finds them itself in the finished core.

@@ -88,11 +88,11 @@ func TestP5_UnidentifiedEntriesWithoutDumpsAreLimited(t *testing.T) {
 	f := newFixture(t)
 	f.identity.err = identity.ErrUnavailable
 	const more = 5
-	for range maxUnidentified + more {
+	for range maxWithoutCore + more {
 		f.entry(t, 0, spool.Outcome{Suppressed: spool.ReasonConcurrency, Answered: true})
 	}
 	f.scanOnce(t)
-	if n := f.ready(t); n != maxUnidentified || len(f.reports) != more || f.reports[0].Container.Verified {
-		t.Errorf("%d entries wait, %d reports; want %d, %d", n, len(f.reports), maxUnidentified, more)
+	if n := f.ready(t); n != maxWithoutCore || len(f.reports) != more || f.reports[0].Container.Verified {
+		t.Errorf("%d entries wait, %d reports; want %d, %d", n, len(f.reports), maxWithoutCore, more)
 	}
 }

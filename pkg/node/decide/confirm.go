@@ -24,7 +24,7 @@ var errOptedOut = errors.New(spool.ReasonOptedOut.Text())
 const settingsTimeout = time.Second
 
 // minWaitingOfPod is the number of entries of each pod that can wait for the API server even beyond
-// maxUnidentified.
+// maxWithoutCore.
 const minWaitingOfPod = 32
 
 // Confirm returns a container with its settings at a time or later. It is implemented by
@@ -81,7 +81,7 @@ func (h *Handler) updateSettings(ctx context.Context, j *job) (err error) {
 // dropExcess removes an entry without a core if too many wait for the API server, so that crash
 // loops leave space for other pods. It returns cause if the entry stays, and else fs.ErrNotExist.
 func (h *Handler) dropExcess(ctx context.Context, j *job, cause error) error {
-	if j.dump == nil || ctx.Err() != nil || j.Suppressed() == "" || h.excess <= 0 {
+	if !h.isExcess(ctx, j) {
 		return cause
 	}
 	names, err := h.opts.Spool.EntriesOf(cmp.Or(j.pod.StaticUID, j.pod.PodUID))

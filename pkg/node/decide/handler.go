@@ -112,7 +112,7 @@ type Handler struct {
 
 	// Only the goroutine of Run uses the other fields.
 	dumps map[string]*dump // by entry
-	// excess is the number of unidentified entries without a core beyond maxUnidentified.
+	// excess is the number of waiting entries without a core beyond maxWithoutCore.
 	excess int
 	// last is the entry after which completeAll continues.
 	last string

@@ -38,7 +38,7 @@ func (h *Handler) identify(ctx context.Context, j *job) (err error) {
 		return nil
 	}
 	if !errors.Is(err, identity.ErrUnidentified) {
-		if ctx.Err() != nil || j.dump == nil || j.Suppressed() == "" || h.excess <= 0 {
+		if !h.isExcess(ctx, j) {
 			return err
 		}
 		h.excess--
@@ -52,6 +52,11 @@ func (h *Handler) identify(ctx context.Context, j *job) (err error) {
 	reason, _ := errors.AsType[identity.Reason](err)
 	j.Container = publish.Unidentified(h.opts.Node, reason)
 	return nil
+}
+
+// isExcess reports whether a scan has found an entry without a core while too many of them wait.
+func (h *Handler) isExcess(ctx context.Context, j *job) bool {
+	return ctx.Err() == nil && j.dump != nil && j.Suppressed() != "" && h.excess > 0
 }
 
 // retryIdentity returns the identity at the time of the decision. If that was not available, it

@@ -22,10 +22,10 @@ const (
 	// scanBudget limits the time that a scan spends on steps. While the API server is unavailable,
 	// thousands of entries may wait, and must not delay new ones.
 	scanBudget = 5 * time.Second
-	// maxUnidentified limits the entries without a core that wait for the identity of their pod.
-	// The others are reported as unidentified. Otherwise a crash loop could fill the spool while
-	// the API server is unavailable.
-	maxUnidentified = 256
+	// maxWithoutCore limits the entries without a core that wait for the identity or the settings
+	// of their pod. The others are reported as unidentified, or removed (dropExcess). Otherwise a
+	// crash loop could fill the spool while the API server is unavailable.
+	maxWithoutCore = 256
 	// quickRetries is the number of attempts for an entry that do not wait for Options.Interval.
 	// The status of a pod is usually late by seconds only.
 	quickRetries = 3
@@ -71,7 +71,7 @@ func (h *Handler) scan(ctx context.Context) error {
 			log.Error(err, "[coredump] Failed to read a dump on this node; retrying", "dump", name)
 		}
 	}
-	h.excess = len(b.first) + len(b.others) - len(b.cores) - maxUnidentified
+	h.excess = len(b.first) + len(b.others) - len(b.cores) - maxWithoutCore
 	if err := h.completeAll(ctx, b.first, b.others); err != nil && ctx.Err() == nil {
 		// The metrics and alerts of uploads must include the dumps that cannot be opened yet.
 		for _, d := range b.cores {

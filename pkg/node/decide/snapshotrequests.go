@@ -92,8 +92,8 @@ func (r *SnapshotRequests) handle(ctx context.Context, pod identity.Container) e
 	container, _ := r.Pods.ContainerState(pod.PodUID, request.Container)
 	nextRun := r.EachRun && container.ID != state.ContainerID
 	refused := state.Value == value && state.Problem == errOptedOut.Error() // the opt-out can end
-	open := nextRun || refused
-	again := open && isStanding(value) && container.StoppedBeingReady
+	mayRepeat := nextRun || refused
+	again := mayRepeat && isStanding(value) && container.StoppedBeingReady
 	if state.Value == value && state.Reported && !again {
 		return nil
 	}

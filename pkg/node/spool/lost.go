@@ -19,19 +19,19 @@ const lostFile, skippedFile = "lost", "skipped"
 // CountLost counts a dump for which no entry could be created. This needs no free space, except the
 // first time.
 func (s *Spool) CountLost() error {
-	_, err := s.changeLost(lostFile, func(n uint64) uint64 { return n + 1 })
+	_, err := s.changeCounter(lostFile, func(n uint64) uint64 { return n + 1 })
 	return err
 }
 
 // ResetLost returns the number of dumps that were lost since the last call. If the caller is killed
 // before it reports the number, these dumps are never reported.
 func (s *Spool) ResetLost() (uint64, error) {
-	return s.changeLost(lostFile, func(uint64) uint64 { return 0 })
+	return s.changeCounter(lostFile, func(uint64) uint64 { return 0 })
 }
 
 // CountSkipped counts n crashes for which the kernel has not started corepipe.
 func (s *Spool) CountSkipped(n uint64) error {
-	_, err := s.changeLost(skippedFile, func(previous uint64) uint64 { return previous + n })
+	_, err := s.changeCounter(skippedFile, func(previous uint64) uint64 { return previous + n })
 	return err
 }
 
@@ -40,11 +40,11 @@ func (s *Spool) ResetSkipped() (uint64, error) {
 	if !s.rootEntry().Has(skippedFile) {
 		return 0, nil // the disk may be too full to create it
 	}
-	return s.changeLost(skippedFile, func(uint64) uint64 { return 0 })
+	return s.changeCounter(skippedFile, func(uint64) uint64 { return 0 })
 }
 
-// changeLost changes the number in a file under a lock, and returns the previous one.
-func (s *Spool) changeLost(name string, change func(uint64) uint64) (previous uint64, err error) {
+// changeCounter changes the number in a file under a lock, and returns the previous one.
+func (s *Spool) changeCounter(name string, change func(uint64) uint64) (previous uint64, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("count lost dumps: %w", err)

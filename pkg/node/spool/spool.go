@@ -29,6 +29,7 @@
 //	trace.json     the stack traces as corestack has written them (package corestack)
 //	outcome.json   Outcome, which is written last
 //	identity.json  the identity of the container, if it was known in time (package identity)
+//	provisional.json  marks a decision with unconfirmed settings (package decide)
 //	copy.json      the result of the copy that the pod requests (package podcopy)
 //	logtrace.json  the fatal trace in the log, if the core lacks the cause (package publish)
 //	context/...    information about the process and the pod (package contextarchive)

@@ -17,8 +17,8 @@ type Pod struct {
 	// SettingsUnknown means that the labels and annotations could not be read yet. Admit then
 	// ignores whether the pod has opted out; the caller checks CaptureEnabled before the upload.
 	SettingsUnknown bool
-	// Unconfirmed means that the labels and annotations may be outdated. Admit then drops the dump
-	// only for an explicit opt-out; the caller checks the settings before the upload.
+	// Unconfirmed means that the labels and annotations may be outdated; see mayHaveOptedIn. The
+	// caller checks them before the upload.
 	Unconfirmed bool
 	// Spare means that the dump is kept only within the first half of the hourly limits, so that
 	// the other half remains for crashes.

@@ -42,7 +42,8 @@ type Exit struct {
 // restarted (Unknown).
 func newExit(c Container, s *runtimeapi.ContainerStatus, since time.Time) *Exit {
 	finished := time.Unix(0, s.FinishedAt)
-	if s.ExitCode == 0 || s.Reason != Error && s.Reason != OOMKilled || s.StartedAt <= 0 || finished.Before(since) {
+	failed := s.Reason == Error || s.Reason == OOMKilled
+	if s.ExitCode == 0 || !failed || s.StartedAt <= 0 || finished.Before(since) {
 		return nil
 	}
 	return &Exit{
