@@ -65,6 +65,7 @@ func (h *Handler) retryIdentity(s *session) (identity.Container, error) {
 	if !errors.Is(s.identityErr, identity.ErrUnavailable) {
 		return s.container, s.identityErr
 	}
+	_ = h.withEntry(s.crash.Entry, s.container.SavePartial) // the scan tries again
 	ctx, cancel := context.WithTimeout(s.ctx, retryTimeout)
 	defer cancel()
 	return h.opts.Resolver.Retry(ctx, &s.crash.Meta)

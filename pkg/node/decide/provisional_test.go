@@ -9,10 +9,13 @@ import (
 	"path/filepath"
 	"reflect"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/pod/admission"
+	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/spool"
 )
 
@@ -72,5 +75,25 @@ func TestMaxSizeAppliesToDumpsWithoutADecision(t *testing.T) {
 	f.entry(t, 0, spool.Outcome{})
 	if got := f.published(t); len(got) != 1 || !bytes.Equal(got[0], corefiletest.Core(1<<16, 1)[:20<<10]) {
 		t.Errorf("%d cores are uploaded, want one with its first 20 KiB", len(got))
+	}
+}
+
+func TestSettingsApplyToAPodThatOnlyExistedDuringAnOutage(t *testing.T) {
+	for want, labels := range []map[string]string{disabled, {}} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newOutage(t)
+			f.identity.errs = []error{identity.ErrUnavailable} // the runtime knows the pod once
+			f.identity.err = identity.ErrUnavailable
+			w, crash := f.begin(t)
+			f.Decide(t.Context(), crash)
+			time.Sleep(2 * identity.IdentifyTimeout)
+			f.end(t, w, crash, spool.Outcome{})
+			f.restart(t)
+			early := len(f.published(t))
+			f.identity.labels = labels
+			if got := len(f.published(t)); early != 0 || got != want {
+				t.Errorf("with the labels %v, %d cores are uploaded in the outage and %d after it, want 0 and %d", labels, early, got, want)
+			}
+		})
 	}
 }

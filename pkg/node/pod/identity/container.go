@@ -5,7 +5,6 @@ package identity
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"time"
@@ -14,7 +13,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/pod/admission"
-	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -143,54 +141,6 @@ func (c Container) AdmissionPod() admission.Pod {
 		p.OwnerName = c.WorkloadName
 	}
 	return p
-}
-
-// maxIdentityFile is the maximum size of identity.json in bytes. It fits the result of
-// limitEntries even if JSON needs six bytes for each one.
-const maxIdentityFile = 1 << 20
-
-// Save writes identity.json to the entry of a dump.
-func (c Container) Save(e *spool.Entry) error {
-	data, err := c.Encode()
-	if err != nil {
-		return err
-	}
-	return e.WriteFile(spool.IdentityFile, data)
-}
-
-// Encode returns the content of identity.json.
-func (c Container) Encode() ([]byte, error) {
-	data, err := json.Marshal(c)
-	if err == nil {
-		err = checkSize(data)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("encode identity of %s/%s: %w", c.Namespace, c.Pod, err)
-	}
-	return data, nil
-}
-
-// DecodeContainer parses the content of identity.json. It rejects invalid names.
-func DecodeContainer(data []byte) (Container, error) {
-	var c Container
-	err := checkSize(data)
-	if err == nil {
-		err = json.Unmarshal(data, &c) // ignores unknown fields, which a newer version may have written before a rollback
-	}
-	if err == nil {
-		err = c.check()
-	}
-	if err != nil {
-		return Container{}, fmt.Errorf("decode identity: %w", err)
-	}
-	return c, nil
-}
-
-func checkSize(identity []byte) error {
-	if len(identity) > maxIdentityFile {
-		return fmt.Errorf("the JSON has %d bytes: at most %d are allowed", len(identity), maxIdentityFile)
-	}
-	return nil
 }
 
 // check returns an error if a name cannot be part of the key of a dump.

@@ -108,14 +108,23 @@ func (r *Resolver) ResolveEntry(ctx context.Context, e *spool.Entry, m *spool.Me
 }
 
 func (r *Resolver) resolveEntry(ctx context.Context, e *spool.Entry, m *spool.Meta, attempt Attempt) (Container, error) {
+	var saved Container
 	if m.Verified { // otherwise a saved identity may belong to another process
-		if c, err := load(ctx, e); err != nil || c.complete() {
-			return c, err
+		var err error
+		if saved, err = load(ctx, e); err != nil || saved.complete() {
+			return saved, err
 		}
 	}
 	limited, cancel := context.WithTimeout(ctx, entryTimeout)
 	defer cancel()
 	c, err := attempt(limited, m)
+	if errors.Is(err, ErrUnavailable) {
+		if !saved.Verified {
+			_ = c.SavePartial(e) // the next attempt tries again
+		} else if c.Container == "" {
+			c = saved
+		}
+	}
 	switch {
 	case err == nil:
 		// The sources may have forgotten the pod after a restart of this program.
