@@ -75,7 +75,7 @@ func TestRunningPodsGetTheNewestLabelsOfTheirNamespace(t *testing.T) {
 
 		c.down.Store(false)
 		c.label(t, "enabled")
-		time.Sleep(refreshInterval)
+		time.Sleep(optedOutInterval)
 		c.down.Store(true)
 		checkLabel(t, "first crash after the end of the opt-out", c.crash(t), "enabled", true)
 	})
@@ -120,5 +120,15 @@ func TestAnnotationsThatTheWatchHasMissedApplyAfterAnOutage(t *testing.T) {
 		if w, err := c.Confirm(t.Context(), w, crash); err != nil || !admission.OptsOut(w.Annotations) {
 			t.Errorf("Confirm = %+v, %v; want the annotation capture=disabled", w, err)
 		}
+	})
+}
+
+func TestOptOutAppliesAfterTheDeletionOfItsNamespace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLateCluster(t)
+		c.label(t, "disabled")
+		time.Sleep(refreshInterval)
+		must(t, c.CoreV1().Namespaces().Delete(t.Context(), "team", metav1.DeleteOptions{}))
+		checkLabel(t, "first crash", c.crash(t), "disabled", false)
 	})
 }

@@ -15,13 +15,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/lru"
 
 	"example.io/coredump/pkg/node/linux/cgroup"
+	"example.io/coredump/pkg/node/pod/admission"
 )
 
 // requestTimeout limits a request to the API server.
@@ -72,7 +72,8 @@ func (k *Kubernetes) Run(ctx context.Context) {
 	go cache.NewReflector(pods, &corev1.Pod{}, k.cache, 0).RunWithContext(ctx)
 	var loops sync.WaitGroup
 	loops.Go(func() { k.prefetch(ctx) })
-	loops.Go(func() { wait.UntilWithContext(ctx, k.refreshOptedOut, refreshInterval) })
+	loops.Go(func() { k.refresh(ctx, optedOutInterval, admission.OptsOut) })
+	loops.Go(func() { k.refresh(ctx, refreshInterval, func(map[string]string) bool { return true }) })
 	loops.Go(func() { k.persist(ctx) })
 	loops.Wait()
 }

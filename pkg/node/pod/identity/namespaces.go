@@ -9,13 +9,13 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
-
-	"example.io/coredump/pkg/node/pod/admission"
 )
 
-// refreshInterval is the interval in which the namespaces that have opted out are requested again.
-const refreshInterval = time.Minute
+// The namespaces of the node are also requested without a crash, for decisions that cannot be
+// confirmed. Those that have opted out have the shorter interval, because their cores are dropped.
+const optedOutInterval, refreshInterval = time.Minute, 10 * time.Minute
 
 // namespace contains the required fields of a namespace. The zero value stands for a namespace that
 // does not exist. It is immutable.
@@ -104,12 +104,13 @@ func (k *Kubernetes) prefetch(ctx context.Context) {
 	}
 }
 
-// refreshOptedOut requests the namespaces that have opted out. Their cores are dropped also if the
-// label is not confirmed in time, so its removal must be known before the next crash.
-func (k *Kubernetes) refreshOptedOut(ctx context.Context) {
-	for _, p := range k.cache.list() {
-		if ctx.Err() == nil && p.Deleted.IsZero() && p.NS != nil && admission.OptsOut(p.NS.Labels) {
-			_, _ = k.namespaces.get(ctx, p.Namespace, time.Time{}) // the next call tries again
+// refresh requests the namespaces with matching labels in each interval, until ctx ends.
+func (k *Kubernetes) refresh(ctx context.Context, interval time.Duration, match func(labels map[string]string) bool) {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		for _, p := range k.cache.list() {
+			if ctx.Err() == nil && p.Deleted.IsZero() && p.NS != nil && match(p.NS.Labels) {
+				_, _ = k.namespaces.get(ctx, p.Namespace, time.Time{}) // the next round tries again
+			}
 		}
-	}
+	}, interval)
 }
