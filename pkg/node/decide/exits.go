@@ -112,7 +112,9 @@ func (h *Handler) classify(ctx context.Context, j *job) error {
 	if !plain && !slices.Contains(stopErrors, s.Code) {
 		return nil
 	}
-	if j.Container.Terminating || plain && !j.Container.Restarts {
+	// A task that fails after an OOM kill can have failed because of it.
+	result := plain && !j.Container.Restarts && j.Exit.Reason != exits.OOMKilled
+	if j.Container.Terminating || result {
 		return errNoCrash
 	}
 	stopped, err := h.opts.Exits.Stopped(ctx, j.Exit)

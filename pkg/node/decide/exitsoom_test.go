@@ -71,6 +71,7 @@ func TestOnlyAnOOMKillAtTheEndExplainsAnExit(t *testing.T) {
 		reason, v1, v2 string
 	}{
 		{"old", 1, "OOMKilled", "exit code 1", "exit code 1"},
+		{"old in a Job", 1, "OOMKilled", "exit code 1", "exit code 1"},
 		{"old", 137, "OOMKilled", oom, "exit code 137"},
 		{"old deleted", 137, "OOMKilled", "", ""},
 		{"old last", 137, "OOMKilled", oom, oom},
@@ -87,7 +88,7 @@ func TestOnlyAnOOMKillAtTheEndExplainsAnExit(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					c, sampler := sampleCgroups(t, version)
 					f := newFixture(t)
-					f.identity.result.Restarts = true
+					f.identity.result.Restarts = !strings.Contains(test.history, "Job")
 					r := &fakeRuntime{}
 					f.recordExits(t, r, "", func(o *Options) { o.Memory = sampler })
 					count := func(word string) int { return strings.Count(test.history, word) }
