@@ -32,6 +32,14 @@ func TestExitWaitsUntilTheKubeletShowsWhetherItWasAStop(t *testing.T) {
 			r.end("shop", "app", 0, "Completed")
 			r.silent = true
 		}, promised, "exit code 137"},
+		"deletion while the kubelet waits for a hook": {1, func(r *fakeRuntime) {
+			r.deleted = time.Now().Add(15 * time.Second)
+			r.stopped = r.deleted
+		}, time.Minute, "exit code 1"},
+		"deletion with a wrong clock": {1, func(r *fakeRuntime) {
+			r.deleted = time.Now()
+			r.stopped = time.Now().Add(15 * time.Second)
+		}, time.Hour, ""},
 		"crash without a kubelet": {1, func(r *fakeRuntime) { r.silent = true }, 7 * time.Minute, "exit code 1"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -31,6 +31,8 @@ type fakeRuntime struct {
 	stopped time.Time
 	// requested is the time at which the API shows a reason to stop the containers, or zero.
 	requested time.Time
+	// deleted is the time at which the deletion of the pods begins, or zero.
+	deleted time.Time
 	// silent is true if the kubelet updates no status.
 	silent bool
 }
@@ -74,6 +76,7 @@ func (r *fakeRuntime) End(_ exits.Container, finished time.Time) identity.End {
 	return identity.End{
 		Requested: !r.requested.IsZero() && time.Now().After(r.requested),
 		Reported:  !r.silent && time.Since(finished) > time.Second && time.Now().After(r.stopped),
+		Deleting:  !r.deleted.IsZero() && time.Now().After(r.deleted),
 		Grace:     5 * time.Minute,
 	}
 }

@@ -35,6 +35,8 @@ type Exit struct {
 	RecordedSince time.Time
 	// found is when the Watcher has found the exit.
 	found time.Time
+	// outlived is true if the pod was not being deleted at watchTime after found.
+	outlived bool
 }
 
 // newExit returns the exit of a container that has failed since a time, or nil. Runtimes report

@@ -32,6 +32,10 @@ func (w *Watcher) Stopped(ctx context.Context, e *Exit) (bool, error) {
 	if end.Requested || w.restartedWithAnother(ctx, e) {
 		return true, nil
 	}
+	if end.Deleting && e.outlived {
+		return false, nil // the sandbox stops because of a later deletion
+	}
+	e.outlived = !end.Deleting && time.Since(e.found) >= watchTime
 	patience := watchTime
 	if !slices.ContainsFunc(w.others(e), func(c Container) bool { return c.Created.After(e.Finished) }) {
 		if stopped, err := w.runtime.SandboxStopped(ctx, e.Sandbox); stopped || err != nil {

@@ -16,6 +16,8 @@ type Lifecycle struct {
 type End struct {
 	// Requested is like Container.Terminating.
 	Requested bool
+	// Deleting is true if the deletion of the pod has begun, perhaps after the end.
+	Deleting bool
 	// Reported is true if the status of the pod shows that the run has ended.
 	Reported bool
 	// Grace is the termination grace period of the pod.
@@ -31,6 +33,7 @@ func (l Lifecycle) End(r Run, finished time.Time) End {
 	return End{
 		Requested: p.stopsAt(r.ContainerID, finished),
 		Reported:  p.containerByID(r.ContainerID) != "" && c.runningID() != r.ContainerID,
+		Deleting:  p.Terminating,
 		Grace:     p.Grace,
 	}
 }

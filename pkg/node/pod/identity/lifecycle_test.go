@@ -64,7 +64,7 @@ func TestChangesOfAPodThatStopARun(t *testing.T) {
 		restarted := Lifecycle{Kubernetes: NewKubernetes(nil, "n1")}
 		must(t, restarted.Kubernetes.cache.decode(saved))
 		must(t, restarted.Kubernetes.cache.Update(p))
-		if got, want := restarted.End(runOf(tc.id), at(150).Time), (End{tc.requested, tc.reported, time.Minute}); got != want {
+		if got, want := restarted.End(runOf(tc.id), at(150).Time), (End{Requested: tc.requested, Reported: tc.reported, Grace: time.Minute}); got != want {
 			t.Errorf("%s: the end is %+v, want %+v", name, got, want)
 		}
 	}
