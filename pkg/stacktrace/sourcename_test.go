@@ -3,7 +3,10 @@
 
 package stacktrace
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // The names of files determine the groups of crashes.
 func TestSourceNameKeepsOrdinaryNames(t *testing.T) {
@@ -15,5 +18,22 @@ func TestSourceNameKeepsOrdinaryNames(t *testing.T) {
 		if got := SourceName(name); got != name {
 			t.Errorf("SourceName(%q) = %q, want no change", name, got)
 		}
+	}
+}
+
+func FuzzSourceNameOmitsTheQuery(f *testing.F) {
+	for _, name := range []string{"https://user:password@host/a.js#b", "/app/a.js", "data:text/javascript,1", "://@?"} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		if got := SourceName(name + "?token=SECRET"); strings.Count(got, "SECRET") > strings.Count(name, "SECRET") {
+			t.Errorf("SourceName = %q, want it without the query", got)
+		}
+	})
+}
+
+func TestSourceNameOmitsAQueryWithoutAValue(t *testing.T) {
+	if got := SourceName("/app/a.js?SECRET"); got != "/app/a.js" {
+		t.Errorf("SourceName = %q, want /app/a.js", got)
 	}
 }
