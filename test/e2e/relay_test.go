@@ -32,7 +32,7 @@ type relay struct {
 	conns []net.Conn
 }
 
-// deployBehindRelay deploys a mode whose node handler reaches kube-apiserver through a relay, until
+// deployBehindRelay deploys a node handler that reaches kube-apiserver through a relay, until
 // the end of the test.
 func (f *fixture) deployBehindRelay(t *testing.T, m mode) *relay {
 	t.Helper()

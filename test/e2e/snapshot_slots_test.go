@@ -30,7 +30,7 @@ func TestSlowSnapshotsOfOneTenantLeaveSlotsToAnother(t *testing.T) {
 	for _, name := range names {
 		f.awaitPod(t, slow, name, podRunning)
 	}
-	// running returns the number of slow snapshots whose stacks are recorded, but not their cores.
+	// running returns the number of slow snapshots that have a record, but no core yet.
 	running := func() int {
 		return strings.Count(f.admin(t, "get", "podcrashes", "-n", slow, "-o", "jsonpath={.items[*].status.core.state}"), "Pending")
 	}

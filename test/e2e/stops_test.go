@@ -107,7 +107,7 @@ func TestStopsOfTheKubeletAreNoCrashes(t *testing.T) {
 	}
 }
 
-// startCrashesLikeStops creates pods whose only crash is easily lost or mistaken.
+// startCrashesLikeStops creates pods with a single crash that is easily lost or mistaken.
 func (f *fixture) startCrashesLikeStops(t *testing.T, ns string) []death {
 	t.Helper()
 	f.create(t, pipe, stoppable(ns, "worker", onlyOnce+"/grow leak; sleep 22; exit 1"))

@@ -41,7 +41,7 @@ func (h *Handler) checkOptOut(ctx context.Context, j *job) error {
 }
 
 // confirm fails until the settings of the pod are confirmed, and changes the outcome if it has
-// opted out. It precedes all steps whose results leave the node.
+// opted out. It precedes all steps that publish anything.
 func (h *Handler) confirm(ctx context.Context, j *job) error {
 	if !j.pod.Verified || j.Suppressed() == spool.ReasonOptedOut {
 		return nil

@@ -18,7 +18,7 @@ import (
 
 var disabled = map[string]string{admission.KeyCapture: admission.Disabled}
 
-// newOutage returns a fixture whose API server confirms nothing until identity.labels is set.
+// newOutage returns a fixture that confirms no settings until identity.labels is set.
 func newOutage(t *testing.T, changes ...func(*Options)) *fixture {
 	t.Helper()
 	f := newFixture(t, changes...)

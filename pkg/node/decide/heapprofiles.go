@@ -48,7 +48,7 @@ func (h HeapProfiles) read(ctx context.Context, id cgroup.ID) (profile *v1alpha1
 		return nil, err
 	}
 	// The process may soon be killed, so the newest known settings apply after an error. The
-	// profile only leaves the node with an exit, whose settings are confirmed.
+	// profile only leaves the node with an exit, after the settings are confirmed.
 	limited, cancel := context.WithTimeout(ctx, settingsTimeout)
 	defer cancel()
 	if c, _ = h.Confirm(limited, c, now); !h.Admitter.CaptureEnabled(c.AdmissionPod()) {

@@ -85,7 +85,7 @@ func (e *endedRuns) add(r Run, s *runtimeapi.ContainerStatus) {
 	e.pods[r.PodUID] = slices.Delete(runs, 0, max(0, len(runs)-maxEndedRuns))
 }
 
-// retain forgets the pods whose runs are no longer wanted.
+// retain forgets the pods for which wanted returns false.
 func (e *endedRuns) retain(wanted func(Run) bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

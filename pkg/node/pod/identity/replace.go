@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// definition contains the settings of a container whose change makes the kubelet stop its run and
-// start another one; see computePodActions in k8s.io/kubernetes/pkg/kubelet/kuberuntime. An empty
+// definition contains settings of a container. If they change, the kubelet stops its run and
+// starts another one; see computePodActions in k8s.io/kubernetes/pkg/kubelet/kuberuntime. An empty
 // field is unknown.
 type definition struct {
 	Image string `json:"image,omitempty"`

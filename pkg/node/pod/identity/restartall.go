@@ -23,7 +23,7 @@ func (s exitCodes) has(code int32) bool {
 	return code >= 0 && code < 256 && s[code/64]>>(code%64)&1 == 1
 }
 
-// restartAllCodes returns the exit codes whose first matching rule has the action
+// restartAllCodes returns the exit codes for which the first matching rule has the action
 // RestartAllContainers.
 func restartAllCodes(rules []corev1.ContainerRestartRule) (s exitCodes) {
 	for code := range int32(256) {

@@ -80,7 +80,7 @@ func (s *Sampler) countKills(c *container) {
 	c.kills = k
 }
 
-// Kill returns what is known about OOM kills at the end of a container. limit is in bytes, or 0
+// Kill returns the evidence of OOM kills at the end of a container. limit is in bytes, or 0
 // without a limit. Call it soon after the end. s may be nil.
 func (s *Sampler) Kill(id cgroup.ID, end time.Time, limit int64) Kill {
 	if s == nil {
