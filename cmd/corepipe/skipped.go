@@ -25,10 +25,10 @@ type logPosition struct {
 	Sequence uint64 `json:"sequence"`
 }
 
-// inBurst reports whether other crashes are being handled at the same time.
+// inBurst reports whether several crashes are being handled, or the only one that can be captured.
 func (c *invocation) inBurst() bool {
 	names, err := c.spool.Incoming()
-	return err == nil && len(names) > 1
+	return err == nil && len(names) >= min(2, c.config.MaxConcurrent)
 }
 
 // countSkipped counts the crashes that the kernel has dropped because of core_pipe_limit. The
