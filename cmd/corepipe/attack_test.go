@@ -4,6 +4,7 @@
 package main
 
 import (
+	"fmt"
 	"strconv"
 	"testing"
 	"time"
@@ -21,10 +22,17 @@ func TestP7_FrozenProcessIsReleasedAndItsDumpIsMarked(t *testing.T) {
 	v := h.start("random 64")
 	v.crash()
 	h.receive(n.requests)
+	pipe, err := unix.Open(fmt.Sprintf("/proc/%d/fd/0", h.corepipePID()), unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	must(t, err)
+	h.eventually("the kernel has written the headers", func() bool { // before that, there would be no core
+		n, _ := unix.IoctlGetInt(pipe, unix.TIOCINQ)
+		return n >= 32<<10
+	})
+	must(t, unix.Close(pipe))
 	h.freeze()
 	close(n.proceed)
 	e, m, o := h.entry()
-	t.Logf("%d of %d bytes, %q", o.Size, o.PromisedSize, o.Truncated)
+	t.Logf("%+v", o)
 	if o.Truncated == "" { // corepipe was faster than the kernel
 		checkMemory(t, e, v.addr, 64)
 	} else if o.Size >= o.PromisedSize || o.Truncated != spool.ReasonInterrupted {
