@@ -38,7 +38,7 @@ func buildGo(t *testing.T, source string, flags ...string) string {
 }
 
 // readHeap starts a program, and reads its heap profile after it has answered some lines, while it
-// works on another one.
+// works on another one. The first attempt fails.
 func readHeap(t *testing.T, own string, answers int, program ...string) (heap *stacktrace.Heap, err error) {
 	t.Helper()
 	cmd := exec.Command(program[0], program[1:]...)
@@ -57,7 +57,12 @@ func readHeap(t *testing.T, own string, answers int, program ...string) (heap *s
 	p, err := process.OpenRunning(cmd.Process.Pid)
 	must(t, err)
 	defer p.Close()
+	first := true
 	result, err := snapshot.ReadHeap(t.Context(), p, func(ctx context.Context, s corestack.Source) ([]byte, error) {
+		if first {
+			first = false
+			return nil, errors.New("the profile has grown into a new mapping")
+		}
 		return corestack.Run(ctx, own, s, func() {})
 	})
 	if err == nil {

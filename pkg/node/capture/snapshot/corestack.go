@@ -43,7 +43,18 @@ func (s *Snapshot) callCorestack(ctx context.Context, m *moment, source corestac
 
 // ReadHeap returns the output of corestack for corestack.Source.Heap. It does not stop the process.
 // Like a snapshot, it reads only memory that the kernel would dump for the user of the process.
-func ReadHeap(ctx context.Context, p *process.Process, run corestack.Func) ([]byte, error) {
+// It tries again after an error, because the profile can grow into new memory while it is read.
+func ReadHeap(ctx context.Context, p *process.Process, run corestack.Func) (out []byte, err error) {
+	const attempts = 3
+	for range attempts {
+		if out, err = readHeap(ctx, p, run); err == nil || ctx.Err() != nil {
+			break
+		}
+	}
+	return out, err
+}
+
+func readHeap(ctx context.Context, p *process.Process, run corestack.Func) ([]byte, error) {
 	s, err := open(p, run)
 	if err != nil {
 		return nil, err
