@@ -38,7 +38,8 @@ func (k *Kubernetes) Confirm(ctx context.Context, c Container, since time.Time) 
 		}
 	}
 	// Without a UID, the namespace can be another one. It must not see the crash, but can opt out.
-	if c.NamespaceUID == ns.UID || c.NamespaceUID == "" {
+	applies := c.NamespaceUID == ns.UID || c.NamespaceUID == ""
+	if applies && ns.UID != "" {
 		c.NamespaceLabels = ns.Labels
 		c.NamespaceAnnotations = ns.Annotations
 	}

@@ -132,3 +132,10 @@ func TestOptOutAppliesAfterTheDeletionOfItsNamespace(t *testing.T) {
 		checkLabel(t, "first crash", c.crash(t), "disabled", false)
 	})
 }
+
+func TestSavedOptOutAppliesIfPodAndNamespaceAreGone(t *testing.T) {
+	partial := Container{Namespace: "team", Unconfirmed: true, NamespaceLabels: map[string]string{admission.KeyCapture: "disabled"}}
+	w, err := newCluster(t).Confirm(t.Context(), partial, time.Now())
+	must(t, err)
+	checkLabel(t, "Confirm", w, "disabled", false)
+}
