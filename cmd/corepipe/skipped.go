@@ -6,18 +6,21 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"strconv"
+	"sync"
 
 	"golang.org/x/sys/unix"
 )
 
-const (
-	// skippedMessage is in the line that the kernel logs for a crash that it drops; see
-	// fs/coredump.c. It is longer than the name of a process, which a tenant can get into the log.
-	skippedMessage = " over core_pipe_limit"
-	// logPositionFile is the file in the spool with the logPosition.
-	logPositionFile = "kernel-log.json"
-)
+// logPositionFile is the file in the spool with the logPosition.
+const logPositionFile = "kernel-log.json"
+
+// skippedRecord matches the record that newer and older kernels log for a crash that they drop; see
+// fs/coredump.c. The text alone is not enough, because other records contain file names of tenants.
+var skippedRecord = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[^;]*;(coredump: |Pid )\d+\((\\x..|.){0,16}\):? over core_pipe_limit`)
+})
 
 // logPosition is the first record of the kernel log that has not been counted.
 type logPosition struct {
@@ -82,7 +85,7 @@ func (p *logPosition) pass(record []byte) bool {
 	_, rest, _ := bytes.Cut(record, []byte(","))
 	number, _, _ := bytes.Cut(rest, []byte(","))
 	sequence, err := strconv.ParseUint(string(number), 10, 63)
-	if err != nil || sequence < p.Sequence || !bytes.Contains(record, []byte(skippedMessage)) {
+	if err != nil || sequence < p.Sequence || !skippedRecord().Match(record) {
 		return false
 	}
 	p.Sequence = sequence + 1

@@ -50,3 +50,15 @@ func FuzzRecordOfKernelLogCountsOnce(f *testing.F) {
 		}
 	})
 }
+
+func TestNameOfAProgramIsNoDroppedCrash(t *testing.T) {
+	for text, want := range map[string]bool{
+		"coredump: 7(app): over core_pipe_limit, skipping core dump":                                    true,
+		"Pid 7(app) over core_pipe_limit":                                                               true,
+		"Pid 7([9]: segfault at 0 ip 401000 sp 7ffc0000 error 6 in ) over core_pipe_limit[401000+1000]": false,
+	} {
+		if got := new(logPosition).pass([]byte("4,812,1000,-;" + text)); got != want {
+			t.Errorf("%q counts: %t, want %t", text, got, want)
+		}
+	}
+}
