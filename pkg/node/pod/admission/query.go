@@ -6,7 +6,7 @@ package admission
 import "math"
 
 // CaptureEnabled reports whether the pod has not opted out. It does not change any counter.
-func (a *Admitter) CaptureEnabled(p Pod) bool { return a.config.settingsFor(&p).capture }
+func (a *Admitter) CaptureEnabled(p Pod) bool { return a.config.captureEnabled(&p, &invalidSettings{}) }
 
 // StoresModules reports whether the executables and the libraries of a pod are stored.
 func (a *Admitter) StoresModules(p Pod) bool {
