@@ -33,11 +33,10 @@ func (k *Kubernetes) ContainerState(podUID, name string) (s ContainerState, ok b
 		return s, false
 	}
 	s.Unprobed = c.Unprobed
-	if !c.Running || len(c.Instances) == 0 {
+	if s.ID = c.runningID(); s.ID == "" {
 		return s, true
 	}
 	latest := c.Instances[0]
-	s.ID = withoutScheme(latest.ID)
 	// If not all containers are ready since a time after the start of this one, they all were ready
 	// before.
 	wasReady := p.Unready.After(latest.Started)
