@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/node/capture"
+	"example.io/coredump/test/required"
 )
 
 func TestKilledWorkersOfOptedOutPodLeaveNoMemory(t *testing.T) {
@@ -22,7 +23,7 @@ func TestKilledWorkersOfOptedOutPodLeaveNoMemory(t *testing.T) {
 	f.awaitReady(t)
 	await(t, f.checkCorepipeKnowsHandlerPod)
 	if modes, _ := nodeFile("/proc/sys/kernel/core_modes"); !strings.Contains(modes, "socket") {
-		t.Skip("SKIPPED: only Linux 6.16 and later identify a killed process")
+		required.Missing(t, "only Linux 6.16 and later identify a killed process")
 	}
 	f.loadPool(t)
 	ns := f.namespace(t, "killed-workers")

@@ -125,7 +125,7 @@ func (f *fixture) startCrashesLikeStops(t *testing.T, ns string) []death {
 	version, err := f.client(t).ServerVersion()
 	required.NoError(t, err)
 	if version.GitVersion < "v1.36" {
-		t.Log("RestartAllContainers is not tested, because it is disabled before Kubernetes 1.36")
+		t.Log("=== SKIPPED, NOT PASSED: RestartAllContainers needs Kubernetes 1.36; set COREDUMP_COMPILE=1 ===")
 		return crashes
 	}
 	all := stoppable(ns, "all", onlyOnce+"until [ -e /data/ready ]; do sleep 1; done; exec /gocrash", untilStop)
