@@ -20,6 +20,14 @@ type Set struct {
 // Contains reports whether the crash is counted.
 func (s *Set) Contains(id string) bool { return s.crashes[id] != nil }
 
+// WorkloadOf returns the workload of the group that counts a crash, or "" if there is none.
+func (s *Set) WorkloadOf(id string) string {
+	if c := s.crashes[id]; c != nil {
+		return c.Spec.Workload
+	}
+	return ""
+}
+
 // Add counts a crash and its repeats, unless the set contains its ID. To limit the memory, it calls
 // Limit if there are too many groups.
 func (s *Set) Add(id string, c *v1alpha1.PodCrash) {
