@@ -63,7 +63,7 @@ func parseSiginfo(b []byte) (s corefile.Siginfo, ok bool) {
 }
 
 // amd64Fault returns the fault that a struct sigcontext describes, if any. Its fields for faults
-// keep their values during later signals. Only resumeFlag shows that they belong to this one.
+// keep their values during later signals. Without resumeFlag, they belong to an earlier one.
 func (t *tracer) amd64Fault(context []byte) (s corefile.Siginfo, ok bool) {
 	const flags, trapNumber, cr2 = 17, 20, 22
 	word := func(i int) uint64 { return binary.LittleEndian.Uint64(context[8*i:]) }
@@ -82,7 +82,12 @@ func (t *tracer) amd64Fault(context []byte) (s corefile.Siginfo, ok bool) {
 	case 14:
 		const errorCode, write, fetch = 19, 1 << 1, 1 << 4
 		access := map[uint64]elf.ProgFlag{0: elf.PF_R, write: elf.PF_W, fetch: elf.PF_X}[word(errorCode)&(write|fetch)]
-		return t.core.PageFault(word(cr2), access), true
+		s = t.core.PageFault(word(cr2), access)
+		// resumeFlag is also set if a signal arrives during a harmless page fault. A failed read of
+		// readable memory is then an earlier fault that a handler has repaired. A write proves
+		// nothing: guard regions below stacks look writable; see MADV_GUARD_INSTALL in madvise(2).
+		repaired := s.Signal == corefile.SIGSEGV && access == elf.PF_R && t.core.Permits(s.Address, access)
+		return s, !repaired
 	}
 	return s, false
 }

@@ -54,6 +54,23 @@ FUNCTION void killed() {
 	for (;;) pause();
 }
 
+// The same, but the signal most likely arrives while the kernel handles a harmless page fault.
+FUNCTION void paging() {
+	struct sigaction a = {}, old;
+	a.sa_sigaction = repair, a.sa_flags = SA_SIGINFO;
+	sigaction(SIGSEGV, &a, &old);
+	result = *(volatile char *)mmap(0, 4096, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	sigaction(SIGSEGV, &old, 0);
+	const int size = 1 << 20;
+	auto pages = (volatile char *)mmap(0, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (!fork()) {
+		while (!pages[size / 2]) sched_yield();
+		kill(getppid(), SIGSEGV), _exit(0);
+	}
+	for (;; madvise((void *)pages, size, MADV_DONTNEED))
+		for (int i = 0; i < size; i += 4096) pages[i] = 1;
+}
+
 // As in Go, the handler of the fault sends SIGQUIT to another thread, which ends the process.
 FUNCTION void pass(int) { kill(getpid(), SIGQUIT); for (;;) pause(); }
 FUNCTION void *origin(void *) { return null(), nullptr; }
@@ -88,5 +105,5 @@ int main(int argc, char **argv) {
 	}
 #define RUN(f) if (!strcmp(argv[1], #f)) f();
 	RUN(null) RUN(quit) RUN(call) RUN(trap) RUN(divide) RUN(constant) RUN(recurse) RUN(large) RUN(thread)
-	RUN(deep) RUN(rethrow) RUN(request) RUN(watchdog) RUN(missing) RUN(truncated) RUN(killed) RUN(relay)
+	RUN(deep) RUN(rethrow) RUN(request) RUN(watchdog) RUN(missing) RUN(truncated) RUN(killed) RUN(paging) RUN(relay)
 }
