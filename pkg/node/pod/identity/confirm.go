@@ -30,7 +30,7 @@ func (k *Kubernetes) Confirm(ctx context.Context, c Container, since time.Time) 
 	if err != nil {
 		return c, fmt.Errorf("%w: confirm the settings of namespace %s: %w", ErrUnavailable, c.Namespace, err)
 	}
-	k.cache.adoptNamespace(c.PodUID, &ns)
+	k.cache.adoptNamespace(c.PodUID, ns)
 	if p := k.cache.byUID(c.PodUID); p != nil {
 		c.Annotations = p.Annotations
 		if p.NS != nil {

@@ -31,7 +31,7 @@ type namespaceCache struct {
 	*lru.Cache // the last *namespaceRequest by name
 	client     corev1client.NamespacesGetter
 	// received is called for each namespace that the API server returns.
-	received func(*namespace)
+	received func(namespace)
 
 	mu sync.Mutex
 	// failed and succeeded are the times at which a request last ended in this way.
@@ -113,7 +113,7 @@ func (c *namespaceCache) send(ctx context.Context, name string, r *namespaceRequ
 	c.succeeded = r.ended
 	if err == nil {
 		r.ns = namespace{string(got.UID), got.CreationTimestamp.Time, limitEntries(got.Labels, false), limitEntries(got.Annotations, true)}
-		c.received(&r.ns)
+		c.received(r.ns)
 	}
 }
 

@@ -70,7 +70,7 @@ func (k *Kubernetes) addNamespace(ctx context.Context, c *Container, p *pod, cre
 		return err
 	}
 	c.Unconfirmed = c.Unconfirmed || !k.HasSynced() // the annotations of the pod can be from the file
-	k.cache.adoptNamespace(p.UID, &ns)
+	k.cache.adoptNamespace(p.UID, ns)
 	if ns = ns.at(p.Created); ns.UID == "" && p.NS != nil {
 		c.setNamespace(*p.NS)
 		return nil
@@ -98,7 +98,7 @@ func (k *Kubernetes) prefetch(ctx context.Context) {
 				klog.FromContext(ctx).V(2).Info("Failed to get the namespace of a new pod; retrying if the pod crashes",
 					"namespace", p.Namespace, "err", err)
 			}
-			k.cache.adoptNamespace(p.UID, &ns)
+			k.cache.adoptNamespace(p.UID, ns)
 			k.workloadName(ctx, p, requestTimeout)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // adoptNamespace sets the namespace of a pod that has none, or an earlier one of that name. It does
 // nothing if the namespace did not exist when the pod was created.
-func (c *podCache) adoptNamespace(uid string, ns *namespace) {
+func (c *podCache) adoptNamespace(uid string, ns namespace) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.pods[uid]; p != nil && ns.at(p.Created).UID != "" && !p.isIn(ns) {
@@ -18,7 +18,7 @@ func (c *podCache) adoptNamespace(uid string, ns *namespace) {
 }
 
 // updateNamespace passes the newest labels of a namespace to all its pods.
-func (c *podCache) updateNamespace(ns *namespace) {
+func (c *podCache) updateNamespace(ns namespace) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, p := range c.pods {
@@ -28,10 +28,10 @@ func (c *podCache) updateNamespace(ns *namespace) {
 	}
 }
 
-func (c *podCache) putNamespace(p pod, ns *namespace) {
-	c.changed = c.changed || !reflect.DeepEqual(p.NS, ns)
-	p.NS = ns
+func (c *podCache) putNamespace(p pod, ns namespace) {
+	c.changed = c.changed || !reflect.DeepEqual(p.NS, &ns)
+	p.NS = &ns
 	c.pods[p.UID] = &p
 }
 
-func (p *pod) isIn(ns *namespace) bool { return p.NS != nil && p.NS.UID == ns.UID }
+func (p *pod) isIn(ns namespace) bool { return p.NS != nil && p.NS.UID == ns.UID }
