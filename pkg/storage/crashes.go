@@ -33,7 +33,7 @@ func (d *Dumps) Crashes() *Crashes {
 			func(c *v1alpha1.PodCrash) string { return c.Spec.Process.Executable },
 		},
 		dumps: d.Identified(),
-		pages: lru.New[Scope, crashPages](crashPagesSize),
+		pages: lru.New[Scope, crashPages](crashPagesSize).In(d.budget),
 	}
 }
 

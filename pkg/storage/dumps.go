@@ -12,6 +12,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage/recordcache"
 	"example.io/coredump/pkg/storage/seekable"
+	"example.io/coredump/pkg/util/budget"
 	"example.io/coredump/pkg/util/lru"
 )
 
@@ -27,6 +28,7 @@ type Dumps struct {
 	bodies *lru.Cache[bodyKey, body]
 	tables *lru.Cache[tableKey, *seekable.Table]
 	long   chan struct{} // semaphore for reading long seek tables
+	budget *budget.Budget
 	// onlyIdentified excludes the unidentified dumps; see Identified.
 	onlyIdentified bool
 }
@@ -45,6 +47,18 @@ func NewDumps(b Bucket) *Dumps {
 
 // LimitCache sets the maximum memory of the record cache in bytes. Call it before using d.
 func (d *Dumps) LimitCache(limit int64) { d.cache = recordcache.New(limit) }
+
+// SetBudget makes the caches and the lists of d a part of a budget. Call it after LimitCache, and
+// before using d.
+func (d *Dumps) SetBudget(b *budget.Budget) {
+	d.budget = b
+	d.cache.In(b)
+	d.bodies.In(b)
+	d.tables.In(b)
+}
+
+// Budget returns the budget for the memory of all readers of d. It is nil if there is no limit.
+func (d *Dumps) Budget() *budget.Budget { return d.budget }
 
 // Bucket returns the bucket with the dumps.
 func (d *Dumps) Bucket() Bucket { return d.bucket }

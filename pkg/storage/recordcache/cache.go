@@ -6,7 +6,10 @@
 // List keeps long sorted lists, such as the keys of a bucket, in the same form.
 package recordcache
 
-import "example.io/coredump/pkg/util/lru"
+import (
+	"example.io/coredump/pkg/util/budget"
+	"example.io/coredump/pkg/util/lru"
+)
 
 // overhead is the memory of an entry in addition to its strings, in bytes.
 const overhead = 256
@@ -29,6 +32,9 @@ func New(limit int64) *Cache {
 	}
 	return c
 }
+
+// In makes c a part of a budget; see lru.Cache.In.
+func (c *Cache) In(b *budget.Budget) { c.records.In(b) }
 
 // Get sets record, a pointer to an empty record, to the cached one. It returns false if there is
 // none.

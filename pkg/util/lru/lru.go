@@ -8,6 +8,8 @@ package lru
 import (
 	"container/list"
 	"sync"
+
+	"example.io/coredump/pkg/util/budget"
 )
 
 // keepReads is the minimum number of reads for which a cache for lists keeps a value after its last
@@ -17,8 +19,9 @@ const keepReads = 4
 // Cache removes the least recently used values when their total size exceeds the limit in bytes.
 // The values are shared, so callers must not change them. It is safe for concurrent use.
 type Cache[K comparable, V any] struct {
-	limit int64
-	lists bool // see NewForLists
+	limit  int64
+	lists  bool // see NewForLists
+	budget *budget.Budget
 
 	mu      sync.Mutex
 	size    int64
@@ -49,6 +52,38 @@ func NewForLists[K comparable, V any](limit int64) *Cache[K, V] {
 	return c
 }
 
+// In makes c a part of a budget, which removes values when it needs their memory, and returns c.
+// Call it before using c. The budget keeps c forever.
+func (c *Cache[K, V]) In(b *budget.Budget) *Cache[K, V] {
+	c.budget = b
+	b.AddCache(c)
+	return c
+}
+
+// Size implements budget.Cache.
+func (c *Cache[K, V]) Size() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.size
+}
+
+// Evict implements budget.Cache.
+func (c *Cache[K, V]) Evict() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.evict()
+}
+
+// evict removes the least recently used value, or the most recently used one if a list will
+// probably need the other one first.
+func (c *Cache[K, V]) evict() {
+	e := c.order.Back()
+	if e != nil && c.lists && c.reads-e.Value.(*entry[K, V]).used <= keepReads*len(c.entries) {
+		e = c.order.Front()
+	}
+	c.remove(e)
+}
+
 // Get returns the value of a key.
 func (c *Cache[K, V]) Get(key K) (value V, ok bool) {
 	c.mu.Lock()
@@ -67,18 +102,18 @@ func (c *Cache[K, V]) Get(key K) (value V, ok bool) {
 // Add adds a value of the given size, and replaces a previous value of the key. It does not keep a
 // value that is larger than the limit.
 func (c *Cache[K, V]) Add(key K, value V, size int64) {
+	defer c.budget.Trim()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.remove(c.entries[key])
-	for c.size+size > c.limit {
-		oldest := c.order.Back()
-		if oldest == nil || c.lists && c.reads-oldest.Value.(*entry[K, V]).used <= keepReads*len(c.entries) {
-			return
-		}
-		c.remove(oldest)
+	if size > c.limit {
+		return
 	}
 	c.size += size
 	c.entries[key] = c.order.PushFront(&entry[K, V]{key, value, size, c.reads})
+	for c.size > c.limit {
+		c.evict()
+	}
 }
 
 // Remove removes the value of a key, if there is one.
