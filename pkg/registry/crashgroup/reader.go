@@ -4,7 +4,6 @@
 package crashgroup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -13,9 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/registry/generic"
 	"example.io/coredump/pkg/registry/listmeta"
 	"example.io/coredump/pkg/storage"
@@ -59,8 +55,9 @@ type Reader struct {
 func NewReader(d *storage.Dumps, current Namespaces, now func() time.Time) *Reader {
 	return &Reader{
 		history: history.NewReader(d), crashes: d.Crashes(), current: current, now: now,
-		cache: lru.New[namespaceID, *computed](cacheSize), withoutStacks: lru.New[namespaceID, withoutStacks](shortSize),
-		slots: make(chan struct{}, maxComputing), searching: make(chan struct{}, 1),
+		cache:         lru.New[namespaceID, *computed](cacheSize).In(d.Budget()),
+		withoutStacks: lru.New[namespaceID, withoutStacks](shortSize).In(d.Budget()),
+		slots:         make(chan struct{}, maxComputing), searching: make(chan struct{}, 1),
 	}
 }
 
@@ -88,23 +85,6 @@ func (r *Reader) ListUpTo(ctx context.Context, scope storage.Scope, after string
 			}
 			for _, g := range groups {
 				if (g.Key.Namespace != last.Namespace || g.Key.ID > last.ID) && !yield(g, nil) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// Records implements pollwatch.Source.
-func (r *Reader) Records(ctx context.Context, scope storage.Scope, _ string) iter.Seq2[storage.Object, error] {
-	return func(yield func(storage.Object, error) bool) {
-		for computed, err := range r.inScope(ctx, scope, "", 0, true) {
-			if err != nil {
-				yield(storage.Object{}, err)
-				return
-			}
-			for _, obj := range computed.objects {
-				if !yield(obj, nil) {
 					return
 				}
 			}
@@ -168,55 +148,4 @@ func (r *Reader) namespaces(ctx context.Context, scope storage.Scope, first stri
 			}
 		}
 	}
-}
-
-// ReadAll implements pollwatch.Source. If a group has changed since it was listed, ReadAll yields
-// the current one.
-func (r *Reader) ReadAll(ctx context.Context, objects []storage.Object) iter.Seq2[listed, error] {
-	return func(yield func(listed, error) bool) {
-		times, err := r.claimTimes(ctx, true)
-		if err != nil {
-			yield(listed{}, err)
-			return
-		}
-		var current namespaceID
-		var groups []listed
-		for _, obj := range objects {
-			k, _ := listmeta.ParseKey(obj.Key)
-			ns, _ := splitKey(k)
-			if ns != current {
-				computed, err := r.compute(ctx, ns, times, false)
-				if errors.Is(err, storage.ErrCorrupt) {
-					computed = damaged(ns, err)
-					err = nil
-				}
-				if err == nil {
-					groups, err = r.groups(computed, true)
-				}
-				if err != nil {
-					yield(listed{}, err)
-					return
-				}
-				current = ns
-			}
-			g := listed{Key: k, Object: obj, Err: storage.ErrNotFound}
-			if i, ok := slices.BinarySearchFunc(groups, k.ID, func(g listed, id string) int { return cmp.Compare(g.Key.ID, id) }); ok {
-				g = groups[i]
-			}
-			if !yield(g, nil) {
-				return
-			}
-		}
-	}
-}
-
-// Deleted implements pollwatch.Source.
-func (*Reader) Deleted(obj storage.Object) (l listed, complete bool) {
-	k, _ := listmeta.ParseKey(obj.Key)
-	ns, name := splitKey(k)
-	l = listed{Key: k, Object: obj, NamespaceUID: ns.uid}
-	if name != "" {
-		l.Record = &v1alpha1.CrashGroup{ObjectMeta: metav1.ObjectMeta{Namespace: ns.name, Name: name, UID: groupUID(k)}}
-	}
-	return l, false
 }
