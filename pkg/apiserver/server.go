@@ -81,7 +81,7 @@ func New(c Config) (*genericapiserver.GenericAPIServer, error) {
 	group := genericapiserver.NewDefaultAPIGroupInfo(coredumpapi.GroupName, Scheme, metav1.ParameterCodec, Codecs)
 	group.NegotiatedSerializer = resourceCodecs
 	index := journal.NewIndex(bucket, c.WatchInterval)
-	dumps := storage.NewDumps(withPresigner(index, c.Bucket))
+	dumps := storage.NewDumps(withPresigner(bucket, c.Bucket))
 	dumps.LimitCache(c.RecordCacheSize)
 	group.VersionedResourcesStorageMap[v1alpha1.SchemeGroupVersion.Version] = c.resources(dumps.Identified(), index, storage.NewModules(bucket))
 	if err := server.InstallAPIGroup(&group); err != nil {

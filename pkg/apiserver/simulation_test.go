@@ -120,7 +120,7 @@ func simulate(t *testing.T, test func(*testing.T, *simulation)) {
 func (s *simulation) replica() map[string]rest.Storage {
 	c := Config{Generic: NewGenericConfig(), Namespaces: s.kube.Namespaces(), WatchInterval: 5 * time.Second, Now: func() time.Time { return now }}
 	index := journal.NewIndex(s.bucket, c.WatchInterval)
-	dumps := storage.NewDumps(index)
+	dumps := storage.NewDumps(s.bucket)
 	dumps.LimitCache(128 << 20)
 	return c.resources(dumps.Identified(), index, nil)
 }

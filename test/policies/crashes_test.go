@@ -106,7 +106,7 @@ func watched(t *testing.T, index journal.Records) (keys []string) {
 	if err != nil {
 		t.Fatalf("apiserver: %v", err)
 	}
-	for obj := range index.List(view, storage.CrashesPrefix, "") {
+	for obj := range view.List(t.Context(), storage.CrashesPrefix, "") {
 		keys = append(keys, obj.Key)
 	}
 	return keys

@@ -27,6 +27,8 @@ type pods struct {
 	n int
 }
 
+func (p pods) WithBucket(storage.Bucket) pods { return p }
+
 func (p pods) ListUpTo(context.Context, storage.Scope, string, int) iter.Seq2[storage.ListedDump, error] {
 	return func(yield func(storage.ListedDump, error) bool) {
 		for i := range p.n {

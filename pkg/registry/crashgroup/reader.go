@@ -46,7 +46,7 @@ type Reader struct {
 	now           func() time.Time
 	cache         *lru.Cache[namespaceID, *computed]
 	withoutStacks *lru.Cache[namespaceID, withoutStacks]
-	times         atomic.Pointer[claimTimes]
+	times         *atomic.Pointer[claimTimes]
 	slots         chan struct{} // semaphore for maxComputing
 	searching     chan struct{} // lets successor, which has no cache, use only one of the slots
 }
@@ -54,7 +54,7 @@ type Reader struct {
 // NewReader returns a Reader.
 func NewReader(d *storage.Dumps, current Namespaces, now func() time.Time) *Reader {
 	return &Reader{
-		history: history.NewReader(d), crashes: d.Crashes(), current: current, now: now,
+		history: history.NewReader(d), crashes: d.Crashes(), current: current, now: now, times: &atomic.Pointer[claimTimes]{},
 		cache:         lru.New[namespaceID, *computed](cacheSize).In(d.Budget()),
 		withoutStacks: lru.New[namespaceID, withoutStacks](shortSize).In(d.Budget()),
 		slots:         make(chan struct{}, maxComputing), searching: make(chan struct{}, 1),

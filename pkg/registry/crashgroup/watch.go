@@ -17,6 +17,14 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
+// WithBucket is like that of storage.Dumps.
+func (r *Reader) WithBucket(b storage.Bucket) *Reader {
+	other := *r
+	other.history = r.history.WithBucket(b)
+	other.crashes = r.crashes.WithBucket(b)
+	return &other
+}
+
 // Records implements pollwatch.Source.
 func (r *Reader) Records(ctx context.Context, scope storage.Scope, _ string) iter.Seq2[storage.Object, error] {
 	return func(yield func(storage.Object, error) bool) {

@@ -35,6 +35,12 @@ type Reader[T any] interface {
 	ListUpTo(ctx context.Context, scope storage.Scope, after string, limit int) iter.Seq2[storage.Listed[T], error]
 }
 
+// ViewReader is a Reader of type R that can also read a view of a pollwatch.Index.
+type ViewReader[T, R any] interface {
+	Reader[T]
+	WithBucket(view storage.Bucket) R
+}
+
 // Store reads records for a resource. It returns only those that the user of the request can see.
 // It is safe for concurrent use.
 type Store[T any] struct {
@@ -56,7 +62,7 @@ type Store[T any] struct {
 
 // NewStore returns a Store. While a client watches, the Store polls the index at the given
 // interval.
-func NewStore[T any](records Reader[T], index pollwatch.Index, checker *access.Checker, watchInterval time.Duration,
+func NewStore[T any, R ViewReader[T, R]](records R, index pollwatch.Index, checker *access.Checker, watchInterval time.Duration,
 	now func() time.Time,
 ) Store[T] {
 	unreadable := newUnreadableRecords()
@@ -68,6 +74,7 @@ func NewStore[T any](records Reader[T], index pollwatch.Index, checker *access.C
 		unreadable: unreadable,
 		hub: pollwatch.NewHub(pollwatch.Config[T]{
 			Source: records, Index: index, Interval: watchInterval, NamespaceUID: checker.NamespaceUID, Unreadable: unreadable.report,
+			InView: func(view storage.Bucket) pollwatch.Source[T] { return records.WithBucket(view) },
 		}),
 	}
 }

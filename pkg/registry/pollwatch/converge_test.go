@@ -35,6 +35,7 @@ func newReplica(b *bucket, offset time.Duration) *replica {
 	r := &replica{offset: offset}
 	_, r.Hub = newBucket()
 	r.config.Source = b
+	r.config.InView = b.inView
 	r.config.Now = r.now
 	return r
 }

@@ -166,11 +166,13 @@ func listed(obj storage.Object) storage.ListedDump {
 	return storage.ListedDump{Key: k, Object: obj, Record: storage.PartialRecord(k), NamespaceUID: "shop-1"}
 }
 
+func (b *bucket) inView(storage.Bucket) Source[v1alpha1.CoreDump] { return b }
+
 // noIndex lets each poll list the bucket.
 type noIndex struct{ version atomic.Uint64 }
 
-func (x *noIndex) View(ctx context.Context, _ string, _ journal.Freshness) (context.Context, journal.Version, error) {
-	return ctx, journal.Version{Listing: x.version.Add(1)}, nil
+func (x *noIndex) View(_ context.Context, _ string, _ journal.Freshness) (storage.Bucket, journal.Version, error) {
+	return nil, journal.Version{Listing: x.version.Add(1)}, nil
 }
 
 func (*noIndex) UntilCheck() time.Duration { return interval }
@@ -180,7 +182,7 @@ const interval = 5 * time.Second
 func newBucket() (*bucket, *Hub[v1alpha1.CoreDump]) {
 	b := &bucket{records: map[string]time.Time{}, uid: "shop-1"}
 	return b, NewHub(Config[v1alpha1.CoreDump]{
-		Source: b, Index: &noIndex{}, Interval: interval,
+		Source: b, InView: b.inView, Index: &noIndex{}, Interval: interval,
 		NamespaceUID: func(context.Context, string) (string, error) {
 			b.mu.Lock()
 			defer b.mu.Unlock()

@@ -40,13 +40,15 @@ type Source[T any] interface {
 
 // Index contains the keys that a Source lists. journal.Records implements it.
 type Index interface {
-	View(ctx context.Context, namespace string, need journal.Freshness) (context.Context, journal.Version, error)
+	View(ctx context.Context, namespace string, need journal.Freshness) (storage.Bucket, journal.Version, error)
 	UntilCheck() time.Duration
 }
 
 // Config contains the settings of a Hub.
 type Config[T any] struct {
+	// Source reads the store. InView returns a Source that lists a view of the Index instead.
 	Source Source[T]
+	InView func(view storage.Bucket) Source[T]
 	Index  Index
 	// Interval is the interval of the Index, which determines the time between two polls. That time
 	// is longer if polls fail, and if they are slow: polls take at most a tenth of the time.

@@ -121,6 +121,7 @@ func TestResumedWatchReceivesMissedChanges(t *testing.T) {
 		wants(t, mustWatch(t, h, everything, metainternalversion.ListOptions{ResourceVersion: left}), "ADDED e")
 		_, fresh := newBucket()
 		fresh.config.Source = b
+		fresh.config.InView = b.inView
 		b.remove("b")
 		if _, err := fresh.Watch(t.Context(),
 			request(everything, metainternalversion.ListOptions{ResourceVersion: left})); !apierrors.IsResourceExpired(err) {

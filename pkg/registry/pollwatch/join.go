@@ -101,7 +101,7 @@ func (p *poller[T]) missed(ctx context.Context, from options, listed bool) ([]*B
 			return nil, errExpired("dumps may have been deleted since; list again")
 		}
 	}
-	changes, known, err := p.changes(ctx, &d)
+	changes, known, err := p.changes(ctx, p.config.Source, &d)
 	if err != nil {
 		return nil, err
 	}

@@ -40,21 +40,22 @@ func (p *poller[T]) poll(ctx context.Context) error {
 // update compares the records with the listing: usually only those of namespaces with new ones.
 func (p *poller[T]) update(ctx context.Context) error {
 	begin := p.config.Now()
-	ctx, version, err := p.config.Index.View(ctx, p.key.scope.Namespace, journal.Recent)
+	view, version, err := p.config.Index.View(ctx, p.key.scope.Namespace, journal.Recent)
 	if err != nil {
 		return err
 	}
+	source := p.config.InView(view)
 	all := version.Listing != p.indexed.Listing || time.Since(p.comparedAll) > compareIntervals*p.config.Interval
 	var d difference
 	if !all {
-		d, err = p.compareAdded(ctx, version)
+		d, err = p.compareAdded(ctx, source, version)
 		all = err != nil // a list of all namespaces skips a damaged one
 	}
 	if all {
-		d, err = p.listing.compare(p.config.Source.Records(ctx, p.key.scope, ""), nil)
+		d, err = p.listing.compare(source.Records(ctx, p.key.scope, ""), nil)
 	}
 	if err == nil {
-		err = p.apply(ctx, d, begin)
+		err = p.apply(ctx, source, d, begin)
 	}
 	if err != nil {
 		return err
@@ -67,7 +68,7 @@ func (p *poller[T]) update(ctx context.Context) error {
 }
 
 // compareAdded compares the namespaces to which the Index has added records since the last poll.
-func (p *poller[T]) compareAdded(ctx context.Context, version journal.Version) (difference, error) {
+func (p *poller[T]) compareAdded(ctx context.Context, source Source[T], version journal.Version) (difference, error) {
 	changed := func(namespace string) bool { return version.Added[namespace] != p.indexed.Added[namespace] }
 	return p.listing.compare(func(yield func(storage.Object, error) bool) {
 		scope := p.key.scope
@@ -75,7 +76,7 @@ func (p *poller[T]) compareAdded(ctx context.Context, version journal.Version) (
 			if !changed(scope.Namespace) {
 				continue
 			}
-			for obj, err := range p.config.Source.Records(ctx, scope, "") {
+			for obj, err := range source.Records(ctx, scope, "") {
 				if !yield(obj, err) {
 					return
 				}
@@ -85,7 +86,7 @@ func (p *poller[T]) compareAdded(ctx context.Context, version journal.Version) (
 }
 
 // apply reads and publishes the changes that a poll has found, which began at the given time.
-func (p *poller[T]) apply(ctx context.Context, d difference, begin time.Time) (err error) {
+func (p *poller[T]) apply(ctx context.Context, source Source[T], d difference, begin time.Time) (err error) {
 	p.mu.Lock()
 	polled := p.polled
 	p.mu.Unlock()
@@ -97,7 +98,7 @@ func (p *poller[T]) apply(ctx context.Context, d difference, begin time.Time) (e
 		expire = "too many changes at once"
 	default:
 		var known bool
-		if changes, known, err = p.changes(ctx, &d); err != nil {
+		if changes, known, err = p.changes(ctx, source, &d); err != nil {
 			return err
 		}
 		if !known {

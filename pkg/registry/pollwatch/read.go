@@ -19,9 +19,9 @@ const chunk = 1000
 
 // read reads records. A result is nil if the record has been deleted. It has no Record if the
 // record cannot be parsed or is not in the view.
-func (p *poller[T]) read(ctx context.Context, records []storage.Object) iter.Seq2[*storage.Listed[T], error] {
+func (p *poller[T]) read(ctx context.Context, source Source[T], records []storage.Object) iter.Seq2[*storage.Listed[T], error] {
 	return func(yield func(*storage.Listed[T], error) bool) {
-		for l, err := range p.config.Source.ReadAll(ctx, records) {
+		for l, err := range source.ReadAll(ctx, records) {
 			listed := &l
 			switch {
 			case err != nil:
@@ -55,7 +55,7 @@ func (p *poller[T]) objects(ctx context.Context, records []record) iter.Seq2[*T,
 			for i, r := range some {
 				listed[i] = r.listed(r.key)
 			}
-			for l, err := range p.read(ctx, listed) {
+			for l, err := range p.read(ctx, p.config.Source, listed) {
 				if err != nil {
 					yield(nil, err)
 					return
@@ -70,13 +70,13 @@ func (p *poller[T]) objects(ctx context.Context, records []record) iter.Seq2[*T,
 
 // changes reads the new and modified records, and removes from d those that have been deleted in
 // the meantime. known is false if it is unknown whether a deleted record was in the view.
-func (p *poller[T]) changes(ctx context.Context, d *difference) (changes []Change[T], known bool, err error) {
+func (p *poller[T]) changes(ctx context.Context, source Source[T], d *difference) (changes []Change[T], known bool, err error) {
 	replaced := d.replaced()
 	for _, obj := range d.deleted {
 		if replaced[objectOf(obj)] {
 			continue
 		}
-		switch l, complete := p.config.Source.Deleted(obj); {
+		switch l, complete := source.Deleted(obj); {
 		case complete && p.key.view.Includes(l.NamespaceUID):
 			changes = append(changes, Change[T]{Type: watch.Deleted, Listed: l})
 		case complete:
@@ -92,7 +92,7 @@ func (p *poller[T]) changes(ctx context.Context, d *difference) (changes []Chang
 	}{{watch.Modified, &d.modified}, {watch.Added, &d.added}} {
 		var existing []storage.Object
 		i := 0
-		for l, err := range p.read(ctx, *kind.listed) {
+		for l, err := range p.read(ctx, source, *kind.listed) {
 			if err != nil {
 				return nil, false, err
 			}

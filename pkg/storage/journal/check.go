@@ -34,7 +34,7 @@ func (x *Index) check(ctx context.Context, now bool) error {
 	if !now && x.UntilCheck() > 0 {
 		return nil
 	}
-	journals, err := list(ctx, x.Bucket)
+	journals, err := list(ctx, x.store)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (x *Index) check(ctx context.Context, now bool) error {
 // read adds the records of a journal after a position, and advances the position. Nodes can write
 // any text, so a record counts only if the store confirms it.
 func (x *Index) read(ctx context.Context, journal storage.Object, pos *position) error {
-	data, err := storage.ReadObject(ctx, x.Bucket, journal.Key, "", maxKeys*storage.MaxKeySize)
+	data, err := storage.ReadObject(ctx, x.store, journal.Key, "", maxKeys*storage.MaxKeySize)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (x *Index) read(ctx context.Context, journal storage.Object, pos *position)
 			continue
 		}
 		stats.Go(func() error {
-			obj, err := x.Bucket.Stat(ctx, key)
+			obj, err := x.store.Stat(ctx, key)
 			if err == nil {
 				records[i] = obj
 			} else if !errors.Is(err, storage.ErrNotFound) {

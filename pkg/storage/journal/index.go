@@ -28,11 +28,10 @@ const (
 	Listed
 )
 
-// Index is a bucket that keeps the keys of watched records in memory. Lists with the context of a
-// view (see Records) read them there. All other requests go to the store. It is safe for concurrent
+// Index keeps the keys of watched records in memory; see Records.View. It is safe for concurrent
 // use.
 type Index struct {
-	storage.Bucket
+	store    storage.Bucket
 	interval time.Duration
 
 	checking  chan struct{} // held during a check; protects positions
@@ -47,7 +46,7 @@ type Index struct {
 
 // NewIndex returns an empty Index, which checks the journals at the interval while it is used.
 func NewIndex(b storage.Bucket, interval time.Duration) *Index {
-	return &Index{Bucket: b, interval: interval, checking: make(chan struct{}, 1), parts: map[partKey]*part{}}
+	return &Index{store: b, interval: interval, checking: make(chan struct{}, 1), parts: map[partKey]*part{}}
 }
 
 // UntilCheck returns the time after which a Recent view checks the journals again.
@@ -64,9 +63,9 @@ type Records struct {
 	Crashes bool
 }
 
-// View returns a context with which lists of the Index yield the records of a namespace, or of all
-// if it is empty, from memory.
-func (r Records) View(ctx context.Context, namespace string, need Freshness) (context.Context, Version, error) {
+// View returns a bucket that lists the records of a namespace, or of all if it is empty, from
+// memory. Its lists contain no other objects.
+func (r Records) View(ctx context.Context, namespace string, need Freshness) (storage.Bucket, Version, error) {
 	requested := time.Now()
 	// The first check must precede the first list. Otherwise, records between them would be
 	// missing.
@@ -90,7 +89,7 @@ func (r Records) View(ctx context.Context, namespace string, need Freshness) (co
 			}
 		}()
 	}
-	return context.WithValue(ctx, viewKey{}, v), v.version, nil
+	return v, v.version, nil
 }
 
 // use returns a part, which the Index keeps for idleTime from now on.

@@ -39,7 +39,7 @@ func (f *fixture) keys() (keys []string) {
 	f.t.Helper()
 	view, _, err := f.index.View(f.t.Context(), "", Checked)
 	required.NoError(f.t, err)
-	for obj := range f.index.List(view, "", "") {
+	for obj := range view.List(f.t.Context(), "", "") {
 		keys = append(keys, obj.Key)
 	}
 	return keys

@@ -59,6 +59,8 @@ type addedRecord struct {
 
 // listing is the result of a list of a part.
 type listing struct {
+	storage.Bucket // the store
+
 	lists    []*recordcache.List[storage.Object]
 	began    time.Time
 	requests int // approximately
@@ -77,18 +79,18 @@ func (x *Index) list(ctx context.Context, p *part, since time.Time) error {
 	if v := p.view.Load(); v != nil && v.began.After(since) {
 		return nil
 	}
-	l := &listing{began: time.Now()}
-	dumps := storage.NewDumps(x.Bucket).Identified().Records(ctx, storage.Scope{Namespace: p.namespace}, "")
+	l := &listing{Bucket: x.store, began: time.Now()}
+	dumps := storage.NewDumps(x.store).Identified().Records(ctx, storage.Scope{Namespace: p.namespace}, "")
 	dir := strings.TrimPrefix(p.namespace+"/", "/")
 	// storage.Crashes and history.Reader depend on this order.
 	if p.crashes {
-		if err := l.add(x.Bucket.List(ctx, storage.CrashesPrefix+dir, ""), 1); err != nil {
+		if err := l.add(x.store.List(ctx, storage.CrashesPrefix+dir, ""), 1); err != nil {
 			return err
 		}
 	}
 	err := l.add(dumps, keysPerDump)
 	if err == nil && p.crashes {
-		err = l.add(x.Bucket.List(ctx, history.Prefix+dir, ""), 1)
+		err = l.add(x.store.List(ctx, history.Prefix+dir, ""), 1)
 	}
 	if err != nil || ctx.Err() != nil { // the lists may be incomplete
 		return cmp.Or(err, ctx.Err())

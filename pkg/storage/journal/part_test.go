@@ -29,7 +29,7 @@ func TestViewOfNamespaceTakesOnlyItsRecordsFromJournals(t *testing.T) {
 	view, version, err := f.index.View(t.Context(), "shop", Checked)
 	required.NoError(t, err)
 	var got []string
-	for obj := range f.index.List(view, "", "") {
+	for obj := range view.List(t.Context(), "", "") {
 		got = append(got, obj.Key)
 	}
 	if !slices.Equal(got, all[:1]) {

@@ -14,7 +14,8 @@ import (
 	"example.io/coredump/pkg/storage/recordcache"
 )
 
-// view contains the objects of a part at one time.
+// view contains the objects of a part at one time. It is a bucket that lists them from memory,
+// unless it is outdated. All other requests go to the store.
 type view struct {
 	*listing
 	added   []storage.Object // since the listing, sorted by key
@@ -28,17 +29,6 @@ type Version struct {
 	Listing uint64
 	// Added contains the number of records of each namespace that journals have added since.
 	Added map[string]int
-}
-
-// viewKey is the key of the view in a context.
-type viewKey struct{}
-
-// viewOf returns the view of a context, or nil if lists must read the store.
-func viewOf(ctx context.Context) *view {
-	if v, ok := ctx.Value(viewKey{}).(*view); ok && !v.outdated.Load() {
-		return v
-	}
-	return nil
 }
 
 // objects is like storage.Bucket.List.
@@ -68,18 +58,17 @@ func (v *view) first(prefix, after string) string {
 }
 
 // List implements storage.Bucket.
-func (x *Index) List(ctx context.Context, prefix, after string) iter.Seq2[storage.Object, error] {
-	if v := viewOf(ctx); v != nil {
+func (v *view) List(ctx context.Context, prefix, after string) iter.Seq2[storage.Object, error] {
+	if !v.outdated.Load() {
 		return v.objects(prefix, after)
 	}
-	return x.Bucket.List(ctx, prefix, after)
+	return v.Bucket.List(ctx, prefix, after)
 }
 
 // ListDirs implements storage.Bucket.
-func (x *Index) ListDirs(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
-	v := viewOf(ctx)
-	if v == nil || after != "" {
-		return x.Bucket.ListDirs(ctx, prefix, after)
+func (v *view) ListDirs(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
+	if v.outdated.Load() || after != "" {
+		return v.Bucket.ListDirs(ctx, prefix, after)
 	}
 	return func(yield func(string, error) bool) {
 		for key := v.first(prefix, ""); key != ""; key = v.first(prefix, key) {
@@ -95,21 +84,21 @@ func (x *Index) ListDirs(ctx context.Context, prefix, after string) iter.Seq2[st
 
 // Open implements storage.Bucket. If an object of the view has been deleted, callers list again to
 // confirm that or to find its replacement, so they must see the store from then on.
-func (x *Index) Open(ctx context.Context, key, etag string, offset, length int64) (io.ReadCloser, error) {
-	r, err := x.Bucket.Open(ctx, key, etag, offset, length)
-	noticeDeletion(ctx, key, err)
+func (v *view) Open(ctx context.Context, key, etag string, offset, length int64) (io.ReadCloser, error) {
+	r, err := v.Bucket.Open(ctx, key, etag, offset, length)
+	v.noticeDeletion(key, err)
 	return r, err
 }
 
 // Stat implements storage.Bucket. See Open.
-func (x *Index) Stat(ctx context.Context, key string) (storage.Object, error) {
-	obj, err := x.Bucket.Stat(ctx, key)
-	noticeDeletion(ctx, key, err)
+func (v *view) Stat(ctx context.Context, key string) (storage.Object, error) {
+	obj, err := v.Bucket.Stat(ctx, key)
+	v.noticeDeletion(key, err)
 	return obj, err
 }
 
-func noticeDeletion(ctx context.Context, key string, err error) {
-	if v := viewOf(ctx); v != nil && errors.Is(err, storage.ErrNotFound) && v.first(key, "") == key {
+func (v *view) noticeDeletion(key string, err error) {
+	if errors.Is(err, storage.ErrNotFound) && v.first(key, "") == key {
 		v.outdated.Store(true)
 	}
 }

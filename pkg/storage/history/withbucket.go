@@ -1,0 +1,15 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package history
+
+import "example.io/coredump/pkg/storage"
+
+// WithBucket is like that of storage.Dumps.
+func (r *Reader) WithBucket(b storage.Bucket) *Reader {
+	other := *r
+	other.bucket = b
+	other.dumps = r.dumps.WithBucket(b)
+	other.crashes = r.crashes.WithBucket(b)
+	return &other
+}
