@@ -1208,6 +1208,12 @@ func schema_pkg_apis_coredump_v1alpha1_CrashGroupStatus(ref common.ReferenceCall
 							Ref:         ref(v1.Time{}.OpenAPIModelName()),
 						},
 					},
+					"repeatsDueTime": {
+						SchemaProps: spec.SchemaProps{
+							Description: "repeatsDueTime is the latest status.repeatsDueTime of the crashes. Until then, a crash loop can have repeats that count and lastTime do not include yet.",
+							Ref:         ref(v1.Time{}.OpenAPIModelName()),
+						},
+					},
 					"incidents": {
 						SchemaProps: spec.SchemaProps{
 							Description: "incidents is the number of independent crashes: those in consecutive hours count once.",
@@ -2178,6 +2184,12 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallba
 							Format:      "int32",
 						},
 					},
+					"repeatsDueTime": {
+						SchemaProps: spec.SchemaProps{
+							Description: "repeatsDueTime is the time until which further repeats can wait on the node, while the store is available. Only records of a crash loop that is older than an hour have it.",
+							Ref:         ref(v1.Time{}.OpenAPIModelName()),
+						},
+					},
 					"workload": {
 						SchemaProps: spec.SchemaProps{
 							Description: "workload is the controller of the pod, as in spec.workload of a CrashGroup, for example deployment/checkout. The API server computes it; it is not stored.",
@@ -2197,7 +2209,7 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallba
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.CoreStatus{}.OpenAPIModelName(), v1alpha1.CrashRepeats{}.OpenAPIModelName(), v1alpha1.CrashSummary{}.OpenAPIModelName()},
+			v1alpha1.CoreStatus{}.OpenAPIModelName(), v1alpha1.CrashRepeats{}.OpenAPIModelName(), v1alpha1.CrashSummary{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
 	}
 }
 

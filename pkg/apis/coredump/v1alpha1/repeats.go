@@ -26,7 +26,7 @@ func (c *PodCrash) LastTime() time.Time {
 const releasedRepeatDelay = 620 * time.Second
 
 // RepeatDelay returns the maximum time for which a repeat of the crash waits on the node, while the
-// store is available. It is 0 for a crash with a core, because the next crash has its own object.
+// store is available. It is 0 for a crash with a core, which does not delay the next crash.
 func (c *PodCrash) RepeatDelay() time.Duration {
 	switch core := c.Status.Core; {
 	case core.State != CoreMissing || core.Reason == "deleted":
@@ -38,6 +38,12 @@ func (c *PodCrash) RepeatDelay() time.Duration {
 }
 
 // RepeatsDue returns the time until which repeats can wait on the node without a newer object. The
-// node may have stored this object one RepeatDelay after LastTime, and collects for another one. It
-// stores a later repeat immediately.
-func (c *PodCrash) RepeatsDue() time.Time { return c.LastTime().Add(2 * c.RepeatDelay()) }
+// node stores a later repeat immediately. If some crashes of a container keep their core, the
+// latest time of all its objects applies.
+func (c *PodCrash) RepeatsDue() time.Time {
+	if due := c.Status.RepeatsDueTime; due != nil {
+		return due.Time
+	}
+	// The node may have stored this object one delay after LastTime, and collects for another one.
+	return c.LastTime().Add(2 * c.RepeatDelay())
+}

@@ -71,6 +71,10 @@ type CrashGroupStatus struct {
 	FirstTime metav1.Time `json:"firstTime"`
 	// lastTime is the time of the last crash.
 	LastTime metav1.Time `json:"lastTime"`
+	// repeatsDueTime is the latest status.repeatsDueTime of the crashes. Until then, a crash loop
+	// can have repeats that count and lastTime do not include yet.
+	// +optional
+	RepeatsDueTime *metav1.Time `json:"repeatsDueTime,omitempty"`
 	// incidents is the number of independent crashes: those in consecutive hours count once.
 	// +optional
 	Incidents int64 `json:"incidents,omitempty"`

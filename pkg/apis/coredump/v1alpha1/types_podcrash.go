@@ -41,6 +41,10 @@ type PodCrashStatus struct {
 	// while the store is available. Nodes of earlier versions omit it, and need up to 620 seconds.
 	// +optional
 	RepeatDelaySeconds int32 `json:"repeatDelaySeconds,omitempty"`
+	// repeatsDueTime is the time until which further repeats can wait on the node, while the store
+	// is available. Only records of a crash loop that is older than an hour have it.
+	// +optional
+	RepeatsDueTime *metav1.Time `json:"repeatsDueTime,omitempty"`
 
 	// workload is the controller of the pod, as in spec.workload of a CrashGroup, for example
 	// deployment/checkout. The API server computes it; it is not stored.

@@ -465,6 +465,10 @@ func (in *CrashGroupStatus) DeepCopyInto(out *CrashGroupStatus) {
 	*out = *in
 	in.FirstTime.DeepCopyInto(&out.FirstTime)
 	in.LastTime.DeepCopyInto(&out.LastTime)
+	if in.RepeatsDueTime != nil {
+		in, out := &in.RepeatsDueTime, &out.RepeatsDueTime
+		*out = (*in).DeepCopy()
+	}
 	if in.ObservedTime != nil {
 		in, out := &in.ObservedTime, &out.ObservedTime
 		*out = (*in).DeepCopy()
@@ -822,6 +826,10 @@ func (in *PodCrashStatus) DeepCopyInto(out *PodCrashStatus) {
 		in, out := &in.Repeats, &out.Repeats
 		*out = new(CrashRepeats)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.RepeatsDueTime != nil {
+		in, out := &in.RepeatsDueTime, &out.RepeatsDueTime
+		*out = (*in).DeepCopy()
 	}
 	return
 }
