@@ -5,23 +5,16 @@
 // namespace, or "" for the requests that read all namespaces. Work that needs memory in proportion
 // to stored data holds a Reservation.
 //
-// A tenant can reserve three quarters of the memory that the other tenants leave, so some always
-// remains for the next one. Caches use the memory that is not reserved, and shrink when
-// reservations grow.
+// A tenant can reserve three quarters of the memory that the other tenants leave, and the last
+// eighth is only for tenants that use little. Caches use the memory that is not reserved, and shrink
+// when reservations grow.
 package budget
 
 import (
 	"cmp"
-	"errors"
+	"math"
 	"slices"
 	"sync"
-)
-
-var (
-	// ErrTooLarge means that a reservation would not fit even if it were the only one.
-	ErrTooLarge = errors.New("the request needs more memory than the coredump API server allows for it")
-	// ErrBusy means that a reservation can fit when others are released.
-	ErrBusy = errors.New("other requests use the memory of the coredump API server")
 )
 
 // Cache is memory that can be freed at any time. Its methods must not call the Budget.
@@ -34,7 +27,8 @@ type Cache interface {
 
 // Budget is an amount of memory. A nil Budget has no limit. It is safe for concurrent use.
 type Budget struct {
-	limit int64
+	limit           int64
+	lasting, parent *Budget // see Lasting
 
 	mu       sync.Mutex
 	reserved int64
@@ -45,11 +39,49 @@ type Budget struct {
 
 // New returns a Budget of limit bytes.
 func New(limit int64) *Budget {
-	return &Budget{limit: limit, tenants: map[string]int64{}, freed: make(chan struct{})}
+	b := newBudget(limit, nil)
+	b.lasting = newBudget(limit/3*2, b)
+	return b
 }
 
-// share returns the part of the available memory that one tenant can reserve.
-func share(available int64) int64 { return available - available/4 }
+func newBudget(limit int64, parent *Budget) *Budget {
+	return &Budget{limit: limit, parent: parent, tenants: map[string]int64{}, freed: make(chan struct{})}
+}
+
+// Lasting returns the two thirds of b that work without an end, such as watches, can use. The rest
+// always becomes free again. b must be a result of New.
+func (b *Budget) Lasting() *Budget {
+	if b == nil {
+		return nil
+	}
+	return b.lasting
+}
+
+// Max returns the maximum size of a reservation. It is less than the share of a tenant, so that a
+// reservation that grows without end usually gets ErrTooLarge, and not ErrBusy.
+func (b *Budget) Max() int64 {
+	if b == nil {
+		return math.MaxInt64
+	}
+	return b.limit / 8 * 5
+}
+
+// share returns the bytes that a tenant can have in total. The caller holds mu.
+func (b *Budget) share(tenant string) int64 {
+	available := b.limit - b.reserved + b.tenants[tenant]
+	little := b.limit / 32
+	return min(available-available/4, max(available-b.limit/8, little))
+}
+
+// Usage returns the limit, the reserved memory and that of the caches, in bytes.
+func (b *Budget) Usage() (limit, reserved, cached int64) {
+	if b == nil {
+		return 0, 0, 0
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.limit, b.reserved, b.cached()
+}
 
 // AddCache adds a cache for the lifetime of b. The cache calls Trim after it has grown.
 func (b *Budget) AddCache(c Cache) {

@@ -17,6 +17,7 @@ const maxWait = 5 * time.Second
 type Reservation struct {
 	budget *Budget
 	tenant string
+	parent *Reservation // the same memory in the parent of the Budget
 
 	// The mutex of the Budget protects the following fields.
 	size     int64
@@ -28,20 +29,20 @@ func (b *Budget) Begin(tenant string) *Reservation {
 	if b == nil {
 		return nil
 	}
-	return &Reservation{budget: b, tenant: tenant}
+	return &Reservation{budget: b, tenant: tenant, parent: b.parent.Begin(tenant)}
 }
 
 // Grow reserves n more bytes, or returns ErrTooLarge or ErrBusy and changes nothing. A negative n
 // frees memory. After Release, it returns context.Canceled.
 func (r *Reservation) Grow(n int64) error {
 	_, err := r.change(func(size int64) int64 { return size + n })
-	return err
+	return Refuse(err)
 }
 
 // Resize is like Grow, but sets the total size.
 func (r *Reservation) Resize(size int64) error {
 	_, err := r.change(func(int64) int64 { return size })
-	return err
+	return Refuse(err)
 }
 
 // Wait is like Grow, but waits a few seconds for memory before it returns ErrBusy.
@@ -50,7 +51,7 @@ func (r *Reservation) Wait(ctx context.Context, n int64) error {
 	for {
 		freed, err := r.change(func(size int64) int64 { return size + n })
 		if !errors.Is(err, ErrBusy) {
-			return err
+			return Refuse(err)
 		}
 		select {
 		case <-freed:
@@ -90,10 +91,13 @@ func (r *Reservation) change(resize func(size int64) int64) (freed <-chan struct
 	case n < 0:
 		close(b.freed)
 		b.freed = make(chan struct{})
-	case r.size+n > share(b.limit):
+	case r.size+n > b.Max():
 		return nil, ErrTooLarge
-	case own+n > share(b.limit-b.reserved+own):
+	case own+n > b.share(r.tenant):
 		return b.freed, ErrBusy
+	}
+	if freed, err := r.parent.change(func(size int64) int64 { return size + n }); err != nil {
+		return freed, err
 	}
 	r.size += n
 	b.reserved += n
