@@ -151,8 +151,10 @@ spec:
           value: /etc/coredump/s3
         - name: AWS_SHARED_CREDENTIALS_FILE
           value: /etc/coredump/s3/credentials
-        - name: GOMEMLIMIT
-          value: "400MiB"
+        # The server derives its memory budget and GOMEMLIMIT from the limit.
+        - name: COREDUMP_MEMORY_LIMIT
+          valueFrom:
+            resourceFieldRef: {resource: limits.memory, divisor: "1"}
         envFrom:
         - configMapRef:
             name: coredump

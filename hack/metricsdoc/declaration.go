@@ -38,6 +38,11 @@ func declared(node ast.Node) (metric, bool) {
 		if function == "gaugeByRule" {
 			m.labels = []string{"rule"}
 		}
+	case function == "metrics.NewDesc":
+		m = metric{name: text(call.Args[0]), kind: "gauge", help: text(call.Args[1]), labels: labels(call.Args[2:])}
+		if strings.HasSuffix(m.name, "_total") {
+			m.kind = "counter"
+		}
 	case match == nil:
 	case match[1] == "New":
 		m = metric{name: field(call.Args[0], "Name"), kind: strings.ToLower(match[2]), help: field(call.Args[0], "Help"), labels: labels(call.Args[1:])}

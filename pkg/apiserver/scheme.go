@@ -20,14 +20,22 @@ var (
 	Scheme = runtime.NewScheme()
 	// Codecs encodes and decodes the types of Scheme.
 	Codecs = serializer.NewCodecFactory(Scheme)
-	// resourceCodecs also supports CBOR, which clients decode three times as fast as JSON.
-	resourceCodecs = withoutProtobuf{serializer.NewCodecFactory(Scheme, serializer.WithSerializer(cbor.NewSerializerInfo))}
+	// resourceCodecs also supports CBOR, which clients decode three times as fast as JSON. It
+	// encodes lists object by object, so that a response needs no memory.
+	resourceCodecs = withoutProtobuf{serializer.NewCodecFactory(Scheme,
+		serializer.WithStreamingCollectionEncodingToJSON(), serializer.WithSerializer(streamingCBOR))}
 )
 
 func init() {
 	install.Install(Scheme)
 	// All API groups use Status and the options of lists and watches from the group "".
 	metav1.AddToGroupVersion(Scheme, schema.GroupVersion{Version: "v1"})
+}
+
+func streamingCBOR(creater runtime.ObjectCreater, typer runtime.ObjectTyper) runtime.SerializerInfo {
+	info := cbor.NewSerializerInfo(creater, typer)
+	info.Serializer = cbor.NewSerializer(creater, typer, cbor.StreamingCollectionsEncoding(true))
+	return info
 }
 
 // withoutProtobuf negotiates all encodings except protobuf, which the types of this API do not

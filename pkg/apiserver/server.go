@@ -8,6 +8,7 @@ package apiserver
 
 import (
 	"errors"
+	"net/http"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +27,7 @@ import (
 	"example.io/coredump/pkg/registry/podcrash"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/journal"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // Config contains the settings of the server.
@@ -54,6 +56,8 @@ type Config struct {
 	WatchInterval time.Duration
 	// RecordCacheSize is the maximum size of the cache for records in bytes.
 	RecordCacheSize int64
+	// Memory is the budget for caches, lists and watches. nil means no limit.
+	Memory *budget.Budget
 	// StoreStartTimeout is the time after which the server reports ready even if the object store
 	// is unavailable.
 	StoreStartTimeout time.Duration
@@ -69,6 +73,11 @@ func New(c Config) (*genericapiserver.GenericAPIServer, error) {
 	if _, ok := c.Bucket.(storage.Presigner); !ok && c.PresignTTL > 0 {
 		return nil, errors.New("presigned URLs are enabled (--presign-ttl), but this object store does not support them")
 	}
+	measured.Store(c.Memory)
+	chain := c.Generic.BuildHandlerChainFunc
+	c.Generic.BuildHandlerChainFunc = func(api http.Handler, config *genericapiserver.Config) http.Handler {
+		return chain(inflight.WithMemory(api, c.Memory, resourceCodecs), config)
+	}
 	server, err := c.Generic.Complete().New("coredump-apiserver", genericapiserver.NewEmptyDelegate())
 	if err != nil {
 		return nil, err
@@ -83,6 +92,7 @@ func New(c Config) (*genericapiserver.GenericAPIServer, error) {
 	index := journal.NewIndex(bucket, c.WatchInterval)
 	dumps := storage.NewDumps(withPresigner(bucket, c.Bucket))
 	dumps.LimitCache(c.RecordCacheSize)
+	dumps.SetBudget(c.Memory)
 	group.VersionedResourcesStorageMap[v1alpha1.SchemeGroupVersion.Version] = c.resources(dumps.Identified(), index, storage.NewModules(bucket))
 	if err := server.InstallAPIGroup(&group); err != nil {
 		return nil, err
@@ -106,12 +116,10 @@ func withPresigner(wrapper, b storage.Bucket) storage.Bucket {
 func (c Config) resources(store *storage.Dumps, index *journal.Index, modules *storage.Modules) map[string]rest.Storage {
 	checker := access.NewChecker(c.Namespaces, c.Generic.Authorization.Authorizer)
 	withCrashes := journal.Records{Index: index, Crashes: true}
-	shared := generic.NewStore(store, journal.Records{Index: index}, checker, c.WatchInterval, c.Now)
-	crashes := generic.NewStore(store.Crashes(), withCrashes, checker, c.WatchInterval, c.Now)
-	crashes.Memory = shared.Memory
+	shared := generic.NewStore(store, journal.Records{Index: index}, checker, c.WatchInterval, c.Now, store.Budget())
+	crashes := generic.NewStore(store.Crashes(), withCrashes, checker, c.WatchInterval, c.Now, store.Budget())
 	groupReader := crashgroup.NewReader(store, checker, c.Now)
-	groups := generic.NewStore(groupReader, withCrashes, checker, c.WatchInterval, c.Now)
-	groups.Memory = shared.Memory
+	groups := generic.NewStore(groupReader, withCrashes, checker, c.WatchInterval, c.Now, store.Budget())
 	downloads := download.NewServer(download.Config{
 		Cores:        store,
 		Modules:      modules,

@@ -126,7 +126,7 @@ func (s *System) StartAPIServer(ctx context.Context, args ...string) (*Process, 
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.start("apiserver", []string{"GOMEMLIMIT=400MiB"}, append([]string{ // as in artifacts/base
+	p, err := s.start("apiserver", []string{"COREDUMP_MEMORY_LIMIT=512Mi"}, append([]string{ // as in artifacts/base
 		"--store=" + s.Store.URL(), "--bind-address=127.0.0.1", "--secure-port=" + s.port,
 		"--tls-cert-file=" + serving.Cert, "--tls-private-key-file=" + serving.Key,
 		"--kubeconfig=" + config, "--authentication-kubeconfig=" + config, "--authorization-kubeconfig=" + config,

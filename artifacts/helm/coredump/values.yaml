@@ -143,7 +143,7 @@ apiserver:
   # on EKS with the network of Calico or Cilium.
   hostNetwork: false
   extraArgs: []
-  env: {GOMEMLIMIT: 400MiB}
+  env: {}
   resources: {requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 512Mi}}
   nodeSelector: {kubernetes.io/os: linux}
   tolerations: []

@@ -34,6 +34,7 @@ type options struct {
 	storeStartTimeout      time.Duration
 	watchInterval          time.Duration
 	recordCacheSize        string
+	memoryLimit            string
 	profiling              bool
 
 	serving        *genericoptions.SecureServingOptionsWithLoopback
@@ -55,6 +56,7 @@ func newOptions() *options {
 		storeStartTimeout:      30 * time.Second,
 		watchInterval:          5 * time.Second,
 		recordCacheSize:        "128Mi",
+		memoryLimit:            cmp.Or(os.Getenv("COREDUMP_MEMORY_LIMIT"), "0"),
 		serving:                genericoptions.NewSecureServingOptions().WithLoopback(),
 		authentication:         genericoptions.NewDelegatingAuthenticationOptions(),
 		authorization:          genericoptions.NewDelegatingAuthorizationOptions(),
@@ -86,7 +88,12 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 			"the server also lists all watched records, with one request in three intervals on average.")
 	fs.StringVar(&o.recordCacheSize, "record-cache-size", o.recordCacheSize,
 		"Maximum memory to cache the metadata of dumps, which lists would otherwise read from the object store. "+
-			"A dump needs 1Ki to 3Ki, less if similar crashes are in the cache. 0 means no cache.")
+			"A dump needs 1Ki to 3Ki, less if similar crashes are in the cache. 0 means no cache. "+
+			"The cache shrinks while requests need its memory.")
+	fs.StringVar(&o.memoryLimit, "memory-limit", o.memoryLimit,
+		"Memory limit of the container (environment: COREDUMP_MEMORY_LIMIT). Caches, lists and watches share a budget "+
+			"of 55% of it, or of 70% of GOMEMLIMIT if that is less. The server refuses requests that do not fit. "+
+			"Without both limits, the budget is 280Mi more than --record-cache-size.")
 
 	fs = nfs.FlagSet("downloads")
 	fs.IntVar(&o.maxConcurrentDownloads, "max-concurrent-downloads", o.maxConcurrentDownloads,
@@ -168,6 +175,9 @@ func (o *options) validate() error {
 		add("--record-cache-size %.80q: %w, or 0 for no cache", o.recordCacheSize, err)
 	} else if n > maxRecordCache {
 		add("--record-cache-size %s: must be at most 64Gi", o.recordCacheSize)
+	}
+	if _, _, err := o.memory(defaultHeap); err != nil {
+		problems = append(problems, err)
 	}
 	if o.stallTimeout < time.Second {
 		add("--stall-timeout %v: must be 1s or more", o.stallTimeout)

@@ -6,6 +6,7 @@ package app
 import (
 	"context"
 	"fmt"
+	"runtime/debug"
 
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -14,6 +15,7 @@ import (
 
 	"example.io/coredump/pkg/apiserver"
 	"example.io/coredump/pkg/storage/drivers"
+	"example.io/coredump/pkg/util/budget"
 	"example.io/coredump/pkg/util/tlsbatch"
 	"example.io/coredump/pkg/util/version"
 )
@@ -38,6 +40,11 @@ func (o *options) config(ctx context.Context) (*apiserver.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--record-cache-size: %w", err)
 	}
+	heap, memory, err := o.memory(debug.SetMemoryLimit(-1))
+	if err != nil {
+		return nil, err
+	}
+	debug.SetMemoryLimit(heap)
 	bucket, err := drivers.Open(ctx, o.store)
 	if err != nil {
 		return nil, fmt.Errorf("--store: %w", err)
@@ -87,6 +94,7 @@ func (o *options) config(ctx context.Context) (*apiserver.Config, error) {
 		StoreStartTimeout: o.storeStartTimeout,
 		WatchInterval:     o.watchInterval,
 		RecordCacheSize:   cache,
+		Memory:            budget.New(memory),
 	}, nil
 }
 

@@ -17,8 +17,8 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/registry/access"
 	"example.io/coredump/pkg/registry/generic"
-	"example.io/coredump/pkg/registry/inflight"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // pods contains one dump for each of the given number of pods.
@@ -43,15 +43,14 @@ func (p pods) ListUpTo(context.Context, storage.Scope, string, int) iter.Seq2[st
 
 func TestListRejectsTooManyEndpoints(t *testing.T) {
 	list := func(n int, limit int64, version string) (runtime.Object, error) {
-		store := generic.NewStore[v1alpha1.CoreDump](pods{n: n}, nil, access.NewChecker(nil, nil), time.Second, time.Now)
-		store.Memory = inflight.NewListMemory(1 << 20)
+		store := generic.NewStore[v1alpha1.CoreDump](pods{n: n}, nil, access.NewChecker(nil, nil), time.Second, time.Now, budget.New(3<<20))
 		return NewREST(store).List(t.Context(), &metainternalversion.ListOptions{Limit: limit, ResourceVersion: version})
 	}
 	if _, err := list(100, 0, ""); err != nil {
 		t.Errorf("100 pods: %v", err)
 	}
 	if _, err := list(10_000, 0, ""); !apierrors.IsRequestEntityTooLargeError(err) {
-		t.Errorf("10000 pods in 1 MiB: got %v, want 413", err)
+		t.Errorf("10000 pods in 3 MiB: got %v, want 413", err)
 	}
 	if _, err := list(10_000, 500, ""); err != nil {
 		t.Errorf("500 of 10000 pods: %v", err)

@@ -9,11 +9,11 @@ import (
 	"iter"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/apiserver/pkg/endpoints/request"
 
+	"example.io/coredump/pkg/registry/inflight"
 	"example.io/coredump/pkg/registry/listmeta"
 	"example.io/coredump/pkg/registry/pollwatch"
 	"example.io/coredump/pkg/storage"
@@ -49,7 +49,7 @@ func List[T, S any](
 		return objects, meta, nil
 	}
 	var last Item[T]
-	memory := s.Memory.Begin(ctx)
+	reserve := inflight.ListMemory(ctx, s.memory)
 	for item, err := range read(&page) {
 		if paused, ok := errors.AsType[*storage.PausedError](err); ok {
 			return end(paused.After, page.Seen)
@@ -57,8 +57,8 @@ func List[T, S any](
 		if err != nil {
 			return nil, metav1.ListMeta{}, s.Status(ctx, err, "")
 		}
-		if err := memory.Reserve(item.Size); err != nil {
-			if q.Options.Limit > 0 && last.After != "" && apierrors.IsRequestEntityTooLargeError(err) {
+		if err := reserve(item.Size); err != nil {
+			if q.Options.Limit > 0 && last.After != "" {
 				return end(last.After, last.Seen) // the client supports pages
 			}
 			return nil, metav1.ListMeta{}, err

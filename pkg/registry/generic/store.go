@@ -23,9 +23,9 @@ import (
 
 	"example.io/coredump/pkg/registry/access"
 	"example.io/coredump/pkg/registry/apistatus"
-	"example.io/coredump/pkg/registry/inflight"
 	"example.io/coredump/pkg/registry/pollwatch"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // Reader reads the dumps or crashes that the API can serve. storage.Dumps and storage.Crashes
@@ -51,11 +51,10 @@ type Store[T any] struct {
 	// KeysHaveUID is true if keys can contain the UID of the namespace. Requests then read only the
 	// keys that the user can see.
 	KeysHaveUID bool
-	// Memory limits the memory of lists.
-	Memory *inflight.ListMemory
 	// Now returns the time to which ages refer.
 	Now func() time.Time
 
+	memory     *budget.Budget
 	hub        *pollwatch.Hub[T]
 	unreadable *unreadableRecords
 }
@@ -63,18 +62,19 @@ type Store[T any] struct {
 // NewStore returns a Store. While a client watches, the Store polls the index at the given
 // interval.
 func NewStore[T any, R ViewReader[T, R]](records R, index pollwatch.Index, checker *access.Checker, watchInterval time.Duration,
-	now func() time.Time,
+	now func() time.Time, memory *budget.Budget,
 ) Store[T] {
 	unreadable := newUnreadableRecords()
 	return Store[T]{
 		Records:    records,
 		Access:     checker,
-		Memory:     inflight.NewListMemory(inflight.DefaultListMemory),
+		memory:     memory,
 		Now:        now,
 		unreadable: unreadable,
 		hub: pollwatch.NewHub(pollwatch.Config[T]{
 			Source: records, Index: index, Interval: watchInterval, NamespaceUID: checker.NamespaceUID, Unreadable: unreadable.report,
 			InView: func(view storage.Bucket) pollwatch.Source[T] { return records.WithBucket(view) },
+			Memory: memory,
 		}),
 	}
 }

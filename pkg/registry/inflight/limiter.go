@@ -3,8 +3,8 @@
 
 // Package inflight limits concurrent requests, so that the users of one namespace cannot block all
 // others. A Limiter limits the number of requests in total, for each user and for each namespace.
-// If it is full, it ends a request that a Meter reports as very slow. ListMemory limits the memory
-// of lists.
+// If it is full, it ends a request that a Meter reports as very slow. WithMemory and ListMemory
+// reserve the memory of requests.
 package inflight
 
 import (

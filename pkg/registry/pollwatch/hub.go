@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/registry/inflight"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/journal"
+	"example.io/coredump/pkg/util/budget"
 )
 
 const (
@@ -58,6 +59,8 @@ type Config[T any] struct {
 	NamespaceUID func(ctx context.Context, namespace string) (string, error)
 	// Unreadable is called with the key of each record that cannot be parsed.
 	Unreadable func(ctx context.Context, record string, err error)
+	// Memory is the budget of the server, or nil.
+	Memory *budget.Budget
 	// Now returns the time for resource versions. The default is time.Now.
 	Now func() time.Time
 }
@@ -86,7 +89,7 @@ func NewHub[T any](c Config[T]) *Hub[T] {
 	return &Hub[T]{
 		config:  c,
 		limiter: inflight.NewLimiter(inflight.Limits{PerUser: maxPerUser}),
-		lists:   newLists(),
+		lists:   newLists(c.Memory),
 		pollers: map[pollerKey]*poller[T]{},
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/registry/listmeta"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 	"example.io/coredump/pkg/util/lru"
 )
 
@@ -48,8 +49,8 @@ type lists struct {
 	records *lru.Cache[listKey, []storage.Object]
 }
 
-func newLists() lists {
-	return lists{lru.New[listKey, listmeta.Fingerprint](maxLists), lru.New[listKey, []storage.Object](recordsSize)}
+func newLists(b *budget.Budget) lists {
+	return lists{lru.New[listKey, listmeta.Fingerprint](maxLists), lru.New[listKey, []storage.Object](recordsSize).In(b)}
 }
 
 // AddPage stores the records of a page of a list, so that the same user can watch from its resource

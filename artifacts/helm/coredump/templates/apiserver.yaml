@@ -94,6 +94,12 @@ spec:
         {{- end }}
         env:
         {{- include "coredump.env" $scope | nindent 8 }}
+        {{- if ((.Values.apiserver.resources).limits).memory }}
+        # The server derives its memory budget and GOMEMLIMIT from the limit.
+        - name: COREDUMP_MEMORY_LIMIT
+          valueFrom:
+            resourceFieldRef: {resource: limits.memory, divisor: "1"}
+        {{- end }}
         envFrom:
         - configMapRef:
             name: coredump
