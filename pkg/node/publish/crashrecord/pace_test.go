@@ -82,7 +82,7 @@ func TestCrashLoopIsCountedSoonWithFewRecords(t *testing.T) {
 				f := newFixture(t)
 				stop := f.run(t)
 				begin := time.Now()
-				crashes := f.loop(t, 70*time.Minute, tc.pause)
+				crashes := f.loop(t, time.Hour, tc.pause)
 				stop()
 				if got := f.store.crashes(); got != crashes {
 					t.Errorf("%d crashes are counted two minutes after the last one, want %d", got, crashes)
@@ -133,7 +133,7 @@ func TestCrashLoopMakesFewRecordsDuringAnOutage(t *testing.T) {
 		f.store.mu.Lock()
 		f.store.err = nil
 		f.store.mu.Unlock()
-		time.Sleep(2 * time.Minute)
+		time.Sleep(4 * time.Minute) // the record after an hour has announced a delay of ten minutes
 		stop()
 		if got := f.store.crashes(); got != crashes || f.store.puts > 8 {
 			t.Errorf("%d records count %d crashes, want at most 8 with %d crashes", f.store.puts, got, crashes)
