@@ -30,7 +30,8 @@ const (
 	// quietFor is the time after the last crash after which a group may have ended.
 	quietFor = 7 * day
 	// activeFor is the longest time without a visible crash in a crash loop: the kubelet waits for
-	// 5 minutes, and nodes of release 21d51f4 collect repeats for 10 minutes.
+	// 5 minutes, and nodes of release 21d51f4 collect repeats for 10 minutes. Old loops state their
+	// longer delay.
 	activeFor = 16 * time.Minute
 )
 
@@ -67,7 +68,8 @@ func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 	if label := whyEnded(s, now); label != "" {
 		return Assessment{State: Ended, Label: label}
 	}
-	a := Assessment{State: New, Active: now.Sub(s.LastTime.Time) < activeFor && withoutPods(s) == ""}
+	recent := now.Sub(s.LastTime.Time) < activeFor || RepeatsWait(s.RepeatsDueTime, now)
+	a := Assessment{State: New, Active: recent && withoutPods(s) == ""}
 	a.podsKnown = len(runningVersions(s)) > 0
 	age := now.Sub(s.FirstTime.Time)
 	isNew := age < newFor && !predatesRecords(g) || age < IntroducedFor && s.NewIn != "" || s.Workload != nil && s.Workload.Introduced

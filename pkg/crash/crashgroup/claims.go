@@ -90,6 +90,7 @@ func (t *timeline) updateClaims(g *v1alpha1.CrashGroup, all []*v1alpha1.CrashGro
 	case b.running:
 	case s.NewIn != "" && 0 <= back && back < b.first:
 		s.EndedWith = t.name(back, g)
+	case RepeatsWait(s.RepeatsDueTime, t.now): // the time since the last crash proves nothing yet
 	case t.hasEnded(b, s):
 		s.EndedWith = t.name(b.last+1, g)
 	}

@@ -88,6 +88,7 @@ func newGroup(id string, c *v1alpha1.PodCrash) *Group {
 	}
 	s.FirstTime = metav1.NewTime(first)
 	s.LastTime = metav1.NewTime(last)
+	s.RepeatsDueTime = repeatsDue(c)
 	g.setExample(c)
 	s.Versions = []v1alpha1.CrashVersion{{
 		Image: c.Spec.Image, ImageID: c.Spec.ImageID, Version: c.Labels[versionLabel], Revision: revision(c.Labels),

@@ -53,6 +53,9 @@ func (c *counter) add(g *Group) {
 	}
 	s.Rule = max(1, min(s.Rule, o.Rule)) // gc of release 21d51f4 stores no rule
 	s.ExitsRecordedSince = earliest(s.ExitsRecordedSince, o.ExitsRecordedSince)
+	if s.RepeatsDueTime == nil || s.RepeatsDueTime.Before(o.RepeatsDueTime) {
+		s.RepeatsDueTime = o.RepeatsDueTime
+	}
 	c.Runs = c.Runs || g.Runs
 	if len(g.Earlier) > 0 {
 		c.Earlier = firstNames(slices.Concat(c.Earlier, g.Earlier))

@@ -77,6 +77,23 @@ func storedTime(c *v1alpha1.PodCrash) time.Time {
 	return time.Time{}
 }
 
+// repeatsDue returns status.repeatsDueTime of a crash, or nil. If the clock of the node was ahead,
+// the delay begins at the time at which the record was stored.
+func repeatsDue(c *v1alpha1.PodCrash) *metav1.Time {
+	if c.Status.RepeatsDueTime == nil {
+		return nil
+	}
+	made := metav1.NewTime(c.RepeatsDue().Add(-c.RepeatDelay()))
+	return new(metav1.NewTime(crashTime(made, storedTime(c)).Add(c.RepeatDelay())))
+}
+
+// RepeatsWait reports whether an old crash loop can have repeats that still wait on its node. due
+// is status.repeatsDueTime of a crash or a group.
+func RepeatsWait(due *metav1.Time, now time.Time) bool {
+	const tolerance = time.Minute // for caches, and for clocks that differ
+	return due != nil && now.Before(due.Add(tolerance))
+}
+
 func earlier(a, b time.Time) time.Time {
 	if b.Before(a) {
 		return b

@@ -19,6 +19,11 @@ func versionOf(v *v1alpha1.CrashVersion) version {
 	return version{v.Image, v.ImageID, v.Version, v.Revision}
 }
 
+// VersionKey returns a text that is equal for the crashes that a group counts for one version.
+func VersionKey(c *v1alpha1.PodCrash) string {
+	return strings.Join([]string{c.Spec.Image, c.Spec.ImageID, c.Labels[versionLabel], revision(c.Labels)}, "\x00")
+}
+
 func compareVersions(a, b version) int {
 	return cmp.Or(cmp.Compare(a.revision, b.revision), cmp.Compare(a.imageID, b.imageID), cmp.Compare(a.image, b.image),
 		cmp.Compare(a.version, b.version))

@@ -28,7 +28,7 @@ var CrashGroupColumns = []Column[group]{
 	{"Count", "Number of crashes.", Always, func(g group) any { return g.Status.Count }},
 	{"First", "Time since the first crash.", Always, func(g group) any { return &g.Status.FirstTime }},
 	{"Last", "Time since the last crash.", Always, func(g group) any { return &g.Status.LastTime }},
-	{"State", "Recent after a crash in the last 16 minutes, or active if its version still has pods; else quiet or ended.", Always,
+	{"State", "Recent after a crash in the last 16 minutes or while repeats can wait, or active if its version still has pods; else quiet or ended.", Always,
 		func(g group) any { return func(now time.Time) string { return crashgroup.Assess(g, now).Activity() } }},
 	{"History", "Whether the group is new, and the version with which it began or ended.", Always,
 		func(g group) any { return func(now time.Time) string { return crashgroup.Assess(g, now).Label } }},
