@@ -15,6 +15,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/publish/pace"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/atomicfile"
 )
@@ -36,7 +37,7 @@ type file struct {
 
 func newFile(c *publish.Crash) *file {
 	f := &file{Key: c.Key(), Crash: c.PodCrash()}
-	f.Crash.Status.RepeatDelaySeconds = int32(repeatDelay.Seconds())
+	f.Crash.Status.RepeatDelaySeconds = int32(pace.MinDelay.Seconds())
 	return f
 }
 

@@ -49,8 +49,8 @@ func openKilled(dir string) (*spool.Spool, *Recorder, storage.Bucket, error) {
 
 // recordUntilKilled records the crashes in the spool, and stores the records at the same time.
 func recordUntilKilled(dir string) error {
-	minPause = time.Millisecond
-	interval = time.Millisecond
+	began := time.Now()
+	clock = func() time.Time { return began.Add(10_000 * time.Since(began)) }
 	s, r, _, err := openKilled(dir)
 	if err != nil {
 		return err

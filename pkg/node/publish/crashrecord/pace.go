@@ -6,52 +6,73 @@ package crashrecord
 import (
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/node/publish/pace"
 	"example.io/coredump/pkg/util/duration"
 )
 
-// A series has a budget of burst records, and gains another one in each interval. Its records are
-// at least minPause apart. With the default back-off of the kubelet, no crash waits.
-//
-// An hour contains at most 37 records. The three crashes that keep their core by default make 40.
-// Tests change the variables.
-var (
-	minPause = 8 * time.Second
-	interval = 110 * time.Second
-)
-
 const (
-	burst = 5
-	// repeatDelay is the interval, and the time that a record needs to reach a watch.
-	repeatDelay = 2 * time.Minute
-	// outagePause replaces minPause while the previous record waits for the store. More records
+	// outagePause is the shortest pause while the previous record waits for the store. More records
 	// would only use up maxWaiting.
 	outagePause = 10 * time.Minute
+	// sharedFor is the time after a crash in which other crashes of its container continue its loop.
+	// A container can alternate between stacks, and some of its crashes keep their core.
+	sharedFor = time.Hour
 )
+
+// clock returns the time for the pace. Tests replace it.
+var clock = time.Now
 
 // collection contains the crashes of a series since its last record. The zero value is empty, and
 // has the whole budget.
 type collection struct {
+	loop pace.Loop
 	// open is true while there is a file.
 	open bool
+	// crashed is the time at which the last crash was added.
+	crashed time.Time
 	// last is the name of the last record, which was made at recorded.
 	last     string
 	recorded time.Time
-	// rested is the time from which the series has its whole budget again.
-	rested time.Time
 }
 
-// ended notes that a record contains all crashes so far.
-func (c *collection) ended(record string, now time.Time) {
-	*c = collection{last: record, recorded: now, rested: duration.Later(c.rested, now).Add(interval)}
+// after returns the collection after f has become a record with all crashes so far. It states in f
+// how long the next ones wait.
+func (c collection) after(f *file, now time.Time) collection {
+	delay := c.loop.Recorded(now)
+	f.Crash.Status.RepeatDelaySeconds = int32(delay.Seconds())
+	if delay > pace.MinDelay {
+		f.Crash.Status.RepeatsDueTime = new(metav1.NewTime(now.Add(delay)))
+	}
+	return collection{loop: c.loop, crashed: c.crashed, last: f.name(recordSuffix), recorded: now}
+}
+
+// continueLoops notes a crash in the loops of its container. The caller holds r.mu.
+func (r *Recorder) continueLoops(container string, now time.Time) {
+	for key, c := range r.collections {
+		if key.container == container && now.Sub(c.crashed) < sharedFor {
+			c.loop.Crashed(now)
+		}
+	}
 }
 
 // due returns the time from which the next record is allowed. The caller holds r.mu.
-func (r *Recorder) due(c *collection) time.Time {
-	pause := minPause
+func (r *Recorder) due(c *collection) time.Time { return duration.Later(c.loop.Due(), r.outageEnd(c)) }
+
+// outageEnd returns the end of outagePause, or the zero time. The caller holds r.mu.
+func (r *Recorder) outageEnd(c *collection) time.Time {
 	if r.waiting[c.last] {
-		pause = outagePause
+		return c.recorded.Add(outagePause)
 	}
-	return duration.Later(c.recorded.Add(pause), c.rested.Add(-(burst-1)*interval))
+	return time.Time{}
+}
+
+// canEnd reports whether a new series can replace a collection without exceeding a limit. The
+// caller holds r.mu.
+func (r *Recorder) canEnd(c *collection, now time.Time) bool {
+	hasSpace := !c.open || len(r.waiting) < maxWaiting
+	return hasSpace && c.loop.Rested(now) && !now.Before(r.outageEnd(c))
 }
 
 // untilDue returns the time until the next open collection becomes due, but at most limit. It

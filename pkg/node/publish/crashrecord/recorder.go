@@ -11,10 +11,10 @@
 //	<spool>/records/<series>.open   crashes without a core that are being collected
 //
 // A container that crashes in a loop must not fill the store. Of crashes without a core that have
-// the same stack, the first ones have their own records. Those that exceed the pace (pace.go) are
-// collected for less than two minutes, and share one. Files with the suffix .json never change. To
-// end a collection, its file is renamed to that of a record. If the program is killed at any point,
-// each crash is therefore counted exactly once.
+// the same stack and version, the first ones have their own records. Those that exceed the pace
+// (package pace) are collected, and share one. Files with the suffix .json never change. To end a
+// collection, its file is renamed to that of a record. If the program is killed at any point, each
+// crash is therefore counted exactly once. The age of a loop is not saved, so it begins again.
 package crashrecord
 
 import (
@@ -103,7 +103,9 @@ func (r *Recorder) Add(ctx context.Context, e *spool.Entry, c *publish.Crash) er
 		if recorded || len(r.waiting) >= maxWaiting { // after the upload of the dump, Add is called again
 			return nil
 		}
-		return r.record(e, newFile(c))
+		f := newFile(c)
+		r.continueLoops(seriesOf(c, f).container, clock())
+		return r.record(e, f)
 	}
 	switch {
 	case recorded:

@@ -17,6 +17,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/publish/pace"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage"
 )
@@ -101,9 +102,9 @@ func TestP5_CrashLoopMakesFewObjects(t *testing.T) {
 					continue
 				}
 				if len(r.Times) > v1alpha1.MaxRepeatTimes || !c.Spec.Process.Time.Before(&r.LastTime) ||
-					r.LastTime.Sub(c.Spec.Process.Time.Time) > repeatDelay || c.Status.Core.Reason != "repeated" {
+					r.LastTime.Sub(c.Spec.Process.Time.Time) > pace.MinDelay || c.Status.Core.Reason != "repeated" {
 					t.Errorf("%s: status = %+v, want the reason repeated, and at most %d times within %v after the crash",
-						k.ID, c.Status, v1alpha1.MaxRepeatTimes, repeatDelay)
+						k.ID, c.Status, v1alpha1.MaxRepeatTimes, pace.MinDelay)
 				}
 				// A record of different stacks must not contain one of them.
 				if hasStack := len(c.Status.Summary.Frames) > 0; hasStack != (name == "parse") {
