@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/publish/pace"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/stacktrace"
 )
 
 // backOff is the time between two crashes in CrashLoopBackOff.
@@ -152,6 +153,23 @@ func TestOldLoopsGiveWayToNewStacks(t *testing.T) {
 		}
 		must(t, f.Finish(t.Context()))
 		f.checkCount(t)
+	})
+}
+
+func TestBusyStacksDoNotDelayANewGroup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		for i := range 3 * maxStacks {
+			f.addChanged(t, "parse", func(c *publish.Crash) {
+				stack := &c.Trace.Stacks[0]
+				stack.Frames = append(stack.Frames, stacktrace.Frame{Function: fmt.Sprint("caller", i), Module: "/app/server"})
+			})
+		}
+		for i := range reservedStacks + 1 {
+			if got := f.addChanged(t, fmt.Sprint("new", i), unchanged); (got != nil) != (i < reservedStacks) {
+				t.Errorf("new group %d has the record %+v, want one at once for the first %d", i, got, reservedStacks)
+			}
+		}
 	})
 }
 

@@ -78,7 +78,7 @@ func TestOptedOutPodsLeaveNothing(t *testing.T) {
 func TestP5_CrashLoopMakesFewObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const n = 300
-		for name, limit := range map[string]int{"parse": 38, "different stacks ": 38 * (maxStacks + 1)} {
+		for name, limit := range map[string]int{"parse": 38, "different stacks ": 38 * (maxStacks + reservedStacks + 1)} {
 			f := newFixture(t)
 			for i := range n {
 				function := name

@@ -19,13 +19,15 @@ const (
 	// maxStacks is the maximum number of stacks of a container that are collected separately.
 	// Together with the pace of each stack, it limits the objects that a container can create.
 	maxStacks = 8
+	// reservedStacks is the number of further ones for the first stack of a group or version.
+	reservedStacks = 4
 )
 
 // series identifies crashes that share a record. The fields are digests or texts of any length.
 type series struct {
 	container string
 	// group identifies the crash group and the version. It and stack are "" for all stacks beyond
-	// maxStacks.
+	// the limit.
 	group, stack string
 }
 
@@ -61,7 +63,12 @@ func seriesOf(c *publish.Crash, f *file) series {
 // admit returns the series that collects a crash within the limits, and creates its collection. The
 // collection is nil if the node has too many.
 func (r *Recorder) admit(key series, now time.Time) (series, *collection) {
-	limit := maxStacks
+	limit := maxStacks + reservedStacks
+	for other := range r.collections {
+		if other.container == key.container && other.group == key.group {
+			limit = maxStacks
+		}
+	}
 	isStack := func(other series) bool { return other.container == key.container && other.stack != "" }
 	if r.collections[key] == nil && !r.reduce(isStack, limit, now) {
 		key = series{container: key.container}
