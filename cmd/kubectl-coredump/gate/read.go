@@ -12,6 +12,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
@@ -65,16 +66,18 @@ func read(ctx context.Context, s *cluster.Session, workload string) (*check, err
 	default:
 		c.pods = pods.Items
 	}
+	current.FieldSelector = fields.OneTermEqualSelector("status.workload", w.Name).String()
 	records, err := s.ListCrashes(ctx, s.Namespace, current, time.Time{})
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range records {
-		if r.Workload() == w.Name {
-			c.crashes = append(c.crashes, *r.PodCrash)
-		}
+		c.crashes = append(c.crashes, *r.PodCrash)
 	}
-	groups, err := s.ListGroups(ctx, s.Namespace, metav1.ListOptions{})
+	groups, err := s.ListGroups(ctx, s.Namespace, metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.workload", w.Name).String()})
+	if cluster.LacksResource(err) { // without crashgroups, the plugin counts crashes, which lack that field
+		groups, err = s.ListGroups(ctx, s.Namespace, metav1.ListOptions{})
+	}
 	c.groups = slices.DeleteFunc(groups, func(g v1alpha1.CrashGroup) bool { return g.Spec.Workload != w.Name })
 	return c, err
 }
