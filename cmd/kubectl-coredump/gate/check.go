@@ -33,6 +33,8 @@ type check struct {
 	stripped map[string]bool
 	// exitCodes is true if a container that has only an exit code can stop the rollout.
 	exitCodes bool
+	// ends is the result of endsOf for pods.
+	ends map[string][]*end
 }
 
 // from returns the later of a time and --since.
@@ -50,20 +52,21 @@ func (c *check) result() *Result {
 		Since:   metav1.NewTime(c.from(current.Started)), Crashes: []Crash{},
 	}
 	started := c.started()
-	recent := c.recent(started)
+	c.ends = endsOf(c.pods)
+	records := c.byGroup()
 	for i := range c.groups {
 		g := &c.groups[i]
-		if found := c.compare(g, recent[g.Name], started); found != nil && c.counts(crash.GroupExitKind(g)) {
+		if found := c.compare(g, records[g.Name], started); found != nil && c.counts(crash.GroupExitKind(g)) {
 			r.Crashes = append(r.Crashes, *found)
 		}
-		delete(recent, g.Name)
+		delete(records, g.Name)
 	}
 	r.Ungrouped, r.Ignored = c.unrecorded(r.Since.Time)
-	for _, crashes := range recent { // gc has merged their group, or it does not exist yet
-		r.Ungrouped += len(crashes)
+	for _, crashes := range records { // gc has merged their group, or it does not exist yet
+		r.Ungrouped += len(c.recent(crashes, started))
 	}
 	slices.SortStableFunc(r.Crashes, func(a, b Crash) int {
-		return cmp.Or(cmp.Compare(severity[b.Kind], severity[a.Kind]), cmp.Compare(b.Pods, a.Pods), cmp.Compare(b.Count, a.Count))
+		return cmp.Or(cmp.Compare(severity[b.Kind], severity[a.Kind]), cmp.Compare(b.Pods, a.Pods), cmp.Compare(b.rated, a.rated))
 	})
 	r.Message = r.sentence(min(c.now.Sub(r.Since.Time), c.podAge()))
 	if r.Ignored > 0 && !r.Has(New) {

@@ -15,34 +15,30 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 )
 
-// compare describes the crashes of the rollout in a group, or returns nil if none counts. recent
-// lacks those whose records were deleted.
-func (c *check) compare(g *v1alpha1.CrashGroup, recent []*v1alpha1.PodCrash, started time.Time) *Crash {
+// compare describes the crashes of the rollout in a group, or returns nil if none counts. records
+// are those of the version that have not been deleted.
+func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, started time.Time) *Crash {
 	found := &Crash{
 		Kind: New, Group: g.Name, Program: g.Spec.Program, SignalName: g.Spec.SignalName, CrashedIn: crash.CausedIn(g.Status.Frames),
 		Error: g.Status.Reason, exit: crash.GroupExitKind(g) != "",
 		named: crash.NamesBug(g.Status.Frames), FirstTime: g.Status.FirstTime, ObservedTime: c.observed(g), firstSeen: crashgroup.FirstSeen(g, c.now),
 	}
 	pods := map[string]bool{}
-	var count int64
-	for _, pc := range recent {
-		pods[pc.Spec.PodUID] = true
-		count += pc.Count()
+	for _, pc := range c.recent(records, started) {
+		pods[pc.Spec.PodName] = true // gc keeps a record for each name
 	}
 	for _, v := range g.Status.Versions {
 		if c.isEarlier(v) {
 			found.FirstVersion = cmp.Or(found.FirstVersion, crashgroup.VersionName(&v, g.Status.Versions...))
-		} else if !v.LastTime.Time.Before(c.from(started)) {
-			found.Count += v.Count
 		}
 	}
 	found.Pods = len(pods)
-	found.Count = cmp.Or(count, found.Count)
+	c.count(found, g, records, started)
 	known, doubt := c.workload.Knows(g, c.now)
 	switch {
-	case found.Count == 0:
+	case found.Count == 0 && found.Pods == 0:
 		return nil
-	case known && c.muchWorse(g, count):
+	case known && c.muchWorse(g, found.rated):
 		found.Kind = Worse
 	case known:
 		found.Kind = Known
@@ -72,7 +68,7 @@ func (c *check) muchWorse(g *v1alpha1.CrashGroup, count int64) bool {
 			worst = max(worst, d.Count)
 		}
 	}
-	days := max(c.now.Sub(since), time.Hour).Hours() / 24
+	days := max(c.now.Sub(since), shortestRate).Hours() / 24
 	return count >= minimum && float64(count)/days >= factor*float64(worst)
 }
 

@@ -8,14 +8,10 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/util/duration"
 )
 
 // started returns the start of the rollout by the slowest clock of a node.
@@ -38,20 +34,52 @@ func (c *check) podAge() (age time.Duration) {
 	return cmp.Or(age, c.now.Sub(c.workload.Created))
 }
 
-// recent returns the crashes of the rollout that count, by the name of their group. One before
-// --since counts while its repeats can wait on the node, or if its container still ends that way.
-func (c *check) recent(started time.Time) map[string][]*v1alpha1.PodCrash {
-	ends := c.ends(c.since)
-	recent := map[string][]*v1alpha1.PodCrash{}
+// byGroup returns the crashes of the version that can stop it, by the name of their group.
+func (c *check) byGroup() map[string][]*v1alpha1.PodCrash {
+	groups := map[string][]*v1alpha1.PodCrash{}
 	for i := range c.crashes {
-		pc := &c.crashes[i]
-		continues := pc.RepeatsDue().After(c.now) || ends[containerOf(pc)] == cluster.ExitCode(&pc.Spec.Process)
-		if last := pc.LastTime(); c.isCrash(pc) && !last.Before(started) && (continues || !last.Before(c.since)) {
+		if pc := &c.crashes[i]; c.isCrash(pc) {
 			name := crashgroup.Name(pc)
-			recent[name] = append(recent[name], pc)
+			groups[name] = append(groups[name], pc)
+		}
+	}
+	return groups
+}
+
+// recent returns the crashes of the rollout that count. One before --since counts while its repeats
+// can wait on the node, or if its container still ends that way.
+func (c *check) recent(crashes []*v1alpha1.PodCrash, started time.Time) (recent []*v1alpha1.PodCrash) {
+	for _, pc := range crashes {
+		last := pc.LastTime()
+		continues := !last.Before(c.since) || c.repeatsWait(pc) || c.stillEnds(pc)
+		if continues && !last.Before(started) {
+			recent = append(recent, pc)
 		}
 	}
 	return recent
+}
+
+// repeatsWait reports whether repeats of a crash since --since can wait on the node. The status of
+// the pod refutes that if each repeat ends the container, and the container has left its loop.
+func (c *check) repeatsWait(pc *v1alpha1.PodCrash) bool {
+	const loopEnds = 16 * time.Minute // as on the node
+	p := &pc.Spec.Process
+	endsContainer := p.Exit != nil || p.PID == 1
+	for _, e := range c.ends[pc.Spec.PodName] {
+		// The status of a node that has lost its connection can be older than the record.
+		isCurrent := e.container == pc.Spec.ContainerName && !e.time.Before(pc.LastTime())
+		if endsContainer && isCurrent && !e.since(c.since) && !e.since(c.now.Add(-loopEnds)) {
+			return false
+		}
+	}
+	return pc.RepeatsDue().After(c.now) || crashgroup.RepeatsWait(pc.Status.RepeatsDueTime, c.now)
+}
+
+// stillEnds reports whether the container of a crash has ended in that way since --since.
+func (c *check) stillEnds(pc *v1alpha1.PodCrash) bool {
+	return slices.ContainsFunc(c.ends[pc.Spec.PodName], func(e *end) bool {
+		return c.standsFor(pc, e) && e.since(c.since) && e.code == cluster.ExitCode(&pc.Spec.Process)
+	})
 }
 
 // counts reports whether a kind of error can stop a rollout. A pod that exits once while it waits
@@ -62,47 +90,4 @@ func (c *check) counts(kind v1alpha1.ErrorKind) bool {
 
 func (c *check) isCrash(pc *v1alpha1.PodCrash) bool {
 	return pc.Spec.Process.HasGroup() && c.counts(crash.KindOf(pc.Spec.Process.SignalName, pc.Status.Summary))
-}
-
-// unrecorded returns the numbers of containers that have failed without a record that counts: by a
-// signal that dumps core, and in other ways. Records of earlier days may have been deleted. A
-// record with another exit code must be recent: it explains the end only if a wrapper changed that.
-func (c *check) unrecorded(since time.Time) (crashed, others int) {
-	ends := c.ends(duration.Later(since, c.now.Add(-rollout.Trial)))
-	for i := range c.crashes {
-		pc := &c.crashes[i]
-		p := &pc.Spec.Process
-		explains := cluster.ExitCode(p) == ends[containerOf(pc)] || !pc.LastTime().Before(since)
-		if explains && !p.Snapshot && (p.Exit == nil || c.isCrash(pc)) {
-			delete(ends, containerOf(pc))
-		}
-	}
-	for _, code := range ends {
-		if cluster.ExitSignal(code).Fatal() {
-			crashed++
-		}
-	}
-	return crashed, len(ends) - crashed
-}
-
-type container struct{ pod, name string }
-
-func containerOf(pc *v1alpha1.PodCrash) container {
-	return container{pc.Spec.PodName, pc.Spec.ContainerName}
-}
-
-// ends returns the exit codes of the containers that have failed in their last run since a time, or
-// that wait for their restart after a failure.
-func (c *check) ends(since time.Time) map[container]int32 {
-	codes := map[container]int32{}
-	for i := range c.pods {
-		p := &c.pods[i]
-		for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-			end := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated, &corev1.ContainerStateTerminated{})
-			if end.ExitCode != 0 && (s.State.Running == nil || !end.FinishedAt.Time.Before(since)) {
-				codes[container{p.Name, s.Name}] = end.ExitCode
-			}
-		}
-	}
-	return codes
 }

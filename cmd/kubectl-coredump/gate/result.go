@@ -61,8 +61,11 @@ type Crash struct {
 	CrashedIn  string `json:"crashedIn,omitempty"`
 	// Pods is the number of pods of the version with these crashes. It is 0 if unknown.
 	Pods int `json:"pods,omitempty"`
-	// Count is the number of their crashes.
+	// Count is the number of their crashes since Result.Since. It is 0 for a crash loop that has no
+	// known crash in that time.
 	Count int64 `json:"count"`
+	// CountIsMinimum is true if there can be more: repeats wait on a node, or their times are unknown.
+	CountIsMinimum bool `json:"countIsMinimum,omitempty"`
 	// FirstTime is the time of the first crash in any version, and FirstVersion that version, if it
 	// is another one.
 	FirstTime    metav1.Time `json:"firstTime"`
@@ -72,6 +75,7 @@ type Crash struct {
 	// Reason says why the kind is Unclear.
 	Reason string `json:"reason,omitempty"`
 
+	rated     int64 // the number of crashes that decides whether the kind is Worse
 	named     bool
 	exit      bool // the containers ended without a core
 	firstSeen string

@@ -1,0 +1,79 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/cmd/kubectl-coredump/rollout"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// end is the failure of the last run of a container, according to the status of its pod.
+type end struct {
+	container, imageID string
+	code               int32
+	time               time.Time
+	restarted          bool
+}
+
+// since reports whether the container has failed since a time, or waits for its restart.
+func (e *end) since(t time.Time) bool { return !e.restarted || !e.time.Before(t) }
+
+// endsOf returns the ends by the name of their pod.
+func endsOf(pods []corev1.Pod) map[string][]*end {
+	ends := map[string][]*end{}
+	for i := range pods {
+		p := &pods[i]
+		for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+			if t := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); t != nil && t.ExitCode != 0 {
+				ends[p.Name] = append(ends[p.Name], &end{s.Name, s.ImageID, t.ExitCode, t.FinishedAt.Time, s.State.Running != nil})
+			}
+		}
+	}
+	return ends
+}
+
+// standsFor reports whether a record can describe the container of an end in its pod. gc can keep a
+// single record of a group for all containers of a pod, which then have the same image.
+func (c *check) standsFor(pc *v1alpha1.PodCrash, e *end) bool {
+	shared := c.canLackRecords(c.workload.Current.Started) && e.imageID != "" && e.imageID == pc.Spec.ImageID
+	return shared || e.container == pc.Spec.ContainerName
+}
+
+// unrecorded returns the numbers of containers that have failed without a record that counts: by a
+// signal that dumps core, and in other ways. Records of earlier days may have been deleted. A
+// record with another exit code must be recent: it explains the end only if a wrapper changed that.
+func (c *check) unrecorded(since time.Time) (crashed, others int) {
+	explained := map[*end]bool{}
+	for i := range c.crashes {
+		pc := &c.crashes[i]
+		p := &pc.Spec.Process
+		counts := p.Exit == nil || c.isCrash(pc)
+		for _, e := range c.ends[pc.Spec.PodName] {
+			explains := cluster.ExitCode(p) == e.code || !pc.LastTime().Before(since)
+			if counts && explains && !p.Snapshot && c.standsFor(pc, e) {
+				explained[e] = true
+			}
+		}
+	}
+	for _, ends := range c.ends {
+		for _, e := range ends {
+			switch {
+			case explained[e], !e.since(duration.Later(since, c.now.Add(-rollout.Trial))):
+			case cluster.ExitSignal(e.code).Fatal():
+				crashed++
+			default:
+				others++
+			}
+		}
+	}
+	return crashed, others
+}
