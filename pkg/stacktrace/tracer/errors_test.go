@@ -74,6 +74,7 @@ func TestSummaryBeginsWithFirstError(t *testing.T) {
 		"sent":                           {[]string{cc, "killed"}, `SIGSEGV sent by kill in killed .* \| $`},
 		"sent, raised again":             {[]string{cc, "killed", "raise"}, `SIGSEGV sent by t?kill in killed .* \| $`},
 		"sent during a page fault":       {[]string{cc, "paging", "raise"}, `SIGSEGV sent by t?kill in paging .* \| $`},
+		"sent then, handler returns":     {[]string{cc, "paging", "return, same stack"}, `SIGSEGV sent by t?kill in paging `},
 		"sent, handler aborts":           {[]string{cc, "killed", "abort siginfo"}, `SIGSEGV sent by kill in killed .* \| $`},
 		"passed to another thread":       {[]string{cc, "relay"}, `null pointer.* in null \S+ called from origin `},
 		"Go, truncated file":             {[]string{golang, "truncated"}, truncated},

@@ -65,6 +65,7 @@ func (t *tracer) returnedSignal(f unwind.Frame) corefile.Siginfo {
 		if s, ok := t.handledSignal(unwind.Frame{SP: sp}); ok && s.Signal == last.Signal {
 			return s
 		}
+		return last.Siginfo()
 	}
 	// The handler had its own stack, which cannot be found.
 	fault := corefile.Siginfo{Signal: last.Signal, Code: corefile.SIKernel}
