@@ -43,7 +43,7 @@ func NewGenericConfig() *genericapiserver.RecommendedConfig {
 	c.LongRunningFunc = filters.BasicLongRunningRequestCheck(sets.NewString("watch"), sets.NewString("dump", "proxy"))
 	c.EnableProfiling = false
 	c.BuildHandlerChainFunc = func(api http.Handler, c *genericapiserver.Config) http.Handler {
-		return genericapiserver.DefaultBuildHandlerChain(generic.WithStacksParameter(api), c)
+		return genericapiserver.DefaultBuildHandlerChain(generic.WithParameters(api), c)
 	}
 	return c
 }

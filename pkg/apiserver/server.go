@@ -26,6 +26,7 @@ import (
 	"example.io/coredump/pkg/registry/inflight"
 	"example.io/coredump/pkg/registry/podcrash"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/pkg/storage/journal"
 	"example.io/coredump/pkg/util/budget"
 )
@@ -118,6 +119,8 @@ func (c Config) resources(store *storage.Dumps, index *journal.Index, modules *s
 	withCrashes := journal.Records{Index: index, Crashes: true}
 	shared := generic.NewStore(store, journal.Records{Index: index}, checker, c.WatchInterval, c.Now, store.Budget())
 	crashes := generic.NewStore(store.Crashes(), withCrashes, checker, c.WatchInterval, c.Now, store.Budget())
+	shared.Neighbors = history.NewReader(store)
+	crashes.Neighbors = shared.Neighbors
 	groupReader := crashgroup.NewReader(store, checker, c.Now)
 	groups := generic.NewStore(groupReader, withCrashes, checker, c.WatchInterval, c.Now, store.Budget())
 	downloads := download.NewServer(download.Config{

@@ -11,8 +11,9 @@ import (
 	"example.io/coredump/pkg/storage/recordcache"
 )
 
-// runLength is the number of records that are sorted in uncompressed form, which needs 32 MiB.
-const runLength = 1 << 17
+// runLength is the number of records that are sorted in uncompressed form, in which each needs
+// objectSize bytes.
+const runLength, objectSize = 1 << 15, 320
 
 // crashObject is an object with a record of a crash or of its dump. Its fields are exported for
 // package recordcache.
@@ -43,6 +44,9 @@ func newCrashObject(obj Object) crashObject {
 	k, _ := ParseKey(obj.Key)
 	return crashObject{obj, k.Namespace, k.ID, fromDump}
 }
+
+// crashAt returns the place of a record in a list.
+func crashAt(key string) crashObject { return newCrashObject(Object{Key: key}) }
 
 // compareCrashes sorts the newest crash first. It returns 0 for records of the same crash.
 func compareCrashes(a, b crashObject) int {
@@ -82,19 +86,28 @@ func (o *crashOrder) compress() {
 	o.rest = nil
 }
 
-// size returns the number of compressed records, and their memory in bytes.
-func (o *crashOrder) size() (records int, bytes int64) {
+// len returns the number of records.
+func (o *crashOrder) len() int {
+	n := len(o.rest)
 	for _, run := range o.runs {
-		records += run.Len()
+		n += run.Len()
+	}
+	return n
+}
+
+// size returns the memory in bytes.
+func (o *crashOrder) size() int64 {
+	bytes := int64(len(o.rest)) * objectSize
+	for _, run := range o.runs {
 		bytes += run.Size()
 	}
-	return records, bytes
+	return bytes
 }
 
 // from yields the records, beginning with the crash of the record with the key, or with the newest
 // crash if the key is empty.
 func (o *crashOrder) from(key string) iter.Seq[crashObject] {
-	first := newCrashObject(Object{Key: key})
+	first := crashAt(key)
 	reached := func(r crashObject) bool { return key == "" || compareCrashes(r, first) >= 0 }
 	slices.SortFunc(o.rest, compareRecords)
 	runs := []iter.Seq[crashObject]{recordcache.From(o.rest, reached)}
@@ -104,12 +117,12 @@ func (o *crashOrder) from(key string) iter.Seq[crashObject] {
 	return recordcache.Merge(compareRecords, runs...)
 }
 
-// after yields the first record of each crash after the crash of the record with the key.
-func (o *crashOrder) after(key string) iter.Seq2[Object, error] {
-	return func(yield func(Object, error) bool) {
-		last := newCrashObject(Object{Key: key})
+// crashesAfter yields the first record of each crash after the crash of the record with the key.
+func (o *crashOrder) crashesAfter(key string) iter.Seq[crashObject] {
+	return func(yield func(crashObject) bool) {
+		last := crashAt(key)
 		for record := range o.from(key) {
-			if compareCrashes(record, last) != 0 && !yield(record.Object, nil) {
+			if compareCrashes(record, last) != 0 && !yield(record) {
 				return
 			}
 			last = record

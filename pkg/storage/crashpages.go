@@ -6,8 +6,11 @@ package storage
 import (
 	"cmp"
 	"context"
-	"errors"
+	"iter"
+	"slices"
 	"time"
+
+	"example.io/coredump/pkg/util/budget"
 )
 
 const (
@@ -19,12 +22,8 @@ const (
 	crashPagesSize = 96 << 20
 )
 
-// ErrTooManyCrashes is returned for a list in pages if its keys do not fit into the memory.
-var ErrTooManyCrashes = errors.New("there are millions of crashes; select a namespace or a pod")
-
-// PausedError is returned if half of the time of a request has passed, and the bucket is not listed
-// to its end. The newest crash is unknown until then, and a million keys take minutes. The next
-// request continues the work.
+// PausedError ends a page early, because it is time for a Pause. The next request continues the
+// work.
 type PausedError struct {
 	// After is the argument after for the next request.
 	After string
@@ -32,56 +31,114 @@ type PausedError struct {
 
 func (*PausedError) Error() string { return "the bucket is not completely listed yet" }
 
-// crashPages is the last listing of a scope. The keys of a bucket are not sorted by time, so each
-// page would otherwise list all of them again.
+// Pause returns a function that reports whether a page of n objects should end, because half of the
+// time of its request has passed. A list without pages (n is 0) cannot pause. Neither does one of a
+// pod: for released plugins, an empty page means that the pod has not crashed.
+func Pause(ctx context.Context, scope Scope, n int) func() bool {
+	deadline, ok := ctx.Deadline()
+	half := deadline.Add(-time.Until(deadline) / 2)
+	return func() bool { return ok && n > 0 && scope.Pod == "" && time.Now().After(half) }
+}
+
+// ListUpTo yields the crashes in scope after the record after, in the order of Records. See
+// Dumps.ListUpTo. If n is not 0, it can end with a PausedError.
+func (c *Crashes) ListUpTo(ctx context.Context, scope Scope, after string, n int) iter.Seq2[ListedCrash, error] {
+	return existing(readAhead(ctx, c, n, scope.Omit, func(ctx context.Context) iter.Seq2[Object, error] {
+		return func(yield func(Object, error) bool) {
+			if err := c.yieldWindows(ctx, scope, after, n, yield); err != nil {
+				yield(Object{}, err)
+			}
+		}
+	}))
+}
+
+// yieldWindows lists a window only when the caller needs more than the crashes of the one before.
+func (c *Crashes) yieldWindows(ctx context.Context, scope Scope, after string, n int, yield func(Object, error) bool) error {
+	memory := c.dumps.budget.Begin(scope.Namespace)
+	defer memory.Release()
+	pause := Pause(ctx, scope, n)
+	for w := c.windowAfter(scope, after); ; w = w.next(scope) {
+		if err := c.fillForPage(ctx, scope, &w, n, memory, pause); err != nil {
+			return err
+		}
+		for _, namespace := range w.skipped {
+			scope.Omit.Skipped(namespace, ErrTooManyCrashes)
+		}
+		end := crashAt(position(scope, w.oldestID))
+		for record := range w.crashesAfter(cmp.Or(after, w.after)) {
+			if w.hasOlder && compareCrashes(record, end) > 0 {
+				break
+			}
+			if !slices.Contains(w.skipped, record.Namespace) && !yield(record.Object, nil) {
+				return nil
+			}
+		}
+		if !w.hasOlder {
+			return nil
+		}
+		after = ""
+	}
+}
+
+// crashPages is the last window of a scope, which each page would otherwise list again.
 type crashPages struct {
-	crashListing
+	window
 	expiry time.Time
 }
 
-// canContinue reports whether the listing can be used for the page after a record.
+// windowAfter returns the window for the page after a record: that of the page before, if it is
+// still known, and otherwise an empty one.
+func (c *Crashes) windowAfter(scope Scope, after string) window {
+	if after == "" {
+		return newWindow(position(scope, endOfTime), firstSpan)
+	}
+	p, _ := c.pages.Get(scope.keys())
+	lacksNamespace := len(p.skipped) > 0 && !scope.Omit.isPartial()
+	if p.canContinue(after) && !lacksNamespace {
+		return p.window
+	}
+	return newWindow(after, firstSpan)
+}
+
+// canContinue reports whether the window can be used for the page after a record.
 func (p *crashPages) canContinue(after string) bool {
+	w := &p.window
 	if after == "" || time.Now().After(p.expiry) {
 		return false
 	}
-	if !p.complete {
+	if after == w.after {
 		return true
 	}
-	for record := range p.from(after) {
-		return record.Key == after // otherwise, the listing can be older than the first page
+	id := crashAt(after).ID
+	tooOld := w.hasOlder && id <= w.oldestID
+	if !w.complete || tooOld || id > w.newestID {
+		return false
+	}
+	for record := range w.from(after) {
+		return record.Key == after // otherwise, the window can be older than the first page
 	}
 	return false
 }
 
-// listForPage returns a complete listing for a page of n crashes, or of all if n is 0. See
-// RecordsSince for limit.
-func (c *Crashes) listForPage(ctx context.Context, scope Scope, after string, n, limit int) (crashListing, error) {
-	p, _ := c.pages.Get(scope)
-	if !p.canContinue(after) {
-		p = crashPages{}
+// fillForPage completes a window, and remembers it unless it ends the list within n crashes.
+func (c *Crashes) fillForPage(ctx context.Context, scope Scope, w *window, n int, memory *budget.Reservation, pause func() bool) error {
+	if w.complete {
+		return memory.Resize(w.size()) // the cache can remove it meanwhile
 	}
-	if p.complete {
-		return p.crashListing, nil
+	if err := c.fill(ctx, scope, w, memory, pause); err != nil {
+		return err
 	}
-	var pause time.Time
-	// For the plugin, an empty page of a pod means that the pod has not crashed.
-	if deadline, ok := ctx.Deadline(); ok && n > 0 && scope.Pod == "" {
-		pause = deadline.Add(-time.Until(deadline) / 2)
+	lastPage := w.complete && !w.hasOlder && w.len() <= n
+	if n == 0 || lastPage {
+		return nil
 	}
-	l, err := c.list(ctx, scope, p.crashListing, pause, limit)
-	if err != nil || n == 0 || l.complete && len(l.runs) == 0 && len(l.rest) <= n {
-		return l, err
+	w.compress()
+	if w.size() > crashPagesSize {
+		return ErrTooManyCrashes
 	}
-	l.compress()
-	records, size := l.size()
-	if size > crashPagesSize {
-		return l, ErrTooManyCrashes
+	c.pages.Add(scope.keys(), crashPages{*w, time.Now().Add(maxPageAge + time.Duration(w.len())*agePerRecord)}, w.size())
+	if !w.complete {
+		return &PausedError{After: w.after}
 	}
-	c.pages.Add(scope, crashPages{l, time.Now().Add(maxPageAge + time.Duration(records)*agePerRecord)}, size)
-	if l.complete {
-		return l, nil
-	}
-	// The token of an empty first page needs a position. This key precedes all crashes.
-	newest := CrashKey{Namespace: cmp.Or(scope.Namespace, "all"), Owner: "0", ID: "99991231t235959z-ffffffffff", PodHash: "00000000"}
-	return l, &PausedError{After: cmp.Or(after, newest.Record())}
+	return nil
 }

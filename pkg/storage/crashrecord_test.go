@@ -113,7 +113,7 @@ func FuzzDecodeCrash(f *testing.F) {
 }
 
 func TestPagesExpire(t *testing.T) {
-	pages := crashPages{crashListing{complete: true}, time.Now().Add(maxPageAge)}
+	pages := crashPages{window{newestID: endOfTime, complete: true}, time.Now().Add(maxPageAge)}
 	pages.add(newCrashObject(Object{Key: aCrashKey.Record()}))
 	pages.add(newCrashObject(Object{Key: "_crashes/shop/1/20000101t000000z-0123456789.01234567.json"}))
 	pages.compress()

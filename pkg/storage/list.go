@@ -13,48 +13,6 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
-// Scope restricts a list. An empty field matches everything. A field can only be set if all
-// previous fields are set.
-type Scope struct {
-	Namespace, Pod, Container, ID string
-	// NamespaceUID restricts crash records, because their keys contain it. It does not restrict
-	// dumps.
-	NamespaceUID string
-}
-
-// ScopeOf returns the scope that contains only one dump or crash.
-func ScopeOf(k Key) Scope {
-	return Scope{Namespace: k.Namespace, Pod: k.Pod, Container: k.Container, ID: k.ID}
-}
-
-func (s Scope) key() Key { return Key{s.Namespace, s.Pod, s.Container, s.ID} }
-
-// prefix returns the common prefix of the keys in scope. It returns false if a name is invalid,
-// because no key can match then.
-func (s Scope) prefix() (prefix string, ok bool, err error) {
-	if s.Namespace == "" && s.Pod != "" || s.Pod == "" && s.Container != "" || s.Container == "" && s.ID != "" {
-		return "", false,
-			fmt.Errorf("%w selection of dumps %+q: a pod requires a namespace, a container requires a pod, an id requires a container", ErrInvalid, s)
-	}
-	for _, c := range []struct {
-		name  string
-		valid func(string) bool
-	}{{s.Namespace, func(n string) bool { return ValidNamespace(n) || n == UnknownNamespace }}, {s.Pod, ValidPod},
-		{s.Container, ValidContainer}} {
-		if c.name == "" {
-			break
-		}
-		if !c.valid(c.name) {
-			return "", false, nil
-		}
-		prefix += c.name + "/"
-	}
-	if s.ID != "" {
-		return prefix + s.ID + ".", validID(s.ID), nil
-	}
-	return prefix, true, nil
-}
-
 // ListError converts an ErrNotFound of a list to ErrNoBucket, because callers interpret ErrNotFound
 // as a missing object.
 func ListError(err error) error {
@@ -77,7 +35,7 @@ func (d *Dumps) List(ctx context.Context, scope Scope, after string) iter.Seq2[L
 // ListUpTo is like List for callers that probably need at most n dumps. It requests nothing after
 // the first n records until the caller needs more. If n is 0, it always reads ahead.
 func (d *Dumps) ListUpTo(ctx context.Context, scope Scope, after string, n int) iter.Seq2[ListedDump, error] {
-	return existing(readAhead(ctx, d, n, func(ctx context.Context) iter.Seq2[Object, error] { return d.Records(ctx, scope, after) }))
+	return existing(readAhead(ctx, d, n, scope.Omit, func(ctx context.Context) iter.Seq2[Object, error] { return d.Records(ctx, scope, after) }))
 }
 
 // Records yields the records in scope after the key after, in the order of their keys, without

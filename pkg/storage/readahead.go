@@ -20,7 +20,8 @@ type Listed[T any] struct {
 	Key Key
 	// Object is the object of the bucket that contains the record.
 	Object Object
-	// Record is nil if Err is set. It is shared, so callers must not change it.
+	// Record is nil if Err is set, or if it is not needed (see Omissions). It is shared, so callers
+	// must not change it.
 	Record *T
 	// NamespaceUID is that of the record. It decides who can see it.
 	NamespaceUID string
@@ -37,9 +38,12 @@ type reader[T any] interface {
 // readAhead yields the records of the objects in their order. It reads a few of them ahead, but
 // nothing after the first n until the caller needs more. If n is 0, it always reads ahead. For a
 // record that has been deleted, it sets Listed.Err to an ErrNotFound.
-func readAhead[T any](ctx context.Context, r reader[T], n int,
+func readAhead[T any](ctx context.Context, r reader[T], n int, omit *Omissions,
 	list func(context.Context) iter.Seq2[Object, error]) iter.Seq2[Listed[T], error] {
 	read := func(ctx context.Context, obj Object) (Listed[T], error) {
+		if omit.isUnneeded(obj) {
+			return Listed[T]{Object: obj}, nil
+		}
 		l, err := r.Read(ctx, obj)
 		if errors.Is(err, ErrNotFound) {
 			l.Err = err
@@ -73,7 +77,7 @@ func (c *Crashes) ReadAll(ctx context.Context, objects []Object) iter.Seq2[Liste
 }
 
 func readAll[T any](ctx context.Context, r reader[T], objects []Object) iter.Seq2[Listed[T], error] {
-	return readAhead(ctx, r, 0, func(context.Context) iter.Seq2[Object, error] {
+	return readAhead(ctx, r, 0, nil, func(context.Context) iter.Seq2[Object, error] {
 		return func(yield func(Object, error) bool) {
 			for _, obj := range objects {
 				if !yield(obj, nil) {

@@ -22,6 +22,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/registry/access"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // Kubernetes clients repeat a request up to ten times if the response has Retry-After, and kubectl
@@ -47,8 +48,10 @@ func FromError(ctx context.Context, err error, resource schema.GroupResource, na
 		return err
 	case errors.Is(err, storage.ErrNotFound), errors.Is(err, storage.ErrInvalid): // nothing has an invalid name
 		return apierrors.NewNotFound(resource, name)
-	case errors.Is(err, storage.ErrTooManyCrashes):
-		return apierrors.NewRequestEntityTooLargeError(err.Error())
+	case errors.Is(err, storage.ErrTooManyCrashes), errors.Is(err, budget.ErrTooLarge):
+		return apierrors.NewRequestEntityTooLargeError(err.Error() + "; " + selectLess + ", or " + thinOut)
+	case errors.Is(err, budget.ErrBusy):
+		return TooMany("%v; try again later", budget.ErrBusy)
 	case errors.Is(err, context.Canceled):
 		return apierrors.NewTimeoutError("the request was canceled", 0)
 	case errors.Is(err, context.DeadlineExceeded):

@@ -9,6 +9,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
 )
 
@@ -19,56 +20,82 @@ const (
 	// cacheSize limits the memory for computed groups, and shortSize that for groups that are ready
 	// to be sent, in bytes. 100 groups need about 100 KB and 400 KB.
 	cacheSize, shortSize = 32 << 20, 96 << 20
-	// maxComputing is the number of namespaces for which groups are computed at the same time. A
-	// history can have 32 MiB.
-	maxComputing = 2
 )
 
-// compute returns the groups of a namespace. It counts them again if its crashes have changed.
-// poll is true for watches.
-func (r *Reader) compute(ctx context.Context, ns namespaceID, t claimTimes, poll bool) (*computed, error) {
-	list := r.history.List
+// part identifies the groups of a namespace. If it has a workload, the groups of its neighbors lack
+// the newest crashes, and must not be served.
+type part struct {
+	namespaceID
+	workload string
+}
+
+// compute returns the groups of a namespace for a request with a scope. It counts them again if
+// its crashes have changed. poll is true for watches.
+func (r *Reader) compute(ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes, poll bool) (*computed, error) {
+	memory := r.budget.Begin(scope.Namespace)
+	defer memory.Release()
+	reader := r.history.WithMemory(memory)
+	list := reader.List
 	if poll {
-		list = r.history.Poll
+		list = reader.Poll
 	}
 	l, err := list(ctx, ns.name, ns.uid)
 	if err != nil {
 		return nil, err
 	}
+	p := part{ns, scope.Workload}
 	version := l.Version()
 	claimed := t.now.String() + t.since.String()
-	if known, _ := r.cache.Get(ns); known.isCurrent(version, claimed) {
+	if known, _ := r.cache.Get(p); known.isCurrent(version, claimed) {
 		return known, nil
 	}
-	select {
-	case r.slots <- struct{}{}:
-		defer func() { <-r.slots }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	unlock, err := r.lock(ctx, p)
+	if err != nil {
+		return nil, err
 	}
-	known, _ := r.cache.Get(ns)
+	defer unlock()
+	known, _ := r.cache.Get(p)
 	if known.isCurrent(version, claimed) { // computed in the meantime
 		return known, nil
 	}
 	var groups []*v1alpha1.CrashGroup
 	if known != nil && known.version == version { // only the time has changed
-		groups, err = known.decode()
+		groups, err = known.decode(ctx, memory)
 	} else {
-		groups, err = count(ctx, l)
+		groups, err = count(ctx, l, p.workload)
 	}
 	if err != nil {
 		return nil, err
 	}
 	crashgroup.UpdateClaims(groups, nil, t.since, t.now)
-	computed, err := newComputed(version, claimed, ns, groups, t.now)
+	computed, err := newComputed(version, claimed, p, groups, t.now)
 	if err == nil {
-		r.cache.Add(ns, computed, computed.size())
+		r.cache.Add(p, computed, computed.size())
 	}
 	return computed, err
 }
 
-// count reads and counts all crashes of a namespace.
-func count(ctx context.Context, l *history.Listing) ([]*v1alpha1.CrashGroup, error) {
-	counted, err := l.Groups(ctx)
+// count reads and counts the crashes of a namespace; see history.Listing.Groups.
+func count(ctx context.Context, l *history.Listing, workload string) ([]*v1alpha1.CrashGroup, error) {
+	counted, err := l.Groups(ctx, workload)
 	return crashgroup.Publish(counted), err
+}
+
+// lock waits until no other request computes a part. Other parts do not wait for a slow one.
+func (r *Reader) lock(ctx context.Context, p part) (unlock func(), _ error) {
+	done := make(chan struct{})
+	for {
+		other, busy := r.computing.LoadOrStore(p, done)
+		if !busy {
+			return func() {
+				r.computing.Delete(p)
+				close(done)
+			}, nil
+		}
+		select {
+		case <-other.(chan struct{}):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 }

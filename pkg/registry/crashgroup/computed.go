@@ -4,6 +4,7 @@
 package crashgroup
 
 import (
+	"context"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -13,6 +14,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/registry/listmeta"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // memoryFactor is the approximate ratio of the memory of a group to its size in CBOR.
@@ -22,13 +24,13 @@ const memoryFactor = 2
 // should fit into the cache: otherwise, each list of all namespaces would count all crashes again.
 // It never changes.
 type computed struct {
-	namespaceID
+	part
 	version string    // of the history.Listing
 	claimed string    // the times that the claims about versions depend on
 	now     time.Time // of the claims
 	objects []storage.Object
 	groups  []byte // compressed array in CBOR, which is decoded four times as fast as JSON
-	err     error  // if the history is damaged; see damaged
+	err     error  // see skipped
 }
 
 // withoutStacks contains groups without stacks, ready to be sent; see crashgroup.Short.
@@ -43,8 +45,9 @@ var (
 )
 
 // newComputed changes the metadata of the groups.
-func newComputed(version, claimed string, ns namespaceID, groups []*v1alpha1.CrashGroup, now time.Time) (*computed, error) {
-	c := &computed{namespaceID: ns, version: version, claimed: claimed, now: now}
+func newComputed(version, claimed string, p part, groups []*v1alpha1.CrashGroup, now time.Time) (*computed, error) {
+	ns := p.namespaceID
+	c := &computed{part: p, version: version, claimed: claimed, now: now}
 	for _, g := range groups {
 		identify(ns, g)
 		data, err := direct.Marshal(g)
@@ -63,16 +66,26 @@ func (c *computed) isCurrent(version, claimed string) bool {
 	return c != nil && c.version == version && c.claimed == claimed
 }
 
-func (c *computed) size() int64 { return int64(len(c.objects)*listmeta.ObjectSize + len(c.groups)) }
-
-// damaged returns what replaces the groups of a namespace if its history is damaged. Lists and
-// watches report and skip it.
-func damaged(ns namespaceID, err error) *computed {
-	return &computed{namespaceID: ns, objects: []storage.Object{newObject(keyOf(ns, ""), []byte(err.Error()))}, err: err}
+func (c *computed) size() int64 {
+	const own = 1 << 10
+	return int64(own + len(c.workload) + len(c.objects)*listmeta.ObjectSize + cap(c.groups))
 }
 
-// decode returns new groups. The caller owns them.
-func (c *computed) decode() (groups []*v1alpha1.CrashGroup, err error) {
+// skipped returns what replaces the groups of a namespace that cannot be counted. Lists and watches
+// report it.
+func skipped(ns namespaceID, err error) *computed {
+	return &computed{part: part{namespaceID: ns}, objects: []storage.Object{newObject(keyOf(ns, ""), []byte(err.Error()))}, err: err}
+}
+
+// decode returns new groups, and reserves their memory. The caller owns them.
+func (c *computed) decode(ctx context.Context, memory *budget.Reservation) (groups []*v1alpha1.CrashGroup, err error) {
+	var size int64
+	for _, obj := range c.objects {
+		size += obj.Size
+	}
+	if err := memory.Wait(ctx, (1+memoryFactor)*size); err != nil {
+		return nil, err
+	}
 	data, err := decoder.DecodeAll(c.groups, nil)
 	if err == nil {
 		err = direct.Unmarshal(data, &groups)
@@ -82,17 +95,19 @@ func (c *computed) decode() (groups []*v1alpha1.CrashGroup, err error) {
 
 // groups returns the groups of c, sorted by name, with or without stacks. The caller must not
 // change them.
-func (r *Reader) groups(c *computed, stacks bool) ([]listed, error) {
+func (r *Reader) groups(ctx context.Context, c *computed, stacks bool) ([]listed, error) {
 	if c.err != nil {
 		return []listed{{Key: keyOf(c.namespaceID, ""), Object: c.objects[0], NamespaceUID: c.uid, Err: c.err}}, nil
 	}
 	if len(c.objects) == 0 {
 		return nil, nil
 	}
-	if known, _ := r.withoutStacks.Get(c.namespaceID); !stacks && known.of == c {
+	if known, _ := r.withoutStacks.Get(c.part); !stacks && known.of == c {
 		return known.groups, nil
 	}
-	groups, err := c.decode()
+	memory := r.budget.Begin(c.name)
+	defer memory.Release()
+	groups, err := c.decode(ctx, memory)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +128,7 @@ func (r *Reader) groups(c *computed, stacks bool) ([]listed, error) {
 		all[i] = listed{Key: keyOf(c.namespaceID, g.Name), Object: obj, Record: g, NamespaceUID: c.uid}
 	}
 	if !stacks {
-		r.withoutStacks.Add(c.namespaceID, withoutStacks{c, all}, total)
+		r.withoutStacks.Add(c.part, withoutStacks{c, all}, total)
 	}
 	return all, nil
 }

@@ -11,8 +11,8 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// maxSearched is the number of crashes, the newest of a namespace, that are read for an earlier
-// name. It limits the cost of a request for a group that does not exist.
+// maxSearched is the number of crashes, the newest of a namespace, that are searched for an
+// earlier name. It limits the cost of a request for a group that does not exist.
 const maxSearched = 5000
 
 // currentName returns the name of the group of the newest crash that had the earlier name.
@@ -25,8 +25,11 @@ func (r *Reader) currentName(ctx context.Context, namespace, earlier string) (st
 	if err != nil || uid == "" {
 		return "", cmp.Or(err, storage.ErrNotFound)
 	}
+	// After an error, the search also reads the records of neighbors.
+	isNeighbor, _ := r.history.Neighbors(ctx, namespace, uid, crashgroup.WorkloadOfName(earlier))
+	scope := storage.Scope{Namespace: namespace, NamespaceUID: uid, Omit: &storage.Omissions{Unneeded: isNeighbor}}
 	searched := 0
-	for l, err := range r.crashes.ListUpTo(ctx, storage.Scope{Namespace: namespace, NamespaceUID: uid}, "", 0) {
+	for l, err := range r.crashes.ListUpTo(ctx, scope, "", 0) {
 		if err != nil {
 			return "", err
 		}
@@ -42,15 +45,13 @@ func (r *Reader) currentName(ctx context.Context, namespace, earlier string) (st
 
 // successor is currentName for crashes with old or removed records. It reads the history.
 func (r *Reader) successor(ctx context.Context, ns namespaceID, earlier string) (string, error) {
-	for _, semaphore := range []chan struct{}{r.searching, r.slots} {
-		select {
-		case semaphore <- struct{}{}:
-			defer func() { <-semaphore }()
-		case <-ctx.Done():
-			return "", ctx.Err()
-		}
+	memory := r.budget.Begin(ns.name)
+	defer memory.Release()
+	l, err := r.history.WithMemory(memory).List(ctx, ns.name, ns.uid)
+	if err != nil {
+		return "", err
 	}
-	groups, err := r.history.Groups(ctx, ns.name, ns.uid)
+	groups, err := l.Groups(ctx, crashgroup.WorkloadOfName(earlier))
 	if name := crashgroup.Successor(groups, earlier); name != "" {
 		return name, nil
 	}

@@ -4,18 +4,22 @@
 package crashgroup
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"example.io/coredump/pkg/registry/apistatus"
 	"example.io/coredump/pkg/registry/generic"
 	"example.io/coredump/pkg/registry/listmeta"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
+	"example.io/coredump/pkg/util/budget"
 	"example.io/coredump/pkg/util/lru"
 	"example.io/coredump/pkg/util/readahead"
 )
@@ -27,6 +31,9 @@ const (
 	// manyGroups is the number of groups of a large namespace. A page of a list first reads only as
 	// many namespaces as it then needs.
 	manyGroups = 100
+	// slowNamespace is the time after which a partial list skips a namespace. With the time until a
+	// storage.Pause, it is less than the minute that a request may take.
+	slowNamespace = 20 * time.Second
 )
 
 // Namespaces reads the current namespaces. access.Checker implements it.
@@ -44,20 +51,20 @@ type Reader struct {
 	crashes       *storage.Crashes
 	current       Namespaces
 	now           func() time.Time
-	cache         *lru.Cache[namespaceID, *computed]
-	withoutStacks *lru.Cache[namespaceID, withoutStacks]
+	cache         *lru.Cache[part, *computed]
+	withoutStacks *lru.Cache[part, withoutStacks]
 	times         *atomic.Pointer[claimTimes]
-	slots         chan struct{} // semaphore for maxComputing
-	searching     chan struct{} // lets successor, which has no cache, use only one of the slots
+	budget        *budget.Budget
+	computing     *sync.Map // see lock
 }
 
 // NewReader returns a Reader.
 func NewReader(d *storage.Dumps, current Namespaces, now func() time.Time) *Reader {
 	return &Reader{
 		history: history.NewReader(d), crashes: d.Crashes(), current: current, now: now, times: &atomic.Pointer[claimTimes]{},
-		cache:         lru.New[namespaceID, *computed](cacheSize).In(d.Budget()),
-		withoutStacks: lru.New[namespaceID, withoutStacks](shortSize).In(d.Budget()),
-		slots:         make(chan struct{}, maxComputing), searching: make(chan struct{}, 1),
+		cache:         lru.New[part, *computed](cacheSize).In(d.Budget()),
+		withoutStacks: lru.New[part, withoutStacks](shortSize).In(d.Budget()),
+		budget:        d.Budget(), computing: &sync.Map{},
 	}
 }
 
@@ -77,11 +84,14 @@ func (r *Reader) ListUpTo(ctx context.Context, scope storage.Scope, after string
 		for computed, err := range r.inScope(ctx, scope, last.Namespace, limit, false) {
 			var groups []listed
 			if err == nil {
-				groups, err = r.groups(computed, stacks)
+				groups, err = r.groups(ctx, computed, stacks)
 			}
 			if err != nil {
 				yield(listed{}, err)
 				return
+			}
+			if computed.err != nil && scope.Omit != nil {
+				scope.Omit.Skipped(computed.name, computed.err)
 			}
 			for _, g := range groups {
 				if (g.Key.Namespace != last.Namespace || g.Key.ID > last.ID) && !yield(g, nil) {
@@ -93,9 +103,8 @@ func (r *Reader) ListUpTo(ctx context.Context, scope storage.Scope, after string
 }
 
 // inScope yields the groups of each current namespace in scope, without those before first. limit
-// is the number of groups that the caller needs, or 0 for all. If the history of one of several
-// namespaces is damaged, it does not hide the others. poll is true for watches; see
-// claimTimes.
+// is the number of groups that the caller needs, or 0 for all.
+// poll is true for watches; see claimTimes.
 func (r *Reader) inScope(
 	ctx context.Context, scope storage.Scope, first string, limit int, poll bool,
 ) iter.Seq2[*computed, error] {
@@ -110,12 +119,30 @@ func (r *Reader) inScope(
 		if err != nil {
 			return nil, err
 		}
-		c, err := r.compute(ctx, ns, t, poll)
-		if errors.Is(err, storage.ErrCorrupt) && scope.Namespace == "" {
-			return damaged(ns, err), nil
-		}
-		return c, err
+		return r.computeOrSkip(ctx, scope, ns, t, poll)
 	}, ahead)
+}
+
+// computeOrSkip is compute, but skips a namespace that must not hide the others: one with a damaged
+// history, and in a partial list one that is too large or too slow.
+func (r *Reader) computeOrSkip(ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes, poll bool) (*computed, error) {
+	partial := scope.Omit != nil && scope.Omit.Partial
+	limited := ctx
+	if partial {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, slowNamespace)
+		defer cancel()
+	}
+	c, err := r.compute(limited, scope, ns, t, poll)
+	if err == nil || scope.Namespace != "" || ctx.Err() != nil {
+		return c, err
+	}
+	err = cmp.Or(limited.Err(), err)
+	overLimit := partial && apistatus.WhySkipped(err) != ""
+	if overLimit || errors.Is(err, storage.ErrCorrupt) {
+		return skipped(ns, err), nil
+	}
+	return nil, fmt.Errorf("namespace %s: %w", ns.name, err)
 }
 
 // namespaces yields the current namespaces in scope, sorted by name, without those before first.

@@ -10,6 +10,8 @@ import (
 	"context"
 	"errors"
 
+	"example.io/coredump/pkg/crash/crashgroup"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
@@ -52,6 +54,9 @@ func NewREST(store generic.Store[v1alpha1.CrashGroup], reader *Reader) *REST {
 		},
 		Prepare: func(q generic.Query) generic.Query {
 			q.FixedFields = true // a new crash modifies its group, but not these fields
+			if q.Scope.Namespace != "" {
+				q.Scope.Workload = q.Field("spec.workload")
+			}
 			return q
 		},
 	}}
@@ -75,7 +80,7 @@ func (r *REST) Get(ctx context.Context, name string, _ *metav1.GetOptions) (runt
 // named returns a group that the user can see, or storage.ErrNotFound.
 func (r *REST) named(ctx context.Context, name string) (*v1alpha1.CrashGroup, error) {
 	for l, err := range r.Select(ctx, generic.Selection[v1alpha1.CrashGroup]{
-		Scope: storage.Scope{Namespace: request.NamespaceValue(ctx)},
+		Scope: storage.Scope{Namespace: request.NamespaceValue(ctx), Workload: crashgroup.WorkloadOfName(name)},
 		Match: func(g *v1alpha1.CrashGroup) bool { return g.Name == name },
 	}) {
 		return l.Record, err

@@ -57,13 +57,13 @@ func (r *Reader) ReadAll(ctx context.Context, objects []storage.Object) iter.Seq
 			k, _ := listmeta.ParseKey(obj.Key)
 			ns, _ := splitKey(k)
 			if ns != current {
-				computed, err := r.compute(ctx, ns, times, false)
+				computed, err := r.compute(ctx, storage.Scope{Namespace: ns.name}, ns, times, false)
 				if errors.Is(err, storage.ErrCorrupt) {
-					computed = damaged(ns, err)
+					computed = skipped(ns, err)
 					err = nil
 				}
 				if err == nil {
-					groups, err = r.groups(computed, true)
+					groups, err = r.groups(ctx, computed, true)
 				}
 				if err != nil {
 					yield(listed{}, err)

@@ -114,10 +114,15 @@ func (r *REST[T]) List(ctx context.Context, opts *metainternalversion.ListOption
 	if err != nil {
 		return nil, err
 	}
+	pause := storage.Pause(ctx, q.Scope, int(opts.Limit))
+	scope := q.Scope
+	if scope.Omit, err = r.omissions(ctx, q.Query); err != nil {
+		return nil, err
+	}
 	items, meta, err := List(ctx, &r.Store, q.Query, func(page *listmeta.Page) iter.Seq2[Item[T], error] {
 		return func(yield func(Item[T], error) bool) {
 			for l, err := range r.Select(ctx, Selection[T]{
-				Scope: q.Scope, After: page.After, Limit: page.Limit, Match: q.matches,
+				Scope: scope, After: page.After, Limit: page.Limit, Match: q.matches, Pause: pause,
 				OnRead: func(l storage.Listed[T]) { page.Seen.Add(l.Object) },
 			}) {
 				if err == nil {

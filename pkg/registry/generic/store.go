@@ -51,6 +51,8 @@ type Store[T any] struct {
 	// KeysHaveUID is true if keys can contain the UID of the namespace. Requests then read only the
 	// keys that the user can see.
 	KeysHaveUID bool
+	// Neighbors is nil if lists for one workload read all records.
+	Neighbors Neighbors
 	// Now returns the time to which ages refer.
 	Now func() time.Time
 
@@ -110,57 +112,6 @@ func (s *Store[T]) Find(ctx context.Context, k storage.Key) (*T, error) {
 		}
 	}
 	return nil, storage.ErrNotFound
-}
-
-// Selection selects records in the object store.
-type Selection[T any] struct {
-	Scope storage.Scope
-	// After is the key after which the selection begins. It is empty for the first.
-	After string
-	// Limit is the number of records that the caller expects to need, or 0 for all. It only saves
-	// requests to the object store.
-	Limit int
-	// Match reports whether a record is selected. If it is nil, all records are.
-	Match func(*T) bool
-	// OnRead is called for each record that is read, even if it is not selected.
-	OnRead func(storage.Listed[T])
-}
-
-// Select yields the selected records that the user can see, in the order of Records. It reports and
-// skips unreadable records.
-func (s *Store[T]) Select(ctx context.Context, sel Selection[T]) iter.Seq2[storage.Listed[T], error] {
-	return func(yield func(storage.Listed[T], error) bool) {
-		view := s.Access.View(ctx)
-		scope, err := s.restrict(view, sel.Scope)
-		if err != nil {
-			yield(storage.Listed[T]{}, err)
-			return
-		}
-		for l, err := range s.Records.ListUpTo(ctx, scope, sel.After, sel.Limit) {
-			if err != nil {
-				yield(l, err)
-				return
-			}
-			if sel.OnRead != nil {
-				sel.OnRead(l)
-			}
-			if l.Err != nil {
-				s.unreadable.report(ctx, l.Object.Key, l.Err)
-				continue
-			}
-			if sel.Match != nil && !sel.Match(l.Record) {
-				continue
-			}
-			visible, err := view.Includes(l.NamespaceUID)
-			if err != nil {
-				yield(l, err)
-				return
-			}
-			if visible && !yield(l, nil) {
-				return
-			}
-		}
-	}
 }
 
 // restrict returns the part of a scope that the user can see, if it can be selected by key.

@@ -9,10 +9,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
+	"iter"
 	"time"
 
-	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -20,16 +19,21 @@ const (
 	// ManyRecords is the number of objects with crash records from which a Reader omits the counted
 	// ones. That costs two requests, which take as long as dozens of keys in a list.
 	ManyRecords = 100
-	// maxAttempts limits how often Listing.Groups begins again because crashes were deleted.
-	maxAttempts = 10
+	// MaxUncounted is the number of records in addition to its history from which a Reader refuses
+	// a namespace. It would need minutes to read them.
+	MaxUncounted = 100_000
+	// refusalTime is the time for which a Reader then refuses the namespace without a new list.
+	refusalTime = time.Minute
 )
+
+var errUncounted = fmt.Errorf("%w that gc has not counted yet (%d or more)", storage.ErrTooManyCrashes, MaxUncounted)
 
 // Listing contains the keys of the crashes, the dumps and the history of a namespace. It can lack
 // crashes without a dump that the history contains.
 type Listing struct {
 	reader         *Reader
 	namespace, uid string
-	crashes        []storage.Object
+	crashes        iter.Seq[storage.Object]
 	history        storage.Object // without a key if there is none
 }
 
@@ -59,15 +63,35 @@ func (r *Reader) list(ctx context.Context, namespace, uid string, hasLate lateCh
 }
 
 // records lists the crashes of a namespace. If they are many, it omits old ones that are counted.
-func (r *Reader) records(ctx context.Context, scope storage.Scope, hasLate lateCheck) ([]storage.Object, error) {
+func (r *Reader) records(ctx context.Context, scope storage.Scope, hasLate lateCheck) (iter.Seq[storage.Object], error) {
 	if _, large := r.large.Get(scope); !large {
-		all, err := r.crashes.RecordsSince(ctx, scope, time.Time{}, ManyRecords)
-		if !errors.Is(err, storage.ErrLimit) {
+		all, err := r.crashes.RecordsSince(ctx, scope, time.Time{}, ManyRecords, r.memory)
+		if !errors.Is(err, storage.ErrTooManyCrashes) {
 			return all, err
 		}
 		r.large.Add(scope, historyHead{}, 1)
 	}
-	return r.crashes.RecordsSince(ctx, scope, r.countedUntil(ctx, scope, hasLate), 0)
+	since := r.countedUntil(ctx, scope, hasLate)
+	head, _ := r.large.Get(scope)
+	if last, _ := r.refused.Get(scope); last.history == head.key && time.Since(last.time) < refusalTime {
+		return nil, errUncounted
+	}
+	limit := MaxUncounted
+	if since.IsZero() && head.key != "" { // the list includes the counted records
+		limit += MaxCrashes
+	}
+	records, err := r.crashes.RecordsSince(ctx, scope, since, limit, r.memory)
+	if errors.Is(err, storage.ErrTooManyCrashes) {
+		r.refused.Add(scope, refusal{head.key, time.Now()}, 1)
+		return nil, errUncounted
+	}
+	return records, err
+}
+
+// refusal says when a namespace had too many records, and the key of its history then.
+type refusal struct {
+	history string
+	time    time.Time
 }
 
 // Version returns a digest of the listing. Two listings of a namespace have the same Groups if
@@ -75,48 +99,8 @@ func (r *Reader) records(ctx context.Context, scope storage.Scope, hasLate lateC
 func (l *Listing) Version() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s\x00%s", l.history.Key, l.history.ETag)
-	for _, obj := range l.crashes {
+	for obj := range l.crashes {
 		fmt.Fprintf(h, "\x00%s\x00%s", obj.Key, obj.ETag)
 	}
 	return hex.EncodeToString(h.Sum(nil)[:16])
-}
-
-// Groups returns the crash groups of the namespace, sorted by name. Crashes and dumps of earlier
-// namespaces with the same name do not count. It returns ErrCorrupt if the history is damaged,
-// because the groups would seem to be new. The caller owns the result.
-//
-// If a listed object has been deleted, gc may have added the crash to the history meanwhile. Groups
-// then lists the namespace again.
-func (l *Listing) Groups(ctx context.Context) ([]*crashgroup.Group, error) {
-	for range maxAttempts {
-		groups, err := l.count(ctx)
-		if !errors.Is(err, storage.ErrChanged) {
-			return groups, err
-		}
-		current, err := l.reader.List(ctx, l.namespace, l.uid)
-		if err != nil {
-			return nil, err
-		}
-		*l = *current
-	}
-	return nil, fmt.Errorf("%w: crashes of namespace %s were deleted during each of %d attempts to read them",
-		storage.ErrUnavailable, l.namespace, maxAttempts)
-}
-
-// count counts the listed crashes. It returns ErrChanged if one has been deleted.
-func (l *Listing) count(ctx context.Context) ([]*crashgroup.Group, error) {
-	h, err := Read(ctx, l.reader.bucket, l.namespace, l.uid, l.history)
-	if err != nil {
-		return nil, err
-	}
-	all := func(storage.ListedCrash) bool { return true }
-	if _, err := h.Add(ctx, l.reader.crashes, slices.Values(l.crashes), all); err != nil {
-		return nil, err
-	}
-	for _, obj := range l.crashes {
-		if k, ok := storage.ParseKey(obj.Key); ok {
-			h.groups.AddDump(k.ID, k.Name())
-		}
-	}
-	return h.groups.Groups(), nil
 }

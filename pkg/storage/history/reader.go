@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 	"example.io/coredump/pkg/util/lru"
 )
 
@@ -24,11 +25,27 @@ type Reader struct {
 	dumps   *storage.Dumps
 	crashes *storage.Crashes
 	large   *lru.Cache[storage.Scope, historyHead] // the namespaces with ManyRecords
+	refused *lru.Cache[storage.Scope, refusal]
+	owners  *lru.Cache[storage.Scope, owners]
+	memory  *budget.Reservation // see WithMemory
 }
 
 // NewReader returns a Reader for the bucket of d, with the same cache.
 func NewReader(d *storage.Dumps) *Reader {
-	return &Reader{d.Bucket(), d.Identified(), d.Crashes(), lru.New[storage.Scope, historyHead](maxLarge)}
+	return &Reader{
+		bucket: d.Bucket(), dumps: d.Identified(), crashes: d.Crashes(),
+		large:   lru.New[storage.Scope, historyHead](maxLarge),
+		refused: lru.New[storage.Scope, refusal](maxLarge),
+		owners:  lru.New[storage.Scope, owners](ownersSize).In(d.Budget()),
+	}
+}
+
+// WithMemory returns a copy of r for one Listing at a time. It resizes a reservation to the memory
+// of the Listing and of its groups, and returns the errors of the reservation.
+func (r *Reader) WithMemory(memory *budget.Reservation) *Reader {
+	other := *r
+	other.memory = memory
+	return &other
 }
 
 // Groups lists the namespace with the given UID, and returns its crash groups. See Listing.Groups.
@@ -37,7 +54,7 @@ func (r *Reader) Groups(ctx context.Context, namespace, uid string) ([]*crashgro
 	if err != nil {
 		return nil, err
 	}
-	return l.Groups(ctx)
+	return l.Groups(ctx, "")
 }
 
 // Namespaces returns the sorted names of all namespaces that can have groups. They include deleted

@@ -1,0 +1,105 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package apiserver
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apiserver/pkg/registry/rest"
+	"k8s.io/apiserver/pkg/warning"
+
+	"example.io/coredump/pkg/registry/generic"
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/test/required"
+)
+
+const bankRecords = storage.CrashesPrefix + "bank/bank-1/"
+
+// endlessBank is a bucket in which the namespace bank has more new crash records than anyone can
+// list. Each key takes the delay.
+type endlessBank struct {
+	storage.Bucket
+	delay time.Duration
+}
+
+func (b endlessBank) List(ctx context.Context, prefix, after string) iter.Seq2[storage.Object, error] {
+	if !strings.HasPrefix(bankRecords, prefix) || prefix == "" || after > bankRecords+"3" {
+		return b.Bucket.List(ctx, prefix, after)
+	}
+	return func(yield func(storage.Object, error) bool) {
+		for i := 0; yield(storage.Object{Key: fmt.Sprintf("%s29990101t000000z-%010x.00000000.json", bankRecords, i)}, ctx.Err()); i++ {
+			time.Sleep(b.delay)
+		}
+	}
+}
+
+type warnings []string
+
+func (w *warnings) AddWarning(_, text string) { *w = append(*w, text) }
+
+// listWith returns the namespaces of the objects in the first page for a query, and its warnings.
+func (s *simulation) listWith(r rest.Storage, query string) (namespaces []string, warned warnings, err error) {
+	ctx, cancel := context.WithTimeout(warning.WithWarningRecorder(s.t.Context(), &warned), time.Minute)
+	defer cancel()
+	var list runtime.Object
+	generic.WithParameters(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
+		list, err = r.(rest.Lister).List(req.Context(), &metainternalversion.ListOptions{Limit: 500})
+	})).ServeHTTP(nil, httptest.NewRequestWithContext(ctx, http.MethodGet, "/?"+query, nil))
+	if err != nil {
+		return nil, nil, err
+	}
+	err = meta.EachListItem(list, func(obj runtime.Object) error {
+		namespaces = append(namespaces, obj.(metav1.Object).GetNamespace())
+		return nil
+	})
+	return namespaces, warned, err
+}
+
+func TestOnlyPartialListsSkipANamespace(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		resource        string
+		delay           time.Duration
+		reason, failure string
+	}{
+		"too many crashes":    {"podcrashes", 0, "it has too many crash records", ""},
+		"too many for groups": {"crashgroups", 0, "it has too many crash records", "namespace bank: there are too many crash records"},
+		"too slow for groups": {"crashgroups", time.Second, "it takes too long", "timed out"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, s *simulation) {
+				s.record("bank", "web-0", 1, pending)
+				s.record("shop", "web-0", 1, pending)
+				s.bucket.Bucket = endlessBank{s.bucket.Bucket, c.delay}
+				r := s.replica()[c.resource]
+				got, warned, err := s.listWith(r, "partial=true")
+				required.NoError(t, err)
+				if !slices.Equal(got, []string{"shop"}) {
+					t.Errorf("the partial list has objects in %q, want one in shop", got)
+				}
+				if want := "skipped namespace bank: " + c.reason; len(warned) != 1 || !strings.HasPrefix(warned[0], want) {
+					t.Errorf("got the warnings %q, want %q", warned, want)
+				}
+				if c.failure == "" { // a complete list of crashes continues in the next page
+					return
+				}
+				if _, _, err := s.listWith(r, ""); err == nil || !strings.Contains(err.Error(), c.failure) {
+					t.Errorf("a complete list returns the error %v, want %q", err, c.failure)
+				}
+			})
+		})
+	}
+}
