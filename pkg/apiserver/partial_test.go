@@ -6,6 +6,7 @@ package apiserver
 import (
 	"context"
 	"fmt"
+	"io"
 	"iter"
 	"net/http"
 	"net/http/httptest"
@@ -29,21 +30,31 @@ import (
 const bankRecords = storage.CrashesPrefix + "bank/bank-1/"
 
 // endlessBank is a bucket in which the namespace bank has more new crash records than anyone can
-// list. Each key takes the delay.
-type endlessBank struct {
-	storage.Bucket
-	delay time.Duration
-}
+// list.
+type endlessBank struct{ storage.Bucket }
 
 func (b endlessBank) List(ctx context.Context, prefix, after string) iter.Seq2[storage.Object, error] {
 	if !strings.HasPrefix(bankRecords, prefix) || prefix == "" || after > bankRecords+"3" {
 		return b.Bucket.List(ctx, prefix, after)
 	}
 	return func(yield func(storage.Object, error) bool) {
-		for i := 0; yield(storage.Object{Key: fmt.Sprintf("%s29990101t000000z-%010x.00000000.json", bankRecords, i)}, ctx.Err()); i++ {
-			time.Sleep(b.delay)
+		for i := 0; ; i++ {
+			key := fmt.Sprintf("%s29990101t000000z-%010x.00000000.json", bankRecords, i)
+			if !yield(storage.Object{Key: key}, ctx.Err()) {
+				return
+			}
 		}
 	}
+}
+
+// hangingBank is a bucket that does not respond to reads of the records of the namespace bank.
+type hangingBank struct{ storage.Bucket }
+
+func (b hangingBank) Open(ctx context.Context, key, etag string, offset, length int64) (io.ReadCloser, error) {
+	if strings.HasPrefix(key, bankRecords) {
+		<-ctx.Done()
+	}
+	return b.Bucket.Open(ctx, key, etag, offset, length)
 }
 
 type warnings []string
@@ -70,20 +81,23 @@ func (s *simulation) listWith(r rest.Storage, query string) (namespaces []string
 
 func TestOnlyPartialListsSkipANamespace(t *testing.T) {
 	t.Parallel()
+	endless := func(b storage.Bucket) storage.Bucket { return endlessBank{b} }
+	hanging := func(b storage.Bucket) storage.Bucket { return hangingBank{b} }
 	for name, c := range map[string]struct {
 		resource        string
-		delay           time.Duration
+		bucket          func(storage.Bucket) storage.Bucket
 		reason, failure string
 	}{
-		"too many crashes":    {"podcrashes", 0, "it has too many crash records", ""},
-		"too many for groups": {"crashgroups", 0, "it has too many crash records", "namespace bank: there are too many crash records"},
-		"too slow for groups": {"crashgroups", time.Second, "it takes too long", "timed out"},
+		"too many crashes":     {"podcrashes", endless, "it has too many crash records", ""},
+		"too many for groups":  {"crashgroups", endless, "it has too many crash records", "namespace bank: there are too many crash records"},
+		"too slow for groups":  {"crashgroups", hanging, "it takes too long", "timed out"},
+		"too slow for crashes": {"podcrashes", hanging, "it takes too long", "timed out"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *simulation) {
 				s.record("bank", "web-0", 1, pending)
 				s.record("shop", "web-0", 1, pending)
-				s.bucket.Bucket = endlessBank{s.bucket.Bucket, c.delay}
+				s.bucket.Bucket = c.bucket(s.bucket.Bucket)
 				r := s.replica()[c.resource]
 				got, warned, err := s.listWith(r, "partial=true")
 				required.NoError(t, err)

@@ -41,10 +41,7 @@ type reader[T any] interface {
 func readAhead[T any](ctx context.Context, r reader[T], n int, omit *Omissions,
 	list func(context.Context) iter.Seq2[Object, error]) iter.Seq2[Listed[T], error] {
 	read := func(ctx context.Context, obj Object) (Listed[T], error) {
-		if omit.isUnneeded(obj) {
-			return Listed[T]{Object: obj}, nil
-		}
-		l, err := r.Read(ctx, obj)
+		l, err := readUnlessOmitted(ctx, r, omit, obj)
 		if errors.Is(err, ErrNotFound) {
 			l.Err = err
 			err = nil

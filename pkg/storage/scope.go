@@ -18,23 +18,6 @@ type Scope struct {
 	Omit *Omissions
 }
 
-// Omissions describes what a list can leave out. Its functions must be safe for concurrent use.
-type Omissions struct {
-	// Unneeded reports whether the caller needs only the key of a record, which is then not read.
-	// It can be nil.
-	Unneeded func(Object) bool
-	// Partial allows a list of all namespaces to skip those that are too large or too slow.
-	Partial bool
-	// Skipped is called for each namespace that the list lacks, at least once.
-	Skipped func(namespace string, reason error)
-}
-
-func (o *Omissions) isPartial() bool { return o != nil && o.Partial }
-
-func (o *Omissions) isUnneeded(obj Object) bool {
-	return o != nil && o.Unneeded != nil && o.Unneeded(obj)
-}
-
 // keys returns the part of s that selects keys.
 func (s Scope) keys() Scope {
 	s.Omit = nil

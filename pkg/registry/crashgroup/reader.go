@@ -31,9 +31,6 @@ const (
 	// manyGroups is the number of groups of a large namespace. A page of a list first reads only as
 	// many namespaces as it then needs.
 	manyGroups = 100
-	// slowNamespace is the time after which a partial list skips a namespace. With the time until a
-	// storage.Pause, it is less than the minute that a request may take.
-	slowNamespace = 20 * time.Second
 )
 
 // Namespaces reads the current namespaces. access.Checker implements it.
@@ -130,7 +127,7 @@ func (r *Reader) computeOrSkip(ctx context.Context, scope storage.Scope, ns name
 	limited := ctx
 	if partial {
 		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, slowNamespace)
+		limited, cancel = context.WithTimeout(ctx, storage.SlowNamespace)
 		defer cancel()
 	}
 	c, err := r.compute(limited, scope, ns, t, poll)
