@@ -14,6 +14,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // manyCrashes is a bucket with n crash records in the namespace shop, one in each second.
@@ -42,7 +44,7 @@ func (b manyCrashes) List(ctx context.Context, prefix, after string) iter.Seq2[s
 			if i%1000 == 0 {
 				time.Sleep(1000 * b.delay)
 			}
-			if !yield(storage.Object{Key: manyKey(i).Record(), ETag: fmt.Sprint(i)}, ctx.Err()) {
+			if !yield(storage.Object{Key: manyKey(i).Record(), ETag: fmt.Sprint(i), Size: 3000}, ctx.Err()) {
 				return
 			}
 		}
@@ -95,5 +97,18 @@ func TestPagesOfManyCrashesListTheBucketOnce(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestOversizedListIsRefusedBeforeItsRecordsAreRead(t *testing.T) {
+	t.Parallel()
+	store := &storagetest.Faulty{Bucket: manyCrashes{&storagetest.Memory{}, 15_000, 0}}
+	f := start(t, func(c *Config) {
+		c.Bucket = store
+		c.Memory = budget.New(64 << 20) // for 9,000 of them
+	})
+	f.fails("admin", api+"/podcrashes", 413, "limit")
+	if reads := store.Count(storagetest.OpOpen); reads > 2500 {
+		t.Errorf("read %d records before the refusal, want about 2,000", reads)
 	}
 }

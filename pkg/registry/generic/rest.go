@@ -121,10 +121,14 @@ func (r *REST[T]) List(ctx context.Context, opts *metainternalversion.ListOption
 	}
 	items, meta, err := List(ctx, &r.Store, q.Query, func(page *listmeta.Page) iter.Seq2[Item[T], error] {
 		return func(yield func(Item[T], error) bool) {
+			n := 0
 			for l, err := range r.Select(ctx, Selection[T]{
 				Scope: scope, After: page.After, Limit: page.Limit, Match: q.matches, Pause: pause,
 				OnRead: func(l storage.Listed[T]) { page.Seen.Add(l.Object) },
 			}) {
+				if n++; n == sizeCheckAfter && err == nil && r.Summary != nil { // groups have no keys
+					err = r.checkSize(ctx, q.Query)
+				}
 				if err == nil {
 					l.Record = r.listed(*l.Record, stacks)
 				}

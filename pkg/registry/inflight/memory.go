@@ -81,15 +81,31 @@ func factorOf(req *http.Request, codecs runtime.NegotiatedSerializer) float64 {
 func ListMemory(ctx context.Context, b *budget.Budget) (reserve func(size int64) error) {
 	memory := b.Begin(request.NamespaceValue(ctx))
 	context.AfterFunc(ctx, memory.Release)
-	factor, _ := ctx.Value(factorKey{}).(float64)
 	return func(size int64) error {
-		err := memory.Grow(int64(float64(size) * max(factor, streamedFactor)))
+		err := memory.Grow(memoryOf(ctx, size))
 		switch {
 		case errors.Is(err, budget.ErrTooLarge):
-			return apierrors.NewRequestEntityTooLargeError(err.Error() + "; request the list in pages with the parameter limit")
+			return listTooLarge()
 		case errors.Is(err, budget.ErrBusy):
 			return apistatus.TooMany("%v; try again later, or request pages with the parameter limit", err)
 		}
 		return err
 	}
+}
+
+// CheckListSize returns a Status error if objects of that size can never fit; see ListMemory.
+func CheckListSize(ctx context.Context, b *budget.Budget, size int64) error {
+	if memoryOf(ctx, size) > b.Max() {
+		return listTooLarge()
+	}
+	return nil
+}
+
+func memoryOf(ctx context.Context, size int64) int64 {
+	factor, _ := ctx.Value(factorKey{}).(float64)
+	return int64(float64(size) * max(factor, streamedFactor))
+}
+
+func listTooLarge() error {
+	return apierrors.NewRequestEntityTooLargeError(budget.ErrTooLarge.Error() + "; request the list in pages with the parameter limit")
 }
