@@ -90,7 +90,7 @@ func New(c Config) (*genericapiserver.GenericAPIServer, error) {
 	bucket := observe(c.Bucket)
 	group := genericapiserver.NewDefaultAPIGroupInfo(coredumpapi.GroupName, Scheme, metav1.ParameterCodec, Codecs)
 	group.NegotiatedSerializer = resourceCodecs
-	index := journal.NewIndex(bucket, c.WatchInterval)
+	index := journal.NewIndex(bucket, c.WatchInterval, c.Memory)
 	dumps := storage.NewDumps(withPresigner(bucket, c.Bucket))
 	dumps.LimitCache(c.RecordCacheSize)
 	dumps.SetBudget(c.Memory)

@@ -24,6 +24,7 @@ import (
 	"example.io/coredump/pkg/storage/journal"
 	"example.io/coredump/pkg/storage/recordcache"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/pkg/util/budget"
 	"example.io/coredump/test/required"
 )
 
@@ -92,6 +93,7 @@ func inPages[T any](b *pricedBucket, list iter.Seq2[T, error]) iter.Seq2[T, erro
 type simulation struct {
 	*fixture // writes records without a journal, as the nodes of release 21d51f4 do
 	bucket   *pricedBucket
+	memory   *budget.Budget // of the next replica
 }
 
 // simulate runs a test with the simulated time of package synctest.
@@ -100,7 +102,7 @@ func simulate(t *testing.T, test func(*testing.T, *simulation)) {
 		bucket := &pricedBucket{Bucket: &storagetest.Memory{}}
 		f := &fixture{t: t, store: &storagetest.Faulty{Bucket: bucket}, dumps: storage.NewDumps(bucket)}
 		f.kube = newNamespaces(t, namespace("shop", "shop-1"), namespace("bank", "bank-1"), namespace(metav1.NamespaceSystem, "cluster"))
-		return &simulation{f, bucket}
+		return &simulation{fixture: f, bucket: bucket}
 	}
 	// The compressors that all servers share must not be created in simulated time.
 	s := newSimulation(t)
@@ -119,9 +121,10 @@ func simulate(t *testing.T, test func(*testing.T, *simulation)) {
 // replica returns the resources of a new server with the default settings.
 func (s *simulation) replica() map[string]rest.Storage {
 	c := Config{Generic: NewGenericConfig(), Namespaces: s.kube.Namespaces(), WatchInterval: 5 * time.Second, Now: func() time.Time { return now }}
-	index := journal.NewIndex(s.bucket, c.WatchInterval)
+	index := journal.NewIndex(s.bucket, c.WatchInterval, s.memory)
 	dumps := storage.NewDumps(s.bucket)
 	dumps.LimitCache(128 << 20)
+	dumps.SetBudget(s.memory)
 	return c.resources(dumps.Identified(), index, nil)
 }
 

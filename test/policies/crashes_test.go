@@ -55,7 +55,7 @@ func (s *store) crashes(t *testing.T, history bool) {
 	id := storage.NewID(time.Now(), t.Name())
 	identified := storage.CrashKey{Namespace: "shop", Owner: "1", ID: id, PodHash: storage.HashPod("web-0")}
 	unidentified := storage.CrashKey{Namespace: storage.UnknownNamespace, Owner: "node-1", ID: id}
-	index := journal.Records{Index: journal.NewIndex(s.as(t, apiserver).Bucket(), time.Hour), Crashes: true}
+	index := journal.Records{Index: journal.NewIndex(s.as(t, apiserver).Bucket(), time.Hour, nil), Crashes: true}
 	watched(t, index)
 	node := journal.NewWriter(s.as(t, nodehandler).Bucket())
 	crashes := storage.NewCrashes(node)

@@ -15,9 +15,9 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// maxReads limits the journals that a check reads at the same time, and the concurrent requests for
-// the records in each of them.
-const maxReads = 8
+// maxJournals limits the journals that a check reads at the same time, and maxReads the concurrent
+// requests for the records in each of them. The first check reads the journals of all nodes.
+const maxJournals, maxReads = 32, 8
 
 // position is the part of a journal that an Index has read.
 type position struct{ etag, lastKey string }
@@ -40,7 +40,7 @@ func (x *Index) check(ctx context.Context, now bool) error {
 	}
 	read := make([]position, len(journals))
 	var reads errgroup.Group
-	reads.SetLimit(maxReads)
+	reads.SetLimit(maxJournals)
 	for i, obj := range journals {
 		if read[i] = x.positions[obj.Key]; read[i].etag != obj.ETag {
 			reads.Go(func() error { return x.read(ctx, obj, &read[i]) })
@@ -123,12 +123,17 @@ func (x *Index) add(records []storage.Object) {
 	for _, p := range x.parts {
 		added := map[string]int{}
 		for _, obj := range records {
-			if p.contains(obj.Key) {
-				obj.Key = strings.Clone(obj.Key) // it refers to the whole journal
-				p.added[obj.Key] = addedRecord{obj, time.Now()}
-				k, _ := storage.ParseRecordKey(obj.Key)
-				added[k.Namespace]++
+			if !p.contains(obj.Key) {
+				continue
 			}
+			if p.memory.Grow(addedMemory) != nil {
+				p.outdate()
+				break
+			}
+			obj.Key = strings.Clone(obj.Key) // it refers to the whole journal
+			p.added[obj.Key] = addedRecord{obj, time.Now()}
+			k, _ := storage.ParseRecordKey(obj.Key)
+			added[k.Namespace]++
 		}
 		if v := p.view.Load(); v != nil && len(added) > 0 {
 			for namespace, n := range v.version.Added {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // intervalsPerRequest is the average number of intervals between two requests that list records in
@@ -31,8 +32,10 @@ const (
 // Index keeps the keys of watched records in memory; see Records.View. It is safe for concurrent
 // use.
 type Index struct {
-	store    storage.Bucket
-	interval time.Duration
+	store      storage.Bucket
+	interval   time.Duration
+	memory     *budget.Budget
+	maxRecords int64 // see MaxRecords
 
 	checking  chan struct{} // held during a check; protects positions
 	positions map[string]position
@@ -42,11 +45,16 @@ type Index struct {
 	cleared time.Time // when a check last found that gc has removed journals
 	lists   uint64    // number of successful lists
 	parts   map[partKey]*part
+	refused map[partKey]time.Time // see refuse
 }
 
 // NewIndex returns an empty Index, which checks the journals at the interval while it is used.
-func NewIndex(b storage.Bucket, interval time.Duration) *Index {
-	return &Index{store: b, interval: interval, checking: make(chan struct{}, 1), parts: map[partKey]*part{}}
+// memory is the budget of the server, or nil.
+func NewIndex(b storage.Bucket, interval time.Duration, memory *budget.Budget) *Index {
+	return &Index{
+		store: b, interval: interval, checking: make(chan struct{}, 1), parts: map[partKey]*part{},
+		memory: memory.Lasting(), maxRecords: MaxRecords(memory), refused: map[partKey]time.Time{},
+	}
 }
 
 // UntilCheck returns the time after which a Recent view checks the journals again.
@@ -64,7 +72,8 @@ type Records struct {
 }
 
 // View returns a bucket that lists the records of a namespace, or of all if it is empty, from
-// memory. Its lists contain no other objects.
+// memory. Its lists contain no other objects. It returns budget.ErrTooLarge if there are too many
+// records; see MaxRecords.
 func (r Records) View(ctx context.Context, namespace string, need Freshness) (storage.Bucket, Version, error) {
 	requested := time.Now()
 	// The first check must precede the first list. Otherwise, records between them would be
@@ -100,16 +109,23 @@ func (x *Index) use(key partKey) *part {
 		p.expiry.Reset(idleTime)
 		return p
 	}
-	p := &part{partKey: key, listing: make(chan struct{}, 1), added: map[string]addedRecord{}}
+	p := &part{partKey: key, memory: x.memory.Begin(key.namespace), listing: make(chan struct{}, 1), added: map[string]addedRecord{}}
 	p.expiry = time.AfterFunc(idleTime, func() {
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		if x.parts[key] == p {
-			delete(x.parts, key)
-		}
+		x.drop(p)
 	})
 	x.parts[key] = p
 	return p
+}
+
+// drop frees the memory of a part. The caller holds mu.
+func (x *Index) drop(p *part) {
+	p.expiry.Stop()
+	p.memory.Release()
+	if x.parts[p.partKey] == p {
+		delete(x.parts, p.partKey)
+	}
 }
 
 // due reports whether it is time to list the records of a view again.

@@ -29,7 +29,7 @@ type fixture struct {
 
 func newFixture(t testing.TB) *fixture {
 	f := &fixture{t: t, store: &storagetest.Memory{}}
-	f.index = Records{NewIndex(f.store, time.Hour), true}
+	f.index = Records{NewIndex(f.store, time.Hour, nil), true}
 	f.keys()
 	return f
 }

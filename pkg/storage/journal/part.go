@@ -4,9 +4,8 @@
 package journal
 
 import (
-	"cmp"
 	"context"
-	"iter"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -14,18 +13,16 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/history"
-	"example.io/coredump/pkg/storage/recordcache"
+	"example.io/coredump/pkg/util/budget"
 )
 
 const (
 	// maxAdded is the number of records from journals after which a part is listed again, because
 	// they are not compressed.
 	maxAdded = 10_000
-	// keysPerRequest is the number of keys that stores return in a page of a list.
-	keysPerRequest = 1000
-	// keysPerDump is the number of objects of a dump: record, core and context.
-	keysPerDump = 3
+	// partMemory is the memory of an empty part, and addedMemory that of a record from
+	// a journal, in bytes.
+	partMemory, addedMemory = 16 << 10, 512
 )
 
 // partKey selects the records of a namespace, or of all if it is empty.
@@ -45,6 +42,7 @@ func (p partKey) contains(key string) bool {
 // and changes of view.
 type part struct {
 	partKey
+	memory  *budget.Reservation
 	expiry  *time.Timer
 	listing chan struct{} // held during a list
 	added   map[string]addedRecord
@@ -55,17 +53,6 @@ type part struct {
 type addedRecord struct {
 	storage.Object
 	time time.Time
-}
-
-// listing is the result of a list of a part.
-type listing struct {
-	storage.Bucket // the store
-
-	lists    []*recordcache.List[storage.Object]
-	began    time.Time
-	requests int // approximately
-	// outdated is set if the listing must not be used, and replacing if the next one has begun.
-	outdated, replacing atomic.Bool
 }
 
 // list lists a part, unless a list has begun since the given time.
@@ -79,42 +66,33 @@ func (x *Index) list(ctx context.Context, p *part, since time.Time) error {
 	if v := p.view.Load(); v != nil && v.began.After(since) {
 		return nil
 	}
-	l := &listing{Bucket: x.store, began: time.Now()}
-	dumps := storage.NewDumps(x.store).Identified().Records(ctx, storage.Scope{Namespace: p.namespace}, "")
-	dir := strings.TrimPrefix(p.namespace+"/", "/")
-	// storage.Crashes and history.Reader depend on this order.
-	if p.crashes {
-		if err := l.add(x.store.List(ctx, storage.CrashesPrefix+dir, ""), 1); err != nil {
-			return err
-		}
-	}
-	err := l.add(dumps, keysPerDump)
-	if err == nil && p.crashes {
-		err = l.add(x.store.List(ctx, history.Prefix+dir, ""), 1)
-	}
-	if err != nil || ctx.Err() != nil { // the lists may be incomplete
-		return cmp.Or(err, ctx.Err())
-	}
+	memory := x.memory.Begin(p.namespace)
+	defer memory.Release()
+	l, err := x.newListing(ctx, p.partKey, memory)
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if errors.Is(err, budget.ErrTooLarge) {
+		x.drop(p)
+	}
+	if err != nil {
+		return err
+	}
 	maps.DeleteFunc(p.added, func(_ string, r addedRecord) bool { return r.time.Before(l.began) })
+	memory.Release()
+	if err := p.memory.Resize(partMemory + l.size() + int64(len(p.added))*addedMemory); err != nil {
+		p.outdate() // p.added no longer completes the previous listing
+		return err
+	}
 	x.lists++
 	p.publish(l, Version{x.lists, map[string]int{}})
 	return nil
 }
 
-// add adds the objects of a list. keys is the number of keys that the store lists for each of them.
-func (l *listing) add(objects iter.Seq2[storage.Object, error], keys int) error {
-	list := &recordcache.List[storage.Object]{}
-	for obj, err := range objects {
-		if err != nil {
-			return storage.ListError(err)
-		}
-		list.Add(obj)
+// outdate makes the next user of the part list it again.
+func (p *part) outdate() {
+	if v := p.view.Load(); v != nil {
+		v.outdated.Store(true)
 	}
-	l.lists = append(l.lists, list)
-	l.requests += 1 + list.Len()*keys/keysPerRequest
-	return nil
 }
 
 // publish replaces the view of a part. The caller holds the mutex of the Index.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/pkg/storage/recordcache"
 )
 
@@ -36,7 +37,7 @@ func (v *view) objects(prefix, after string) iter.Seq2[storage.Object, error] {
 	return func(yield func(storage.Object, error) bool) {
 		reached := func(obj storage.Object) bool { return obj.Key >= prefix && obj.Key > after }
 		lists := []iter.Seq[storage.Object]{recordcache.From(v.added, reached)}
-		for _, l := range v.lists {
+		for _, l := range v.lists(prefix) {
 			lists = append(lists, l.From(reached))
 		}
 		last := ""
@@ -49,6 +50,24 @@ func (v *view) objects(prefix, after string) iter.Seq2[storage.Object, error] {
 	}
 }
 
+// lists returns the lists that can contain keys with the prefix. A search in the others would
+// decompress a block of each.
+func (l *listing) lists(prefix string) (lists []*recordcache.List[storage.Object]) {
+	if overlap(prefix, storage.CrashesPrefix) {
+		lists = append(lists, &l.crashes)
+	}
+	if overlap(prefix, history.Prefix) {
+		lists = append(lists, &l.histories)
+	}
+	if !strings.HasPrefix(prefix, "_") {
+		lists = append(lists, &l.dumps)
+	}
+	return lists
+}
+
+// overlap reports whether a key can have both prefixes.
+func overlap(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
+
 // first returns the first key of objects, or "".
 func (v *view) first(prefix, after string) string {
 	for obj := range v.objects(prefix, after) {
@@ -57,8 +76,13 @@ func (v *view) first(prefix, after string) string {
 	return ""
 }
 
-// List implements storage.Bucket.
+// List implements storage.Bucket. It yields budget.ErrTooLarge instead of an incomplete list.
 func (v *view) List(ctx context.Context, prefix, after string) iter.Seq2[storage.Object, error] {
+	for dir, err := range v.skipped {
+		if overlap(prefix, dir) {
+			return func(yield func(storage.Object, error) bool) { yield(storage.Object{}, err) }
+		}
+	}
 	if !v.outdated.Load() {
 		return v.objects(prefix, after)
 	}
