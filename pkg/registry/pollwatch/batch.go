@@ -7,6 +7,7 @@ import (
 	"context"
 	"iter"
 	"sync"
+	"time"
 
 	"example.io/coredump/pkg/registry/listmeta"
 )
@@ -24,6 +25,7 @@ type Batch[T any] struct {
 	// changes. Only this server knows it.
 	partialVersion string
 	poller         *poller[T]
+	time           time.Time
 
 	mu       sync.Mutex
 	memoized any

@@ -4,15 +4,20 @@
 package pollwatch
 
 import (
+	"slices"
+	"time"
+
 	"k8s.io/apimachinery/pkg/watch"
 
 	"example.io/coredump/pkg/registry/listmeta"
 )
 
-// The limits of the recent changes. A change can keep its record in memory.
+// The limits of the recent changes, which always include the last batch. A change can keep its
+// record in memory.
 const (
-	maxRecent = 2000     // changes
-	maxBytes  = 16 << 20 // of the changed records
+	maxRecent = maxChanges // changes
+	maxBytes  = 16 << 20   // of the changed records
+	maxAge    = 15 * time.Minute
 )
 
 // changes contains the last batches without gaps.
@@ -30,7 +35,10 @@ func (c *changes[T]) add(b *Batch[T]) {
 	c.batches = append(c.batches, b)
 	c.count += b.weight()
 	c.bytes += b.bytes()
-	for c.count > maxRecent || c.bytes > maxBytes {
+	exceeded := func() bool {
+		return c.count > maxRecent || c.bytes > maxBytes || b.time.Sub(c.batches[0].time) > maxAge
+	}
+	for len(c.batches) > 1 && exceeded() {
 		c.floor = c.batches[0].fingerprint
 		c.count -= c.batches[0].weight()
 		c.bytes -= c.batches[0].bytes()
@@ -50,7 +58,7 @@ func (c *changes[T]) fingerprint(n int) listmeta.Fingerprint {
 // since returns the batches after a resource version. ok is false if the batches do not contain
 // that version.
 func (c *changes[T]) since(from options) (missed []*Batch[T], ok bool) {
-	rest := func(i int) ([]*Batch[T], bool) { return c.batches[i:len(c.batches):len(c.batches)], true }
+	rest := func(i int) ([]*Batch[T], bool) { return slices.Clone(c.batches[i:]), true }
 	for i, b := range c.batches {
 		if b.partialVersion == from.version {
 			return rest(i)

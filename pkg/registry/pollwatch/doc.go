@@ -15,6 +15,10 @@
 //   - A watch resumes only from a set of records that is known exactly, by its fingerprint (package
 //     listmeta). For any other resource version the client gets 410 Expired and lists again.
 //
+// Pollers and watchers reserve their memory in the budget of the server (memory.go). A poller of
+// all namespaces of a Partitioned source skips those that fail or are slow: it keeps their last
+// known records, and reports their changes later.
+//
 // Changes are delivered at least once. Changes of the same object are delivered in order. If an
 // object gets another record, as a crash does when its dump is stored, it is modified.
 package pollwatch

@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/journal"
 	"example.io/coredump/pkg/util/budget"
+	"example.io/coredump/pkg/util/lru"
 )
 
 const (
@@ -70,6 +71,7 @@ type Hub[T any] struct {
 	config  Config[T]
 	limiter *inflight.Limiter
 	lists   lists
+	refused *lru.Cache[pollerKey, refusal]
 
 	mu      sync.Mutex
 	pollers map[pollerKey]*poller[T]
@@ -90,6 +92,7 @@ func NewHub[T any](c Config[T]) *Hub[T] {
 		config:  c,
 		limiter: inflight.NewLimiter(inflight.Limits{PerUser: maxPerUser}),
 		lists:   newLists(c.Memory),
+		refused: lru.New[pollerKey, refusal](maxRefusals),
 		pollers: map[pollerKey]*poller[T]{},
 	}
 }
@@ -101,6 +104,11 @@ func (h *Hub[T]) Watch(ctx context.Context, req Request[T]) (watch.Interface, er
 	if err != nil {
 		return nil, err
 	}
+	req.Status = withAdvice(req.Status)
+	key := pollerKey{req.Scope, req.View}
+	if r, _ := h.refused.Get(key); time.Now().Before(r.until) {
+		return nil, req.Status(budget.Refuse(r.err))
+	}
 	list := newListKey(ctx, req.Scope, from.version)
 	if seen, ok := h.lists.seen.Get(list); ok {
 		from.fingerprint = seen
@@ -110,9 +118,10 @@ func (h *Hub[T]) Watch(ctx context.Context, req Request[T]) (watch.Interface, er
 	if err != nil {
 		return nil, apistatus.TooMany("%d of your watches are open, which is the limit; watch a namespace instead of single pods", maxPerUser)
 	}
-	p := h.acquire(pollerKey{req.Scope, req.View})
-	w, err := p.join(ctx, req, from)
-	if err != nil {
+	p := h.acquire(key)
+	w := newWatcher(req, from, h.config.Memory.Lasting().Begin(req.Scope.Namespace))
+	if err := p.join(ctx, w); err != nil {
+		w.memory.Release()
 		h.release(p)
 		slot.Release()
 		return nil, req.Status(err)
@@ -121,6 +130,7 @@ func (h *Hub[T]) Watch(ctx context.Context, req Request[T]) (watch.Interface, er
 	go func() {
 		defer slot.Release()
 		defer h.release(p)
+		defer w.memory.Release()
 		defer watches.Dec()
 		w.run(ctx)
 	}()
@@ -150,6 +160,9 @@ func (h *Hub[T]) release(p *poller[T]) {
 	if p.users--; p.users > 0 || h.pollers[p.key] != p {
 		return
 	}
+	if err := p.endError(); isTooLarge(err) {
+		h.refused.Add(p.key, refusal{err, time.Now().Add(journal.RefusalTime)}, 1)
+	}
 	idle := 0
 	for _, other := range h.pollers {
 		if other.users == 0 {
@@ -158,6 +171,7 @@ func (h *Hub[T]) release(p *poller[T]) {
 	}
 	if idle > maxIdle || !p.resumable() {
 		delete(h.pollers, p.key)
+		go p.free()
 		return
 	}
 	var timer *time.Timer
@@ -166,6 +180,7 @@ func (h *Hub[T]) release(p *poller[T]) {
 		defer h.mu.Unlock()
 		if p.expiry == timer && h.pollers[p.key] == p {
 			delete(h.pollers, p.key)
+			go p.free()
 		}
 	})
 	p.expiry = timer

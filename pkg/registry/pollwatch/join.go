@@ -4,38 +4,42 @@
 package pollwatch
 
 import (
+	"cmp"
 	"context"
-	"errors"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"example.io/coredump/pkg/storage/journal"
 )
 
-// join adds a watcher that begins at from. A client can know records that are not in the journals,
-// so join lists the bucket, unless the client resumes from a state that the poller knows.
-func (p *poller[T]) join(ctx context.Context, req Request[T], from options) (*watcher[T], error) {
-	if from.resume && p.resumable() {
-		if w, err := p.joinAfter(ctx, req, from, journal.Checked); !apierrors.IsResourceExpired(err) {
-			return w, err
+// join adds a watcher. A client can know records that are not in the journals, so join lists the
+// bucket, unless the client resumes from a state that the poller knows.
+func (p *poller[T]) join(ctx context.Context, w *watcher[T]) error {
+	if err := w.memory.Grow(watcherMemory); err != nil {
+		return err
+	}
+	if w.options.resume && p.resumable() {
+		if err := p.joinAfter(ctx, w, journal.Checked); !apierrors.IsResourceExpired(err) {
+			return err
 		}
 	}
-	w, err := p.joinAfter(ctx, req, from, journal.Listed)
+	err := p.joinAfter(ctx, w, journal.Listed)
 	if apierrors.IsResourceExpired(err) {
 		ended.WithLabelValues(endExpired).Inc()
 	}
-	return w, err
+	return err
 }
 
 // joinAfter updates the Index, polls, and adds the watcher. It does not poll if the client has the
 // state of the last poll.
-func (p *poller[T]) joinAfter(ctx context.Context, req Request[T], from options, need journal.Freshness) (*watcher[T], error) {
+func (p *poller[T]) joinAfter(ctx context.Context, w *watcher[T], need journal.Freshness) error {
+	from := w.options
 	p.mu.Lock()
 	upToDate := p.polled && from.resume && from.fingerprint == p.listing.set.Fingerprint()
 	p.mu.Unlock()
 	if !upToDate { // before holding p.polling, so that other watches continue meanwhile
 		if _, _, err := p.config.Index.View(ctx, p.key.scope.Namespace, need); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	requested := p.config.Now()
@@ -43,35 +47,34 @@ func (p *poller[T]) joinAfter(ctx context.Context, req Request[T], from options,
 	case p.polling <- struct{}{}:
 		defer func() { <-p.polling }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
-	p.mu.Lock()
-	deleted := p.namespaceDeleted
-	p.mu.Unlock()
-	if deleted {
-		return nil, errExpired(errNamespaceDeleted.Error())
-	}
+	err := p.endError()
 	fresh := p.lastPoll.After(requested) // by another watch in the meantime
-	if !upToDate && !fresh {
-		err := p.poll(ctx)
-		if errors.Is(err, errNamespaceDeleted) {
-			return nil, errExpired(err.Error())
-		}
-		if err != nil {
-			return nil, err
-		}
+	if err == nil && !upToDate && !fresh {
+		err = p.poll(ctx)
 		fresh = true
 	}
-	w := newWatcher(req, from)
+	if err == nil && !upToDate {
+		err = p.catchUp(ctx)
+	}
+	if err := cmp.Or(p.endError(), err, p.reportSkipped(ctx, from)); err != nil {
+		return err
+	}
 	if from.resume {
-		var err error
-		if w.missed, err = p.missed(ctx, from, need == journal.Listed); err != nil {
-			return nil, err
+		defer p.settle()
+		if w.missed, err = p.missed(ctx, w, need == journal.Listed); err != nil {
+			return err
 		}
 	}
 	if from.initial {
-		w.initial = p.objects(ctx, p.listing.records(func(string) bool { return true }))
+		records := p.listing.records(func(key string) bool { return !p.withhold(key) })
+		if err := w.memory.Grow(memoryToSend(records)); err != nil {
+			return err
+		}
+		w.initial = p.objects(ctx, records)
 	}
+	w.options.listed = nil
 	w.version = p.version
 	w.leave = func() { p.leave(w) }
 	p.mu.Lock()
@@ -82,26 +85,32 @@ func (p *poller[T]) joinAfter(ctx context.Context, req Request[T], from options,
 		p.stop = cancel
 		go p.loop(ctx, !fresh)
 	}
-	return w, nil
+	return nil
 }
 
-// missed returns the changes between from and the last poll. It returns 410 Expired if they are
-// unknown. listed is true if the poll is newer than any list of the client. The caller must hold
-// polling.
-func (p *poller[T]) missed(ctx context.Context, from options, listed bool) ([]*Batch[T], error) {
-	d, ok := p.listing.since(from.listed, from.fingerprint)
+// missed returns the changes between the beginning of a watch and the last poll. It returns 410
+// Expired if they are unknown. listed is true if the poll is newer than any list of the client. The
+// caller must hold polling.
+func (p *poller[T]) missed(ctx context.Context, w *watcher[T], listed bool) ([]*Batch[T], error) {
+	from := w.options
+	d, ok := p.listing.since(from.listed, from.fingerprint, p.withhold)
 	if ok && !listed && d.len() > 0 {
 		return nil, errExpired("the list can be newer than the last poll")
 	}
 	if !ok {
 		if missed, ok := p.recent.since(from); ok {
-			return missed, nil
+			size := int64(0)
+			for _, b := range missed {
+				size += b.bytes()
+			}
+			return missed, w.memory.Grow(size * decodedFactor) // they can outlast p.recent
 		}
 		if d.added, ok = p.listing.addedSince(from.listTime, from.fingerprint); !ok {
 			return nil, errExpired("dumps may have been deleted since; list again")
 		}
 	}
-	changes, known, err := p.changes(ctx, p.config.Source, &d)
+	d.remove(p.withhold)
+	changes, known, err := p.changes(ctx, p.config.Source, &d, w.memory)
 	if err != nil {
 		return nil, err
 	}

@@ -36,46 +36,6 @@ func (s *recordState) listed(key string) storage.Object {
 	return storage.Object{Key: key, Size: s.size, ETag: s.etag, LastModified: time.Unix(0, s.modified)}
 }
 
-// difference contains the records that have changed between two polls, oldest first.
-type difference struct {
-	added, modified, deleted []storage.Object
-}
-
-func (d *difference) len() int { return len(d.added) + len(d.modified) + len(d.deleted) }
-
-// bytes returns the size of the records that must be read.
-func (d *difference) bytes() (n int64) {
-	for _, l := range slices.Concat(d.added, d.modified) {
-		n += l.Size
-	}
-	return n
-}
-
-// tooLarge reports whether clients should list again instead.
-func (d *difference) tooLarge() bool { return d.len() > maxChanges || d.bytes() > maxBytes }
-
-// object identifies the object of the API that a record describes.
-type object struct{ namespace, id string }
-
-func objectOf(record storage.Object) object {
-	k, _ := listmeta.ParseKey(record.Key)
-	return object{k.Namespace, k.ID}
-}
-
-// replaced returns the objects that another record describes now.
-func (d *difference) replaced() map[object]bool {
-	replaced := map[object]bool{}
-	for _, obj := range d.deleted {
-		replaced[objectOf(obj)] = false
-	}
-	for _, obj := range d.added {
-		if _, ok := replaced[objectOf(obj)]; ok {
-			replaced[objectOf(obj)] = true
-		}
-	}
-	return replaced
-}
-
 // compare returns the difference between a new list of records and the listing. The listing
 // remains unchanged until apply is called. listed selects the namespaces in the list; nil means
 // all.
@@ -144,8 +104,8 @@ func (s *listing) records(selected func(key string) bool) (records []record) {
 
 // since returns the records that were added, modified or replaced after a list. ok is false if
 // listed does not contain all records of the list, which have the fingerprint, or if others were
-// deleted: it is unknown which of them the user could see.
-func (s *listing) since(listed []storage.Object, fingerprint listmeta.Fingerprint) (d difference, ok bool) {
+// deleted: it is unknown which of them the user could see. It ignores the records that omit selects.
+func (s *listing) since(listed []storage.Object, fingerprint listmeta.Fingerprint, omit func(key string) bool) (d difference, ok bool) {
 	list := listing{states: map[string]*recordState{}}
 	list.apply(difference{added: listed})
 	if list.set.Fingerprint() != fingerprint {
@@ -158,6 +118,7 @@ func (s *listing) since(listed []storage.Object, fingerprint listmeta.Fingerprin
 			}
 		}
 	}, nil)
+	d.remove(omit)
 	if d.tooLarge() || slices.Contains(slices.Collect(maps.Values(d.replaced())), false) {
 		return difference{}, false
 	}

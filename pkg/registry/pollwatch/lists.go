@@ -5,6 +5,8 @@ package pollwatch
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
@@ -20,24 +22,21 @@ const (
 	// after a list.
 	maxLists = 4000
 	// recordsSize limits the memory for their records, in bytes.
-	recordsSize = 8 << 20
+	recordsSize = 32 << 20
 )
 
 // listKey identifies a list. It contains the user, because clients can choose the resource version,
 // which must not affect the watches of others.
-type listKey struct {
-	user    string
-	scope   storage.Scope
-	version string
-}
+// It is a hash, because clients also choose the length of selectors.
+type listKey [sha256.Size]byte
 
 func newListKey(ctx context.Context, scope storage.Scope, version string) listKey {
 	scope.NamespaceUID = "" // only watches have it
-	k := listKey{scope: scope, version: version}
+	user := ""
 	if u, ok := apirequest.UserFrom(ctx); ok {
-		k.user = u.GetName()
+		user = u.GetName()
 	}
-	return k
+	return sha256.Sum256(fmt.Appendf(nil, "%q %#v %q", user, scope, version))
 }
 
 // lists contains recent lists, up to the last page that this server has returned. The fingerprints
@@ -66,7 +65,7 @@ func (h *Hub[T]) AddPage(ctx context.Context, scope storage.Scope, version strin
 		previous, _ := h.lists.records.Get(k)
 		records = slices.Concat(previous, seen.Page)
 	}
-	if len(records) >= listmeta.MaxRecords { // probably incomplete
+	if len(seen.Page) >= listmeta.MaxRecords { // probably incomplete
 		records = nil
 	}
 	h.lists.seen.Add(k, seen.Fingerprint(), 1)

@@ -22,7 +22,7 @@ var (
 	ended = metrics.NewCounterVec(&metrics.CounterOpts{
 		Name: "coredump_apiserver_watches_ended_total",
 		Help: "Number of watches that the server rejected or ended, by reason (expired: the client must list again; " +
-			"slow: the client did not read its events; failed: the object store could not be read).",
+			"slow: the client did not read its events; failed: the object store could not be read, or memory was insufficient).",
 		StabilityLevel: metrics.ALPHA,
 	}, []string{"reason"})
 )

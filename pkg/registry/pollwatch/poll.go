@@ -5,6 +5,7 @@ package pollwatch
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"example.io/coredump/pkg/storage"
@@ -13,8 +14,9 @@ import (
 
 const (
 	// maxChanges is the maximum number of changes that a poll reports. Their records have at most
-	// maxBytes. If there are more, clients list again, which is cheaper.
-	maxChanges = 2000
+	// maxBytes. If there are more, clients list again, which is cheaper. With 1,000 crash loops, a
+	// run of gc removes 2,000 records.
+	maxChanges = 10_000
 	// pollTimeout is the maximum duration of a poll.
 	pollTimeout = 5 * time.Minute
 	// compareIntervals is the number of intervals after which a poll compares all records even if
@@ -24,9 +26,16 @@ const (
 
 // poll publishes the changes of the records in the Index. The caller must hold polling.
 func (p *poller[T]) poll(ctx context.Context) error {
+	if ctx.Err() != nil { // the poller may have been freed
+		return ctx.Err()
+	}
 	limited, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	err := p.update(limited)
+	p.settle()
+	if isTooLarge(err) {
+		p.fail(err)
+	}
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:
@@ -47,15 +56,22 @@ func (p *poller[T]) update(ctx context.Context) error {
 	source := p.config.InView(view)
 	all := version.Listing != p.indexed.Listing || time.Since(p.comparedAll) > compareIntervals*p.config.Interval
 	var d difference
-	if !all {
+	var behind map[string]error
+	_, partitioned := source.(Partitioned)
+	partitioned = partitioned && p.key.scope.Namespace == ""
+	switch {
+	case partitioned:
+		d, behind, err = p.comparePartitions(ctx, source, version, all)
+	case all:
+		d, err = p.listing.compare(p.reserved(source.Records(ctx, p.key.scope, "")), nil)
+	default:
 		d, err = p.compareAdded(ctx, source, version)
-		all = err != nil // a list of all namespaces skips a damaged one
-	}
-	if all {
-		d, err = p.listing.compare(source.Records(ctx, p.key.scope, ""), nil)
 	}
 	if err == nil {
-		err = p.apply(ctx, source, d, begin)
+		err = p.apply(ctx, source, d, behind, begin)
+		if partitioned && isTooLarge(err) { // the next job of the namespace fails too, which skips it
+			err = fmt.Errorf("%w: %v", storage.ErrUnavailable, err)
+		}
 	}
 	if err != nil {
 		return err
@@ -70,7 +86,7 @@ func (p *poller[T]) update(ctx context.Context) error {
 // compareAdded compares the namespaces to which the Index has added records since the last poll.
 func (p *poller[T]) compareAdded(ctx context.Context, source Source[T], version journal.Version) (difference, error) {
 	changed := func(namespace string) bool { return version.Added[namespace] != p.indexed.Added[namespace] }
-	return p.listing.compare(func(yield func(storage.Object, error) bool) {
+	return p.listing.compare(p.reserved(func(yield func(storage.Object, error) bool) {
 		scope := p.key.scope
 		for scope.Namespace = range version.Added {
 			if !changed(scope.Namespace) {
@@ -82,11 +98,11 @@ func (p *poller[T]) compareAdded(ctx context.Context, source Source[T], version 
 				}
 			}
 		}
-	}, changed)
+	}), changed)
 }
 
 // apply reads and publishes the changes that a poll has found, which began at the given time.
-func (p *poller[T]) apply(ctx context.Context, source Source[T], d difference, begin time.Time) (err error) {
+func (p *poller[T]) apply(ctx context.Context, source Source[T], d difference, behind map[string]error, begin time.Time) (err error) {
 	p.mu.Lock()
 	polled := p.polled
 	p.mu.Unlock()
@@ -98,7 +114,7 @@ func (p *poller[T]) apply(ctx context.Context, source Source[T], d difference, b
 		expire = "too many changes at once"
 	default:
 		var known bool
-		if changes, known, err = p.changes(ctx, source, &d); err != nil {
+		if changes, known, err = p.changes(ctx, source, &d, p.memory); err != nil {
 			return err
 		}
 		if !known {
@@ -112,6 +128,9 @@ func (p *poller[T]) apply(ctx context.Context, source Source[T], d difference, b
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.setBehind(ctx, behind) {
+		expire = "a skipped namespace can be read again"
+	}
 	p.listing.apply(d)
 	p.lastPoll = begin
 	p.publish(changes, d.len() > 0, expire)

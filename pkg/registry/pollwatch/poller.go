@@ -13,6 +13,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/storage/journal"
+	"example.io/coredump/pkg/util/budget"
 )
 
 const (
@@ -31,8 +32,10 @@ var errNamespaceDeleted = errors.New("the namespace was deleted")
 
 // poller polls the bucket for all watches of the same scope and view.
 type poller[T any] struct {
-	config Config[T]
-	key    pollerKey
+	config   Config[T]
+	key      pollerKey
+	memory   *budget.Reservation // of listing and recent
+	jobSlots chan struct{}       // semaphore for maxJobs
 
 	// users is the number of watches. expiry runs without watches. The mutex of the Hub protects
 	// both.
@@ -48,10 +51,17 @@ type poller[T any] struct {
 	recent      changes[T]
 	indexed     journal.Version // of the last successful poll
 	comparedAll time.Time       // end of the last one that compared all records
+	jobs        map[string]*job // by namespace; see Partitioned
+	waited      time.Duration   // for jobs, in the last poll
+	// behind contains the namespaces for which the listing is not current. Those with an error are
+	// skipped; the others only wait for a job.
+	behind   map[string]error
+	withheld map[string]bool // by namespace; see withhold
 
 	mu               sync.Mutex
-	polled           bool // the first poll has succeeded
-	namespaceDeleted bool // see errNamespaceDeleted
+	polled           bool  // the first poll has succeeded
+	namespaceDeleted bool  // see errNamespaceDeleted
+	failed           error // see fail
 	watchers         map[*watcher[T]]struct{}
 	stop             context.CancelFunc // of the loop, while it runs
 }
@@ -60,14 +70,34 @@ func newPoller[T any](c Config[T], key pollerKey) *poller[T] {
 	return &poller[T]{
 		config: c, key: key, polling: make(chan struct{}, 1),
 		listing: listing{states: map[string]*recordState{}}, watchers: map[*watcher[T]]struct{}{},
+		memory:   c.Memory.Lasting().Begin(key.scope.Namespace),
+		jobSlots: make(chan struct{}, maxJobs), jobs: map[string]*job{}, withheld: map[string]bool{},
 	}
+}
+
+// free frees the memory of a poller without users, after its last poll.
+func (p *poller[T]) free() {
+	p.polling <- struct{}{}
+	defer func() { <-p.polling }()
+	p.stopJobs(nil)
+	p.memory.Release()
+}
+
+// endError returns the error for new watches if the poller has ended.
+func (p *poller[T]) endError() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.namespaceDeleted {
+		return errExpired(errNamespaceDeleted.Error())
+	}
+	return p.failed
 }
 
 // resumable reports whether watches can resume from the state of the poller.
 func (p *poller[T]) resumable() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.polled && !p.namespaceDeleted
+	return p.polled && !p.namespaceDeleted && p.failed == nil
 }
 
 // leave removes a watcher. The loop ends with the last one.
@@ -105,9 +135,13 @@ func (p *poller[T]) loop(ctx context.Context, immediately bool) {
 		}
 		begin := time.Now()
 		err := p.poll(ctx)
+		worked := time.Since(begin) - p.waited
+		if errors.Is(err, budget.ErrBusy) && failed >= maxBusy {
+			p.fail(err)
+		}
 		<-p.polling
 		switch {
-		case ctx.Err() != nil || errors.Is(err, errNamespaceDeleted):
+		case ctx.Err() != nil || p.endError() != nil:
 			return
 		case err != nil:
 			if failed++; failed == 1 {
@@ -120,7 +154,7 @@ func (p *poller[T]) loop(ctx context.Context, immediately bool) {
 			}
 			failed = 0
 			backoff = retries
-			owed = max(owed-pause, -pauseCredit) + pauseFactor*time.Since(begin)
+			owed = max(owed-pause, -pauseCredit) + pauseFactor*worked
 			pause = max(p.config.Index.UntilCheck(), owed)
 		}
 	}

@@ -47,7 +47,7 @@ func (p *poller[T]) publish(changes []Change[T], changed bool, expire string) {
 func (p *poller[T]) batch(changes []Change[T]) *Batch[T] {
 	state := p.listing.set.Fingerprint()
 	return &Batch[T]{
-		Changes: changes, poller: p,
+		Changes: changes, poller: p, time: time.Now(),
 		version: listmeta.ResourceVersion(p.lastPoll, state), fingerprint: state,
 		partialVersion: listmeta.ResourceVersion(p.lastPoll, listmeta.RandomFingerprint()),
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/budget"
 )
 
 // chunk is the number of records that a poller reads for a watcher at a time.
@@ -69,8 +70,18 @@ func (p *poller[T]) objects(ctx context.Context, records []record) iter.Seq2[*T,
 }
 
 // changes reads the new and modified records, and removes from d those that have been deleted in
-// the meantime. known is false if it is unknown whether a deleted record was in the view.
-func (p *poller[T]) changes(ctx context.Context, source Source[T], d *difference) (changes []Change[T], known bool, err error) {
+// the meantime. known is false if it is unknown whether a deleted record was in the view. It adds
+// the changes to memory.
+func (p *poller[T]) changes(
+	ctx context.Context, source Source[T], d *difference, memory *budget.Reservation,
+) (changes []Change[T], known bool, err error) {
+	size := sizeOf(d.added, d.modified, d.deleted) * decodedFactor
+	if size > p.config.Memory.Lasting().Max()/2 {
+		return nil, false, nil // clients list again
+	}
+	if err := memory.Grow(size); err != nil {
+		return nil, false, err
+	}
 	replaced := d.replaced()
 	for _, obj := range d.deleted {
 		if replaced[objectOf(obj)] {

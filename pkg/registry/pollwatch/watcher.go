@@ -8,12 +8,15 @@ import (
 	"errors"
 	"iter"
 	"sync"
+	"sync/atomic"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
+
+	"example.io/coredump/pkg/util/budget"
 )
 
 const (
@@ -37,6 +40,10 @@ type watcher[T any] struct {
 	// leave removes the watcher from its poller.
 	leave func()
 
+	memory *budget.Reservation
+	// backlog is the size of the records in the queue, until they are sent.
+	backlog atomic.Int64
+
 	queue  chan *Batch[T]
 	result chan watch.Event
 
@@ -45,9 +52,9 @@ type watcher[T any] struct {
 	err   error         // for the client; set before ended is closed
 }
 
-func newWatcher[T any](req Request[T], from options) *watcher[T] {
+func newWatcher[T any](req Request[T], from options, memory *budget.Reservation) *watcher[T] {
 	return &watcher[T]{
-		req: req, options: from,
+		req: req, options: from, memory: memory,
 		queue: make(chan *Batch[T], maxQueue), result: make(chan watch.Event, maxReady), ended: make(chan struct{}),
 	}
 }
@@ -76,15 +83,19 @@ func (w *watcher[T]) endError() error {
 	}
 }
 
-// enqueue adds a batch to the queue. If the queue is full, it ends the watch and returns false.
+// enqueue adds a batch to the queue. It ends the watch and returns false if the queue is full, or
+// larger than the recent changes, for which the poller reserves the memory.
+// The caller must hold polling.
 func (w *watcher[T]) enqueue(b *Batch[T]) bool {
-	select {
-	case w.queue <- b:
-		return true
-	default:
-		w.end(nil) // the client resumes from the last resource version that it has received
-		return false
+	if w.backlog.Add(b.bytes()) <= b.poller.recent.bytes {
+		select {
+		case w.queue <- b:
+			return true
+		default:
+		}
 	}
+	w.end(nil) // the client resumes from the last resource version that it has received
+	return false
 }
 
 // run sends events until the watch ends.
@@ -135,12 +146,14 @@ func (w *watcher[T]) send(ctx context.Context) error {
 	}
 	w.initial = nil
 	w.missed = nil
+	_ = w.memory.Resize(watcherMemory) // it shrinks
 	for {
 		select {
 		case b := <-w.queue:
 			if more, err := w.sendBatch(ctx, b); !more {
 				return err
 			}
+			w.backlog.Add(-b.bytes())
 		case <-w.ended:
 			return w.endError()
 		case <-ctx.Done():
@@ -151,7 +164,11 @@ func (w *watcher[T]) send(ctx context.Context) error {
 
 // sendBatch sends the events of the batch. more is false if the watch has ended.
 func (w *watcher[T]) sendBatch(ctx context.Context, b *Batch[T]) (more bool, err error) {
-	if len(b.Changes) > 0 {
+	if n := int64(len(b.Changes)); n > 0 {
+		if err := w.memory.Wait(ctx, n*eventMemory); err != nil {
+			return false, err
+		}
+		defer func() { _ = w.memory.Grow(-n * eventMemory) }()
 		events, err := w.req.Events(ctx, b)
 		if err != nil {
 			return false, err
