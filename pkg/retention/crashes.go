@@ -35,6 +35,7 @@ type CrashRecord struct {
 	id           crashID
 	record, core bool // the objects that exist; see storage.CrashKey
 	counted      bool // an earlier run has added the crash to the history
+	surplus      bool // see Crashes.markSurplus
 	bytes        uint32
 	stored       int64 // Unix time of the last write, by the clock of the store
 }

@@ -17,12 +17,13 @@ type CrashPlan struct {
 	Histories []*Crashes
 }
 
-// CrashAction is the removal of crash records. Rule is RuleGoneNamespace, RuleInHistory or
-// RuleMaxCrashAge.
+// CrashAction is the removal of crash records. Rule is one of crashRules.
 type CrashAction struct {
 	Rule Rule
 	Crashes
 }
+
+func (a CrashAction) thins() bool { return a.Rule == RuleMaxRecordsPerGroup }
 
 // CountCrashes counts the records that the actions remove.
 func CountCrashes(actions []CrashAction) (n Count) {
@@ -35,10 +36,10 @@ func CountCrashes(actions []CrashAction) (n Count) {
 }
 
 // crashRules are the rules for crash records in the order in which they are applied.
-var crashRules = []Rule{RuleGoneNamespace, RuleInHistory, RuleMaxCrashAge}
+var crashRules = []Rule{RuleGoneNamespace, RuleMaxRecordsPerGroup, RuleInHistory, RuleMaxCrashAge}
 
-// crashes removes crash records, and the histories of deleted namespaces. Only the rules for ages
-// and for deleted namespaces apply to them. A record stays while its dump exists.
+// crashes removes crash records, and the histories of deleted namespaces. A record stays while its
+// dump exists.
 func (p *planner) crashes(inv *Inventory) {
 	dumps := map[string]bool{} // by ID, which is that of the crash
 	for _, d := range inv.Dumps {
@@ -52,7 +53,7 @@ func (p *planner) crashes(inv *Inventory) {
 		removed := map[Rule][]CrashRecord{}
 		for i := range c.Records {
 			r := &c.Records[i]
-			if rule := p.crashRule(r, gone); rule != "" && !p.recentlyStored(c.Namespace, r.Stored()) && !dumps[r.ID()] {
+			if rule := p.crashRule(c.Namespace, r, gone); rule != "" && !dumps[r.ID()] {
 				removed[rule] = append(removed[rule], *r)
 			} else {
 				p.plan.Crashes.Kept.add(int64(r.bytes))
@@ -68,13 +69,18 @@ func (p *planner) crashes(inv *Inventory) {
 }
 
 // crashRule returns the first rule that selects a crash record, or "".
-func (p *planner) crashRule(r *CrashRecord, gone bool) Rule {
-	if gone {
-		return RuleGoneNamespace
-	}
+func (p *planner) crashRule(namespace string, r *CrashRecord, gone bool) Rule {
+	awaitsRepeat := p.maxRecords(namespace) > 0 && p.awaitsRepeat(r)
+	replaceable := r.counted && !awaitsRepeat
 	age := p.age(r.Created())
 	switch {
-	case r.counted && p.MaxCountedAge > 0 && age > p.MaxCountedAge:
+	case replaceable && r.surplus && p.age(r.Stored()) > thinAfter:
+		return RuleMaxRecordsPerGroup
+	case p.recentlyStored(namespace, r.Stored()):
+		return ""
+	case gone:
+		return RuleGoneNamespace
+	case replaceable && p.MaxCountedAge > 0 && age > p.MaxCountedAge:
 		return RuleInHistory
 	case p.MaxCrashAge > 0 && age > p.MaxCrashAge:
 		return RuleMaxCrashAge
@@ -83,15 +89,18 @@ func (p *planner) crashRule(r *CrashRecord, gone bool) Rule {
 }
 
 // postpone moves the removals whose delay has not ended to p.Postponed, if they exceed percent of
-// all records or their bytes.
+// all records or their bytes. The records of RuleMaxRecordsPerGroup count as neither.
 func (p *CrashPlan) postpone(percent int, d *delays) {
-	removed := CountCrashes(p.Actions)
+	removed := CountCrashes(slices.DeleteFunc(slices.Clone(p.Actions), CrashAction.thins))
 	all := Count{N: removed.N + p.Kept.N, Bytes: removed.Bytes + p.Kept.Bytes}
 	if all.N <= smallBucket || !removed.exceeds(percent, all) {
 		return
 	}
 	for i := range p.Actions {
 		a := &p.Actions[i]
+		if a.thins() {
+			continue
+		}
 		later := *a
 		later.Records = nil
 		a.Records = slices.DeleteFunc(a.Records, func(r CrashRecord) bool {

@@ -18,12 +18,15 @@ import (
 func (e *executor) removeCrashes(ctx context.Context, a CrashAction) error {
 	var removed Count
 	defer func() {
+		if a.thins() {
+			e.result.Thinned += removed.N
+		}
 		if removed.N > 0 {
 			klog.FromContext(ctx).Info("[coredump] Removed crash records from the bucket", "key", a.Dir(),
-				"records", removed.N, "bytes", removed.Bytes, "rule", a.Rule, "reason", e.policy.Reason(a.Rule, Key{}))
+				"records", removed.N, "bytes", removed.Bytes, "rule", a.Rule, "reason", e.policy.Reason(a.Rule, Key{Namespace: a.Namespace}))
 		}
 	}()
-	if a.Rule == RuleInHistory {
+	if a.Rule == RuleInHistory || a.thins() {
 		if err := e.keepUncounted(ctx, &a); err != nil {
 			for i := range a.Records {
 				e.result.FailedCrashes.add(int64(a.Records[i].bytes))

@@ -23,6 +23,8 @@ type Result struct {
 	Removed, Failed map[Rule]Count
 	// RemovedCrashes and FailedCrashes count crash records. FailedCrashes also counts histories.
 	RemovedCrashes, FailedCrashes Count
+	// Thinned is the number of RemovedCrashes that RuleMaxRecordsPerGroup has selected.
+	Thinned int
 	// Skipped is the number of incomplete dumps and modules that have changed since the bucket was
 	// listed.
 	Skipped int

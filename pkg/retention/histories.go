@@ -28,6 +28,8 @@ const manyRecords, pageRecords = history.ManyRecords / 2, storage.ManyRecords / 
 type Histories struct {
 	Bucket  storage.Bucket
 	Cluster *Cluster
+	// Policy determines which namespaces are thinned out.
+	Policy Policy
 	// Limits contains the time, the maximum age of a group, and the maximum number of IDs. The time
 	// must precede Scan.
 	Limits history.Limits
@@ -38,7 +40,8 @@ type Histories struct {
 // Update updates the history of each existing namespace once or twice a day, and after a new
 // dump without a crash record, because only the history remembers such a crash after the dump. It
 // also does so after a late record, which readers could miss. If there are many namespaces or
-// crashes, it leaves some of the daily updates to the next runs.
+// crashes, it leaves some of the daily updates to the next runs. Each run updates the namespaces
+// with more records than Limits.MaxRecordsPerGroup.
 //
 // In inv, Update marks the crash records that an earlier run has added to the history. Plan removes
 // only those. It also marks the dumps that could not be added because of a temporary error. Plan
@@ -61,12 +64,15 @@ func (h *Histories) Update(ctx context.Context, inv *Inventory) (failed int, err
 	var denied error
 	for i, ns := range all {
 		due := h.Limits.Now.Sub(ns.last().LastModified).Abs() >= ns.interval() && turns.left() || ns.hasLateRecord()
-		if !due && len(ns.withoutRecord()) == 0 {
+		thins := h.thins(ns)
+		if !due && !thins && len(ns.withoutRecord()) == 0 {
 			continue
 		}
 		n, err := h.update(ctx, ns, due)
 		if err == nil {
-			turns.succeeded(ns, n)
+			if !thins {
+				turns.succeeded(ns, n)
+			}
 			continue
 		}
 		turns.failed(n, all[i+1:])
@@ -124,6 +130,10 @@ func (h *Histories) update(ctx context.Context, ns *namespace, due bool) (added 
 	if err != nil {
 		return 0, err
 	}
+	if h.thins(ns) {
+		counted.ForgetUnknownSeries()
+		ns.markSurplus(counted, h.Policy.maxRecords(ns.Namespace))
+	}
 	for i := range ns.Records {
 		r := &ns.Records[i]
 		r.counted = counted.Contains(r.ID())
@@ -136,9 +146,16 @@ func (h *Histories) update(ctx context.Context, ns *namespace, due bool) (added 
 		return added, err
 	}
 	limits := h.Limits
+	limits.Thinned = h.Policy.maxRecords(ns.Namespace) > 0
 	limits.Stored = ns.stored()
 	limits.Complete = ns.complete(counted, h.Limits.Now)
 	return added, counted.Save(ctx, h.Bucket, h.Cluster.UID, limits)
+}
+
+// thins reports whether RuleMaxRecordsPerGroup can select records of a namespace.
+func (h *Histories) thins(ns *namespace) bool {
+	most := h.Policy.maxRecords(ns.Namespace)
+	return most > 0 && len(ns.Records) > most && !h.Policy.AgesUnknown
 }
 
 // freeIDs returns the number of crash records that can be added to the history of a namespace. The

@@ -31,7 +31,7 @@ func collect(ctx context.Context, b storage.Bucket, p Policy, cluster *Cluster) 
 		return Result{}, err
 	}
 	cluster.UpdateMissing(inv, cluster.Missing, time.Now())
-	h := Histories{Bucket: b, Cluster: cluster, Limits: history.Limits{Now: time.Now(), MaxAge: p.MaxCrashAge}}
+	h := Histories{Bucket: b, Cluster: cluster, Policy: p, Limits: history.Limits{Now: time.Now(), MaxAge: p.MaxCrashAge}}
 	if _, err := h.Update(ctx, inv); err != nil {
 		return Result{}, err
 	}

@@ -97,7 +97,7 @@ func (l *loop) expect(when string) (listed int) {
 	listed = l.listed
 	polled, err := l.reader.Poll(l.t.Context(), "shop", "shop-1")
 	required.NoError(l.t, err)
-	groups, err = polled.Groups(l.t.Context())
+	groups, err = polled.Groups(l.t.Context(), "")
 	required.NoError(l.t, err)
 	if got := groups[0].Status.Count; got != l.crashes {
 		l.t.Errorf("%s: a watch counts %d crashes, want %d", when, got, l.crashes)

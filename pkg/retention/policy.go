@@ -17,7 +17,7 @@
 // storage.ModuleRefresh longer than dumps. The limit for the dumps of a container is a fixed one
 // for the modules of a namespace.
 //
-// Crash records are not limited by number or size, because they are small and outlive the dumps.
+// Crash records are small and outlive the dumps. thinning.go limits their number in each group.
 // crashes.go lists them, crashplan.go selects them, and crashremoval.go removes them. Before that,
 // histories.go adds them to the history of their namespace, which remembers them much longer.
 //
@@ -60,6 +60,9 @@ type Limits struct {
 	// MinRetention is the minimum time for which MaxAge, MaxCrashAge, MaxCountedAge and
 	// GoneNamespaceGrace keep a dump or a crash record after it was stored. Other rules ignore it.
 	MinRetention time.Duration `json:"minRetention"`
+	// MaxRecordsPerGroup is the number of newest crash records that stay of each crash group. Some
+	// others stay too; see Crashes.markSurplus.
+	MaxRecordsPerGroup int `json:"maxRecordsPerGroup,omitempty"`
 }
 
 // Policy contains all rules. The value 0 turns a rule off.
@@ -94,16 +97,19 @@ type Policy struct {
 // AgeRules returns the active rules that compare times.
 func (p Policy) AgeRules() []Rule {
 	maxAge := p.MaxAge > 0
+	thins := p.MaxRecordsPerGroup > 0
 	for _, l := range p.Namespaces {
 		maxAge = maxAge || l.MaxAge > 0
+		thins = thins || l.MaxRecordsPerGroup > 0
 	}
 	active := map[Rule]bool{
 		RuleOrphan: p.OrphanGrace > 0, RuleMissingBody: p.OrphanGrace > 0,
 		RuleUnfinishedUpload: p.UnfinishedUploadGrace > 0,
 		RuleMaxAge:           maxAge, RuleGoneNamespace: p.GoneNamespaceGrace > 0,
-		RuleInHistory: p.MaxCountedAge > 0, RuleMaxCrashAge: p.MaxCrashAge > 0,
+		RuleInHistory: p.MaxCountedAge > 0, RuleMaxCrashAge: p.MaxCrashAge > 0, RuleMaxRecordsPerGroup: thins,
 	}
-	return slices.DeleteFunc(append(Rules(), RuleInHistory, RuleMaxCrashAge), func(r Rule) bool { return !active[r] })
+	all := append(Rules(), RuleMaxRecordsPerGroup, RuleInHistory, RuleMaxCrashAge)
+	return slices.DeleteFunc(all, func(r Rule) bool { return !active[r] })
 }
 
 // limits returns the limits of a dump or a module.
@@ -124,6 +130,10 @@ func (p Policy) limits(k Key) Limits {
 	return l
 }
 
+func (p Policy) maxRecords(namespace string) int {
+	return p.limits(Key{Namespace: namespace}).MaxRecordsPerGroup
+}
+
 // Rule is the name of a rule. Logs and metrics contain it.
 type Rule string
 
@@ -142,8 +152,9 @@ const (
 
 // These rules apply only to crash records. RuleGoneNamespace applies to them too.
 const (
-	RuleInHistory   Rule = "in-history"
-	RuleMaxCrashAge Rule = "max-crash-age"
+	RuleMaxRecordsPerGroup Rule = "max-records-per-group"
+	RuleInHistory          Rule = "in-history"
+	RuleMaxCrashAge        Rule = "max-crash-age"
 )
 
 // Rules returns all rules for dumps in their order.
@@ -154,7 +165,7 @@ func Rules() []Rule {
 	}
 }
 
-// Reason describes why a rule selects a dump or a module. k is empty for crash records.
+// Reason describes why a rule selects a dump or a module. For crash records, k has only a namespace.
 func (p Policy) Reason(r Rule, k Key) string {
 	l := p.limits(k)
 	switch r {
@@ -168,6 +179,8 @@ func (p Policy) Reason(r Rule, k Key) string {
 		return "namespace missing for more than " + duration.HumanDuration(p.GoneNamespaceGrace)
 	case RuleMaxAge:
 		return "older than " + duration.HumanDuration(l.MaxAge)
+	case RuleMaxRecordsPerGroup:
+		return fmt.Sprintf("group has more than %d records, and the history counts them", l.MaxRecordsPerGroup)
 	case RuleInHistory:
 		return "older than " + duration.HumanDuration(p.MaxCountedAge) + ", and counted in the history"
 	case RuleMaxCrashAge:

@@ -89,6 +89,9 @@ retention:
   goneNamespaceGrace: 7d
   # Time for which crashes are remembered, with and without a dump.
   maxCrashAge: 365d
+  # Number of newest crash records that stay of each crash group. 20 is recommended, because crash
+  # loops otherwise make commands slow. Counts do not change (docs/operations.md).
+  maxRecordsPerGroup: 0
   # Limits for individual namespaces, which replace those above. Example: {payments: {maxAge: 90d,
   # keepLast: 3, maxPerContainer: 50, maxBytes: 500Gi}}. Put names such as "1000", "no" and "1e3" in
   # quotes, because Helm would convert them. Write the names true and false with both kinds of

@@ -64,11 +64,13 @@ against the size limits like dumps. --keep-last does not keep them. With --max-p
 Crash records, below _crashes/<namespace>/ and _unknown/_crashes/<node>/, describe crashes with and
 without a dump. gc counts the crashes of each namespace in a history below _gc/history/, and removes
 their records after 30 days. It removes records that it could not count after --max-crash-age, and
-those of deleted namespaces after --gone-namespace-grace. Other rules do not apply to them.
+those of deleted namespaces after --gone-namespace-grace. --max-records-per-group removes most
+records of a crash loop after 3 hours. Other rules do not apply to them.
 
-gc adds crashes to the history once or twice a day. That needs the permissions to list namespaces,
-to read records and to write below _gc/. A history has space for the IDs of a million crashes. Newer
-records then wait until gc has removed older ones; the API still counts them, but takes longer.
+gc adds crashes to the history once or twice a day, and in each run if the namespace has more
+records than --max-records-per-group. That needs the permissions to list namespaces, to read records
+and to write below _gc/. A history has space for the IDs of a million crashes. Newer records then
+wait until gc has removed older ones; the API still counts them, but takes longer.
 
 gc compares its clock with that of the store. If they differ by more than an hour, or if the store
 does not report its time, gc skips all rules that compare times. A file system has a separate clock
@@ -77,9 +79,9 @@ removals: each run then removes at most --max-delete-percent, the oldest dumps f
 
 Logs and metrics name the rules orphan (core without a record), missing-body (record without a
 core), unfinished-upload, max-age, max-per-container, gone-namespace, max-bytes-per-namespace and
-max-bytes, and for crash records in-history and max-crash-age. Sizes are stored bytes, including
-records and contexts. Some stores, such as SeaweedFS, do not report when an upload started; gc never
-aborts uploads there.
+max-bytes, and for crash records max-records-per-group, in-history and max-crash-age. Sizes are
+stored bytes, including records and contexts. Some stores, such as SeaweedFS, do not report when an
+upload started; gc never aborts uploads there.
 
 gc rejects unknown fields in --config. If the file or a value is empty, the flags apply. gc logs
 that, and the namespaces that have limits but no dumps, because their names may be misspelled. The

@@ -16,11 +16,13 @@ import (
 
 // updateHistories adds new crashes to the histories of the namespaces. Without the permission to do
 // so, gc keeps the crash records until --max-crash-age.
-func (r *run) updateHistories(ctx context.Context, bucket storage.Bucket, cluster *retention.Cluster, now time.Time) error {
+func (r *run) updateHistories(
+	ctx context.Context, bucket storage.Bucket, policy retention.Policy, cluster *retention.Cluster, now time.Time,
+) error {
 	if cluster == nil {
 		return nil
 	}
-	h := retention.Histories{Bucket: bucket, Cluster: cluster, Limits: history.Limits{MaxCrashes: history.MaxCrashes}, DryRun: r.dryRun}
+	h := retention.Histories{Bucket: bucket, Cluster: cluster, Policy: policy, Limits: history.Limits{MaxCrashes: history.MaxCrashes}, DryRun: r.dryRun}
 	if !r.policy.AgesUnknown {
 		h.Limits.Now = now
 		h.Limits.MaxAge = r.policy.MaxCrashAge

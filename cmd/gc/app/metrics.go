@@ -75,6 +75,8 @@ func (r *run) register(registry metrics.KubeRegistry) {
 	gaugeByRule("failed_dumps", func(rule retention.Rule) int64 { return int64(r.result.Failed[rule].N) },
 		"Number of dumps and stored programs, complete or incomplete, that the last run failed to remove.")
 	gauge("removed_crash_records", float64(r.result.RemovedCrashes.N), "Number of crash records that the last run removed.")
+	gauge("thinned_crash_records", float64(r.result.Thinned),
+		"Number of crash records that the last run removed because of --max-records-per-group.")
 	gauge("failed_crash_records", float64(r.result.FailedCrashes.N),
 		"Number of crash records that the last run failed to remove.")
 	if r.code != exitDone && r.code != exitIncomplete {

@@ -30,6 +30,7 @@ type options struct {
 	minRetention                                string
 	maxBytesPerNamespace, maxBytes              string
 	keepLast, maxPerContainer                   int
+	maxRecordsPerGroup                          int
 	maxDeletePercent                            int
 	force, dryRun                               bool
 	policyFileEmpty                             bool // no flag; policy sets it
@@ -93,6 +94,11 @@ func (o *options) ruleFlags(fs *pflag.FlagSet) {
 		"Time after the last crash for which the history counts the crashes with the same cause. It is also the maximum "+
 			"age of a crash record that the history does not count. A record stays while its dump exists. 0 turns the "+
 			"rule off.")
+	fs.IntVar(&o.maxRecordsPerGroup, "max-records-per-group", o.maxRecordsPerGroup,
+		"Number of newest crash records that stay of each crash group, which contains the crashes of a workload with the "+
+			"same cause. gc also keeps the first record, those with a dump, those of the last 3 hours, and the newest one "+
+			"of each pod of a rollout. It removes the others when the history counts them, regardless of --min-retention "+
+			"and --max-delete-percent. A lost history can then not be rebuilt. 0 turns the rule off.")
 	fs.IntVar(&o.keepLast, "keep-last", o.keepLast,
 		"Number of newest dumps of each container that --max-age does not remove. Other rules can remove them.")
 	fs.IntVar(&o.maxPerContainer, "max-per-container", o.maxPerContainer,
@@ -124,5 +130,5 @@ func (o *options) ruleFlags(fs *pflag.FlagSet) {
 			"it identifies dumps of old versions, which do not contain the UID of their cluster.")
 	fs.StringVar(&o.policyFile, "config", o.policyFile,
 		"YAML file with limits for individual namespaces, in the format namespaces: {NAME: {maxAge, keepLast, "+
-			"maxPerContainer, maxBytes}}. Values in the file replace the flags. They can be higher or lower.")
+			"maxPerContainer, maxBytes, maxRecordsPerGroup}}. Values in the file replace the flags. They can be higher or lower.")
 }

@@ -76,7 +76,7 @@ func (p *problems) parseNamespaceLimits(at string, data []byte, defaults retenti
 
 // override returns the limits of a namespace. The defaults apply to missing and empty fields.
 func (p *problems) override(at string, limits *yaml.Node, l retention.Limits) retention.Limits {
-	fields, err := yamlFields(limits, "maxAge", "keepLast", "maxPerContainer", "maxBytes")
+	fields, err := yamlFields(limits, "maxAge", "keepLast", "maxPerContainer", "maxBytes", "maxRecordsPerGroup")
 	if err != nil {
 		p.add("%s: %w", at, err)
 	}
@@ -107,6 +107,9 @@ func (p *problems) override(at string, limits *yaml.Node, l retention.Limits) re
 	}
 	if name, text, ok := set("maxBytes"); ok {
 		l.MaxBytes = p.bytes(name, text)
+	}
+	if name, text, ok := set("maxRecordsPerGroup"); ok {
+		l.MaxRecordsPerGroup = p.number(name, text)
 	}
 	p.limits(at+".maxPerContainer", "keepLast", l)
 	return l

@@ -74,14 +74,19 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err := r.updateHistories(ctx, bucket, cluster, now); err != nil {
+	before, lost := r.lostPolicy(ctx, bucket)
+	thinning := r.policy
+	if lost {
+		thinning = before
+	}
+	if err := r.updateHistories(ctx, bucket, thinning, cluster, now); err != nil {
 		return err
 	}
 	plan, err := r.newPlan(ctx, bucket, r.policy, cluster, now)
 	if err != nil {
 		return err
 	}
-	if before, lost := r.lostPolicy(ctx, bucket); lost {
+	if lost {
 		trusted, err := r.newPlan(ctx, bucket, before, cluster, now)
 		if err != nil {
 			return err

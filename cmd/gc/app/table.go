@@ -100,7 +100,7 @@ func printCrashes(buf io.Writer, p *retention.Plan, actions []retention.CrashAct
 	fmt.Fprintln(w, "\nCRASH RECORDS\tWOULD REMOVE\tBYTES\tREASON")
 	for i, a := range actions {
 		n := retention.CountCrashes(actions[i : i+1])
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\n", a.Dir(), n.N, bytesize.Format(n.Bytes), p.Policy.Reason(a.Rule, retention.Key{}))
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\n", a.Dir(), n.N, bytesize.Format(n.Bytes), p.Policy.Reason(a.Rule, retention.Key{Namespace: a.Namespace}))
 	}
 	w.Flush()
 }

@@ -26,6 +26,8 @@ func (o *options) policy(p *problems) retention.Policy {
 			KeepLast:        p.count("--keep-last", o.keepLast),
 			MaxPerContainer: p.count("--max-per-container", o.maxPerContainer),
 			MaxBytes:        p.bytes("--max-bytes-per-namespace", o.maxBytesPerNamespace),
+
+			MaxRecordsPerGroup: p.count("--max-records-per-group", o.maxRecordsPerGroup),
 		},
 		MaxTotalBytes:         p.bytes("--max-bytes", o.maxBytes),
 		MaxCrashAge:           p.duration("--max-crash-age", o.maxCrashAge),

@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"strings"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/storage"
 )
@@ -28,8 +30,9 @@ type History struct {
 	groups crashgroup.Set
 	// others contains the IDs that do not count: of dumps in the directory of the namespace that
 	// belong to an earlier one with the same name, or to an unknown one, and of records
-	// without a group.
-	others map[string]bool
+	// without a group. It also contains those of counted crashes with a core that was still
+	// expected. The values are the names of their series, or "" if that is unknown; see SeriesOf.
+	others map[string]string
 	// irregular is the time of the last record that readers could have missed; see noteIrregular.
 	irregular time.Time
 }
@@ -61,7 +64,7 @@ func latest(ctx context.Context, b storage.Bucket, namespace, uid string) (last 
 // Read reads the history from an object that a list of the bucket contains, the last one of the
 // namespace. Without a key, the history is empty.
 func Read(ctx context.Context, b storage.Bucket, namespace, uid string, last storage.Object) (*History, error) {
-	h := &History{key: Key{Namespace: namespace, NamespaceUID: uid}, others: map[string]bool{}}
+	h := &History{key: Key{Namespace: namespace, NamespaceUID: uid}, others: map[string]string{}}
 	if last.Key == "" {
 		return h, nil
 	}
@@ -80,9 +83,7 @@ func Read(ctx context.Context, b storage.Bucket, namespace, uid string, last sto
 	for _, g := range o.Groups {
 		h.groups.AddGroup(g)
 	}
-	for _, id := range o.Others {
-		h.others[id] = true
-	}
+	h.others = o.others()
 	return h, nil
 }
 
@@ -95,7 +96,10 @@ func changed(err error) error {
 }
 
 // Contains reports whether the history counts the crash, or contains that it does not count.
-func (h *History) Contains(id string) bool { return h.groups.Contains(id) || h.others[id] }
+func (h *History) Contains(id string) bool {
+	_, isOther := h.others[id]
+	return isOther || h.groups.Contains(id)
+}
 
 // Add counts the crashes that the history does not contain. all contains an object for each crash:
 // that of its dump if there is one, and otherwise the last one that the node has written. Add skips
@@ -140,9 +144,16 @@ func (h *History) Add(ctx context.Context, from *storage.Crashes, all iter.Seq[s
 
 func (h *History) add(l storage.ListedCrash) {
 	h.noteIrregular(l)
-	if l.NamespaceUID == h.key.NamespaceUID && l.Record.Spec.Process.HasGroup() {
-		h.groups.Add(l.Key.ID, l.Record)
-	} else {
-		h.others[l.Key.ID] = true
+	id := strings.Clone(l.Key.ID) // does not keep the whole key in memory
+	switch {
+	case l.NamespaceUID != h.key.NamespaceUID:
+		h.others[id] = noSeries
+	case l.Record.Spec.Process.HasGroup():
+		h.groups.Add(id, l.Record)
+	default:
+		h.others[id] = seriesName(l.Record)
+	}
+	if l.Record.Status.Core.State == v1alpha1.CorePending {
+		h.others[id] = noSeries
 	}
 }

@@ -41,6 +41,9 @@ type object struct {
 	Groups []*crashgroup.Group `json:"groups"`
 	// Others is History.others, sorted.
 	Others []string `json:"others,omitempty"`
+	// Series has a line for each series of Others: its name, and the indexes of its IDs, separated
+	// by spaces. It is text, because released programs reject long lists; see maxEntries.
+	Series string `json:"series,omitempty"`
 }
 
 // encode merges the groups with the fewest crashes if they would exceed maxGroupsSize. Pods choose
@@ -51,12 +54,16 @@ func (o *object) encode() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		size := int64(len(data))
+		size := int64(len(data)-len(o.Series)) - idSize*int64(len(o.Others))
 		for _, g := range o.Groups {
 			size -= idSize * int64(len(g.Crashes))
 		}
 		if size <= maxGroupsSize && len(data) <= maxSize && shapeOf(data).check() == nil {
 			return data, nil
+		}
+		if len(data) > maxSize && o.Series != "" { // unlike groups, it can be restored
+			o.Series = ""
+			continue
 		}
 		if len(o.Groups) < 2 {
 			return nil, fmt.Errorf("%w history of crashes: it has %d bytes, but at most %d are allowed", storage.ErrInvalid, len(data), maxSize)

@@ -20,6 +20,12 @@ import (
 // the upload of an old crash.
 const rememberTime = 60 * 24 * time.Hour
 
+// ThinnedRememberTime replaces rememberTime with Limits.Thinned, except for the newest rareCrashes
+// of each group.
+const ThinnedRememberTime = 10 * 24 * time.Hour
+
+const rareCrashes = 100
+
 // Limits determines what Save keeps.
 type Limits struct {
 	// Now is zero if the time is unknown. Save then removes nothing by age. Otherwise, it removes
@@ -31,6 +37,9 @@ type Limits struct {
 	// MaxCrashes is the number of IDs above which Save removes those of the oldest crashes that are
 	// not stored. The counts do not change. 0 means no limit.
 	MaxCrashes int
+	// Thinned is true if gc removes most records of large groups early. Save then also removes
+	// their IDs early; see ThinnedRememberTime.
+	Thinned bool
 	// Stored reports whether the bucket contains a crash or its dump. Save keeps their IDs and
 	// groups, because they would be counted again.
 	Stored func(id string) bool
@@ -59,6 +68,8 @@ func (h *History) Save(ctx context.Context, b storage.Bucket, clusterUID string,
 	}
 	h.groups = crashgroup.Set{} // frees memory for the JSON
 	slices.Sort(o.Others)
+	o.setSeries(h.others)
+	h.others = nil
 	limits.forgetOldest(&o)
 	previous := h.key.Number
 	h.key.Number++
@@ -120,7 +131,12 @@ func (l Limits) apply(groups []*crashgroup.Group) []*crashgroup.Group {
 	// wrong.
 	oldest := idOf(l.Now.Add(-remember))
 	latest := idOf(l.Now)
+	oldestThinned := idOf(l.Now.Add(-ThinnedRememberTime))
 	return slices.DeleteFunc(groups, func(g *crashgroup.Group) bool {
+		oldest := oldest
+		if n := len(g.Crashes); l.Thinned && n > rareCrashes {
+			oldest = max(oldest, min(oldestThinned, g.Crashes[n-rareCrashes]))
+		}
 		g.Crashes = slices.DeleteFunc(g.Crashes, func(id string) bool { return (id < oldest || id > latest) && !l.Stored(id) })
 		return len(g.Crashes) == 0 && l.MaxAge > 0 && l.Now.Sub(g.Status.LastTime.Time) > l.MaxAge
 	})

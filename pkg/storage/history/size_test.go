@@ -17,7 +17,7 @@ import (
 // A pod chooses the names of its functions and labels. The history would otherwise never be saved
 // again, and the crashes that it does not contain would be lost with their dumps.
 func TestLargeGroupsDoNotPreventHistory(t *testing.T) {
-	h := History{key: Key{Namespace: "shop", NamespaceUID: "uid"}, others: map[string]bool{}}
+	h := History{key: Key{Namespace: "shop", NamespaceUID: "uid"}}
 	var crashes int64
 	for i := range crashgroup.MaxGroups {
 		c := newCrash("uid", now.Add(-time.Duration(i)*time.Minute))

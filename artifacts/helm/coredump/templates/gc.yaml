@@ -46,6 +46,9 @@ spec:
             {{- if hasKey $retention "maxCrashAge" }}{{/* missing with --reuse-values after an upgrade */}}
             - --max-crash-age={{ $retention.maxCrashAge }}
             {{- end }}
+            {{- with $retention.maxRecordsPerGroup | int64 }}
+            - --max-records-per-group={{ . }}
+            {{- end }}
             - --orphan-grace=24h
             - --unfinished-upload-grace=24h
             - --max-delete-percent=50
