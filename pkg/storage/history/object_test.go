@@ -32,7 +32,7 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
-		h := History{others: map[string]bool{}}
+		h := History{others: o.others()}
 		for _, g := range o.Groups {
 			h.groups.AddGroup(g)
 		}
