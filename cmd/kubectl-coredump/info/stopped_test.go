@@ -40,7 +40,8 @@ func TestInfoClaimsNoMoreThanTheStatusShows(t *testing.T) {
 	ended(c, 0, "").Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "RestartingAllContainers"}
 	c.Expect(4, []string{"was removed (RestartingAllContainers), but not when or how it ended."}, "info", "checkout")
 	ended(c, 1, "OOMKilled").Spec.RestartPolicy = corev1.RestartPolicyNever
-	c.Expect(4, []string{"exit code 1, and one of its processes ran out of memory at some time before.", "as in a Job"}, "info", "checkout")
+	c.Expect(4, []string{"exit code 1, and one of its processes ran out of memory at some time before."}, "info", "checkout")
+	lacks(t, c, "as in a Job")
 	ended(c, 139, "Error").Status.Reason = "DeadlineExceeded"
 	c.Expect(4, []string{"stopped at its deadline", "usually after SIGSEGV"}, "info", "checkout")
 	ended(c, 0, "").Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "The node had condition: [DiskPressure]."}

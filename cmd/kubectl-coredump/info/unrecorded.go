@@ -90,7 +90,7 @@ func (e *end) possibleReasons() []string {
 		reasons = slices.Insert(reasons, 0, "The setting capture.exits is off, so only crashes with a core dump are recorded.")
 		switch {
 		case e.describe() == crash.OutOfMemory:
-		case e.pod.Spec.RestartPolicy != corev1.RestartPolicyAlways:
+		case e.pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && e.Reason != "OOMKilled": // as on nodes
 			reasons = append(reasons, "The exit code is the result of the pod, as in a Job, and its log has no fatal trace.")
 		case e.pod.DeletionTimestamp != nil || e.pod.Generation != 1: // it is 0 before Kubernetes 1.33
 			reasons = append(reasons, "The kubelet stopped the container, because its pod was deleted, resized or got a new image.")
