@@ -44,6 +44,7 @@ func SelectableGroupFields(g *CrashGroup) fields.Set {
 		"metadata.name":      g.Name,
 		"metadata.namespace": g.Namespace,
 		"spec.workload":      g.Spec.Workload,
+		"spec.workload.name": g.Spec.Workload[strings.IndexByte(g.Spec.Workload, '/')+1:],
 		"spec.program":       g.Spec.Program,
 		"spec.signal":        g.Spec.SignalName,
 		"spec.signalName":    g.Spec.SignalName,
