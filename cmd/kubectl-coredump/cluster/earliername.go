@@ -13,18 +13,21 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// currentGroup returns the name of the group with which the server answers for a name, and prints a
-// note if they differ. It returns "" after any error, because commands need only lists of groups.
-func (s *Session) currentGroup(ctx context.Context, namespace, name string) string {
+// WithGroup returns t for the group with which the server answers for a name, and prints a note if
+// the names differ. After any error, it keeps the name, because commands need only lists of groups.
+func (s *Session) WithGroup(ctx context.Context, namespace string, t Target, name string) Target {
+	t.Group = name
 	if namespace == "" || !crashgroup.IsName(name) {
-		return ""
+		return t
 	}
 	g, err := s.Dumps.CoredumpV1alpha1().CrashGroups(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil || !storage.ValidPod(g.Name) {
-		return ""
+		return t
 	}
 	if g.Name != name {
 		fmt.Fprintf(s.App.ErrOut, "%s is an earlier name of %s%s\n", name, GroupPrefix, g.Name)
 	}
-	return g.Name
+	t.Group = g.Name
+	t.groupWorkload = g.Spec.Workload
+	return t
 }

@@ -47,6 +47,9 @@ func (s *Session) findDumps(ctx context.Context, t Target) (dumps []v1alpha1.Cor
 	} else {
 		dumps, err = s.newestDumps(ctx, t)
 	}
+	if t.noCrashes {
+		return dumps, err
+	}
 	missing := err != nil && cli.ExitCode(ctx, err) == cli.ExitNotFound
 	if !missing && (err != nil || t.Crash != "") {
 		return dumps, err

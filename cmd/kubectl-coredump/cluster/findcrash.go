@@ -84,15 +84,30 @@ func CoreSize(c v1alpha1.CoreStatus) string {
 // FindRecord returns the newest crash of a target.
 func (s *Session) FindRecord(ctx context.Context, t Target) (Record, error) {
 	if !t.OnlyDumps {
-		c, err := s.withoutCore(ctx, t)
-		if c != nil || err != nil && !LacksResource(err) {
-			return Record{PodCrash: c}, err
+		t.Latest = 1
+		switch crashes, err := s.FindCrashes(ctx, t); {
+		case LacksResource(err):
+			t.noCrashes = errors.Is(err, errNoCrashes)
+		case err != nil:
+			return Record{}, err
+		case crashes[0].Status.Core.State != v1alpha1.CoreStored:
+			return Record{PodCrash: &crashes[0]}, nil
+		case t.Crash == "" && s.isCrashName(crashes[0].Name):
+			// After an error, a list follows: a role can lack the verb get.
+			if dumps, err := s.getDump(ctx, crashes[0].Name, t.Filter); err == nil {
+				return RecordOf(&dumps[0]), nil
+			}
 		}
-		t.noCrashes = errors.Is(err, errNoCrashes)
 	}
 	dumps, err := s.findDumps(ctx, t)
 	if err != nil {
 		return Record{}, err
 	}
 	return RecordOf(&dumps[0]), nil
+}
+
+// isCrashName reports whether a name is valid. Others could contain shell commands.
+func (s *Session) isCrashName(name string) bool {
+	_, err := storage.ParseName(s.Namespace, name)
+	return err == nil
 }

@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -15,25 +16,25 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
-// NamedGroup returns the crash group that the user has named, and all groups of the namespace.
-func (s *Session) NamedGroup(ctx context.Context, name string) (*v1alpha1.CrashGroup, []v1alpha1.CrashGroup, error) {
+// NamedGroup is FindGroup for a group that the user has named.
+func (s *Session) NamedGroup(ctx context.Context, t Target) (*v1alpha1.CrashGroup, error) {
 	if err := s.RequirePermissions(ctx, s.Namespace, ListPermission); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	return s.FindGroup(ctx, s.Namespace, name)
+	return s.FindGroup(ctx, s.Namespace, t)
 }
 
-// FindGroup returns a crash group with its claims about versions, and all groups of its namespace.
-func (s *Session) FindGroup(ctx context.Context, namespace, name string) (*v1alpha1.CrashGroup, []v1alpha1.CrashGroup, error) {
-	groups, err := s.FindGroups(ctx, namespace, Target{})
+// FindGroup returns the crash group t.Group with its claims about versions. It ignores t.Filter.
+func (s *Session) FindGroup(ctx context.Context, namespace string, t Target) (*v1alpha1.CrashGroup, error) {
+	t.Filter = Filter{}
+	groups, err := s.FindGroups(ctx, namespace, t)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	i := slices.IndexFunc(groups, func(g v1alpha1.CrashGroup) bool { return g.Name == name })
-	if i < 0 {
-		return nil, nil, apierrors.NewNotFound(v1alpha1.Resource("crashgroups"), name)
+	if len(groups) == 0 {
+		return nil, apierrors.NewNotFound(v1alpha1.Resource("crashgroups"), t.Group)
 	}
-	return &groups[i], groups, nil
+	return &groups[0], nil
 }
 
 // FindGroups returns the crash groups of a target with their claims about versions. An empty
@@ -50,7 +51,8 @@ func (s *Session) FindGroups(ctx context.Context, namespace string, t Target) ([
 	if t.Crash+t.Pod+t.ownerName != "" || slices.ContainsFunc(byFields.Requirements(), ofCrashes) {
 		return s.partialGroups(ctx, namespace, t)
 	}
-	groups, err := s.ListGroups(ctx, namespace, metav1.ListOptions{})
+	selected, _ := byFields.RequiresExactMatch("spec.workload")
+	groups, err := s.WorkloadGroups(ctx, namespace, cmp.Or(t.Workload, t.groupWorkload, selected))
 	if err != nil {
 		return nil, err
 	}
@@ -73,11 +75,15 @@ func (s *Session) FindGroups(ctx context.Context, namespace string, t Target) ([
 // set, they have the beginning, the versions and the claims of the whole group. Otherwise each bug
 // would look new in a new pod.
 func (s *Session) partialGroups(ctx context.Context, namespace string, t Target) ([]v1alpha1.CrashGroup, error) {
-	parts, err := s.ListGroups(ctx, namespace, t.Options())
+	parts, err := s.countGroups(ctx, namespace, t.Options(), false)
 	if err != nil || len(parts) == 0 || t.WithoutHistory {
 		return parts, err
 	}
-	all, err := s.FindGroups(ctx, namespace, Target{})
+	workload := parts[0].Spec.Workload
+	if slices.ContainsFunc(parts, func(g v1alpha1.CrashGroup) bool { return g.Spec.Workload != workload }) {
+		workload = ""
+	}
+	all, err := s.FindGroups(ctx, namespace, Target{Workload: workload})
 	if err != nil {
 		return nil, err
 	}

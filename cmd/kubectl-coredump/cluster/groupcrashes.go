@@ -8,53 +8,46 @@ import (
 	"context"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/crashgroup"
 )
 
-const (
-	// groupCrashes is the maximum number of crashes that describe a group.
-	groupCrashes = 100
-	// searchedCrashes is the maximum number of crashes among which they are searched. Each takes
-	// about 13 KB.
-	searchedCrashes = 5000
-)
+// groupCrashes is the maximum number of crashes that describe a group.
+const groupCrashes = 100
 
-// GroupCrashes returns the newest crashes of a group, or one of them if it has had none for long.
+// GroupCrashes returns the newest stored crashes of a group. gc can have removed any of the crashes
+// between them.
 func (s *Session) GroupCrashes(ctx context.Context, g *v1alpha1.CrashGroup) (crashes []v1alpha1.PodCrash, err error) {
-	searched := 0
-	// add returns false after the last crash of the group. The crashes begin with the newest.
-	add := func(c *v1alpha1.PodCrash) (more bool) {
-		if c.Spec.Process.HasGroup() && crashgroup.Name(c) == g.Name {
-			crashes = append(crashes, *c)
-		}
-		searched++
-		return len(crashes) < groupCrashes && searched < searchedCrashes && !c.Spec.Process.Time.Before(&g.Status.FirstTime)
-	}
-	o := metav1.ListOptions{}
-	if g.Spec.SignalName != "" {
-		o.FieldSelector = fields.OneTermEqualSelector("spec.signal", g.Spec.SignalName).String()
-	}
-	err = eachPage(ctx, o, pageSize, pages[v1alpha1.PodCrashList](s, g.Namespace, "podcrashes"), func(page *v1alpha1.PodCrashList) bool {
-		return !slices.ContainsFunc(page.Items, func(c v1alpha1.PodCrash) bool { return !add(&c) })
+	t := Target{Group: g.Name}
+	t.Fields = term("spec.signal", g.Spec.SignalName) // release 21d51f4 cannot select the group
+	size := min(groupCrashes, g.Status.Count)         // the server searches until a page is full
+	err = eachPage(ctx, t.Options(), size, s.crashPages(g.Namespace), func(page *v1alpha1.PodCrashList) (more bool) {
+		crashes = append(crashes, page.Items...)
+		n := len(crashes)
+		reachedFirst := n > 0 && !crashes[n-1].Spec.Process.Time.After(g.Status.FirstTime.Time)
+		return n < groupCrashes && !reachedFirst
 	})
-	if LacksResource(err) {
-		var dumps []Record
-		dumps, err = s.ListDumps(ctx, g.Namespace, o)
-		SortRecords(dumps, "time")
-		for _, r := range slices.Backward(dumps) {
-			if !add(r.PodCrash) {
-				break
-			}
-		}
+	switch {
+	case LacksResource(err):
+		crashes, err = s.GroupDumps(ctx, g)
+	case apierrors.IsTimeout(err): // release 5eb836a2 reads the whole namespace for a rare group
+		err = nil
 	}
 	if name := cmp.Or(g.Status.NewestDump, g.Status.NewestCrash); err == nil && len(crashes) == 0 && name != "" {
-		if c, _ := s.Crash(ctx, g.Namespace, name); c != nil { // older than the searched ones
+		if c, _ := s.Crash(ctx, g.Namespace, name); c != nil {
 			crashes = append(crashes, *c)
 		}
+	}
+	return crashes[:min(len(crashes), groupCrashes)], err
+}
+
+// GroupDumps returns the crashes of a group that have a dump, newest first.
+func (s *Session) GroupDumps(ctx context.Context, g *v1alpha1.CrashGroup) (crashes []v1alpha1.PodCrash, err error) {
+	dumps, err := s.ListDumps(ctx, g.Namespace, (&Target{Group: g.Name}).Options())
+	SortRecords(dumps, "time")
+	for _, r := range slices.Backward(dumps) {
+		crashes = append(crashes, *r.PodCrash)
 	}
 	return crashes, err
 }

@@ -18,7 +18,44 @@ import (
 // ListGroups returns the crash groups that match o. An empty namespace selects all namespaces. It
 // counts the crashes itself if the server or the role of the user is from a release without crash
 // groups, or if only crashes have the labels or fields of the selector.
-func (s *Session) ListGroups(ctx context.Context, namespace string, o metav1.ListOptions) (groups []v1alpha1.CrashGroup, err error) {
+func (s *Session) ListGroups(ctx context.Context, namespace string, o metav1.ListOptions) ([]v1alpha1.CrashGroup, error) {
+	groups, err := s.servedGroups(ctx, namespace, o)
+	unknownLabels := err == nil && len(groups) == 0 && o.LabelSelector != ""
+	if LacksResource(err) || unknownLabels {
+		return s.countGroups(ctx, namespace, o, o.LabelSelector+o.FieldSelector == "")
+	}
+	return groups, err
+}
+
+// WorkloadGroups is ListGroups for a workload, or for all if it is empty. The server does not read
+// the records of other workloads.
+func (s *Session) WorkloadGroups(ctx context.Context, namespace, workload string) ([]v1alpha1.CrashGroup, error) {
+	groups, err := s.servedGroups(ctx, namespace, metav1.ListOptions{FieldSelector: term("spec.workload", workload)})
+	if LacksResource(err) {
+		return s.countGroups(ctx, namespace, (&Target{Workload: workload}).Options(), true)
+	}
+	return groups, err
+}
+
+// groupsForName returns at least the groups that have a name, or belong to a workload with that
+// name, without their stacks. An empty kind selects all kinds.
+func (s *Session) groupsForName(ctx context.Context, namespace, kind, name string) ([]v1alpha1.CrashGroup, error) {
+	small := *s
+	small.WithoutStacks = true
+	if kind != "" {
+		return small.WorkloadGroups(ctx, namespace, kind+"/"+name)
+	}
+	if !crashgroup.IsName(name) {
+		groups, err := small.servedGroups(ctx, namespace, metav1.ListOptions{FieldSelector: term("spec.workload.name", name)})
+		if !LacksResource(err) { // release 5eb836a2 lacks the field
+			return groups, err
+		}
+	}
+	return small.WorkloadGroups(ctx, namespace, "")
+}
+
+// servedGroups returns the groups of the server that match o.
+func (s *Session) servedGroups(ctx context.Context, namespace string, o metav1.ListOptions) (groups []v1alpha1.CrashGroup, err error) {
 	size := int64(pageSize)
 	if s.WithoutStacks {
 		size = groupPageSize
@@ -27,17 +64,15 @@ func (s *Session) ListGroups(ctx context.Context, namespace string, o metav1.Lis
 		groups = append(groups, page.Items...)
 		return true
 	})
-	if LacksResource(err) || err == nil && len(groups) == 0 && o.LabelSelector != "" {
-		withStacks := *s // which identify the groups
-		withStacks.WithoutStacks = false
-		return withStacks.countGroups(ctx, namespace, o)
-	}
 	return groups, err
 }
 
-// countGroups counts the crashes that the server still has.
-func (s *Session) countGroups(ctx context.Context, namespace string, o metav1.ListOptions) (groups []v1alpha1.CrashGroup, err error) {
-	records, err := s.ListCrashes(ctx, namespace, o, time.Time{})
+// countGroups counts the crashes that the server still has. whole is true if o selects whole
+// workloads.
+func (s *Session) countGroups(ctx context.Context, namespace string, o metav1.ListOptions, whole bool) (groups []v1alpha1.CrashGroup, err error) {
+	withStacks := *s // which identify the groups
+	withStacks.WithoutStacks = false
+	records, err := withStacks.ListCrashes(ctx, namespace, o, time.Time{})
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +94,7 @@ func (s *Session) countGroups(ctx context.Context, namespace string, o metav1.Li
 	}
 	for _, namespace := range cli.SortedKeys(sets) {
 		counted := crashgroup.Publish(sets[namespace].Groups())
-		if o.LabelSelector+o.FieldSelector == "" { // otherwise, crashes that refute a claim can be missing
+		if whole { // otherwise, crashes that refute a claim can be missing
 			crashgroup.UpdateClaims(counted, nil, time.Time{}, s.App.Now())
 		}
 		for _, g := range counted {

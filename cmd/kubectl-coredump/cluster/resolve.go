@@ -43,8 +43,7 @@ func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, 
 	case !storage.ValidPod(name) || kind == "crash":
 		return t, invalidName(args[0])
 	case kind == "group":
-		t.Group = cmp.Or(s.currentGroup(ctx, namespace, name), name)
-		return t, nil
+		return s.WithGroup(ctx, namespace, t, name), nil
 	case kind == "" || kind == "pod":
 		if isPod, err := s.isPod(ctx, namespace, name); isPod || err != nil {
 			t.Pod = name
@@ -53,6 +52,11 @@ func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, 
 	case known && ownerKinds[kind] == "":
 		t.Workload = kind + "/" + name
 		return t, nil
+	}
+	if kind == "" {
+		if group := s.WithGroup(ctx, namespace, t, name); group.groupWorkload != "" {
+			return group, nil
+		}
 	}
 
 	found, err := s.lookUp(ctx, namespace, kind, name)
@@ -71,9 +75,6 @@ func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, 
 		t.ownerKind = ownerKinds[kind]
 		t.ownerName = name
 	case kind == "":
-		if t.Group = s.currentGroup(ctx, namespace, name); t.Group != "" {
-			return t, nil
-		}
 		return s.ownerOrPod(ctx, namespace, t, name)
 	default:
 		t.Pod = name
@@ -120,18 +121,20 @@ func (s *Session) AnyCrash(ctx context.Context, namespace string, t Target) (fou
 // isPod reports whether a pod with the name exists or has crashed. It is also true if the user
 // cannot read crashes, which the command then explains.
 func (s *Session) isPod(ctx context.Context, namespace, name string) (bool, error) {
+	var podErr error
+	if namespace != "" { // first, because the search for a crash lists the bucket
+		if _, podErr = s.Core.CoreV1().Pods(namespace).Get(ctx, name, metav1.GetOptions{}); podErr == nil {
+			return true, nil
+		}
+	}
 	c, err := s.AnyCrash(ctx, namespace, Target{Pod: name})
 	if c != nil || LacksResource(err) {
 		return true, nil
 	}
-	if err != nil || namespace == "" {
+	if apierrors.IsNotFound(podErr) || apierrors.IsForbidden(podErr) {
 		return false, err
 	}
-	_, err = s.Core.CoreV1().Pods(namespace).Get(ctx, name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
-		return false, nil
-	}
-	return err == nil, err
+	return false, cmp.Or(err, podErr)
 }
 
 // lookUp returns the crash groups and the workloads with a name, as sorted arguments such as
@@ -144,9 +147,7 @@ func (s *Session) lookUp(ctx context.Context, namespace, kind, name string) (fou
 			found = append(found, candidate)
 		}
 	}
-	small := *s
-	small.WithoutStacks = true
-	groups, err := small.ListGroups(ctx, namespace, metav1.ListOptions{})
+	groups, err := s.groupsForName(ctx, namespace, kind, name)
 	for i := range groups {
 		add(GroupPrefix + groups[i].Name)
 		add(groups[i].Spec.Workload)

@@ -69,6 +69,8 @@ type Target struct {
 	// ownerKind and ownerName select the pods of one ReplicaSet or Job, which can be a part of a
 	// workload.
 	ownerKind, ownerName string
+	// groupWorkload is the workload of Group, or empty if it is unknown.
+	groupWorkload string
 	// noCrashes is true if errors can say that no crash is recorded, and not only that no dump is.
 	noCrashes bool
 }
@@ -83,9 +85,11 @@ func (t *Target) String() string {
 	return cmp.Or(cli.Enclose("pod ", t.Pod, ""), t.Name(), "selector "+t.Labels)
 }
 
+// term returns a term of a field selector, or "" if the value is empty.
+func term(field, value string) string { return cli.Enclose(field+"=", fields.EscapeValue(value), "") }
+
 // Options returns the options of a list with the dumps or crashes of the target.
 func (t *Target) Options() metav1.ListOptions {
-	term := func(field, value string) string { return cli.Enclose(field+"=", fields.EscapeValue(value), "") }
 	terms := []string{
 		t.Fields, term("metadata.name", t.Crash), term("spec.podName", t.Pod), term("status.group", t.Group), term("status.workload", t.Workload),
 		term("spec.owner.kind", t.ownerKind), term("spec.owner.name", t.ownerName), term("spec.containerName", t.Container), term("spec.podUID", t.UID),

@@ -20,7 +20,7 @@ import (
 // container crashes. For a crash group, these are the pods of its workload.
 func (s *Session) Pods(ctx context.Context, t Target) ([]corev1.Pod, error) {
 	if t.Group != "" {
-		workload, err := s.groupWorkload(ctx, t.Group)
+		workload, err := s.groupWorkload(ctx, t)
 		if err != nil {
 			return nil, err
 		}
@@ -42,7 +42,7 @@ func (s *Session) FindWorkload(ctx context.Context, arg string) (string, error) 
 	case err != nil || t.Workload != "":
 		return t.Workload, err
 	case t.Group != "":
-		return s.groupWorkload(ctx, t.Group)
+		return s.groupWorkload(ctx, t)
 	}
 	if pods, _ := s.Pods(ctx, t); len(pods) > 0 { // without the permission, a crash may show it
 		return crashOf(&pods[0]).Status.Workload, nil
@@ -85,8 +85,11 @@ func (s *Session) SelectWorkload(ctx context.Context, selector string) (string, 
 }
 
 // groupWorkload returns the workload of a crash group.
-func (s *Session) groupWorkload(ctx context.Context, name string) (string, error) {
-	g, _, err := s.NamedGroup(ctx, name)
+func (s *Session) groupWorkload(ctx context.Context, t Target) (string, error) {
+	if t.groupWorkload != "" {
+		return t.groupWorkload, nil
+	}
+	g, err := s.NamedGroup(ctx, t)
 	if err != nil {
 		return "", err
 	}

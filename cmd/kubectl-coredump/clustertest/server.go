@@ -63,6 +63,14 @@ func (c *Cluster) handler() http.Handler {
 		}
 		Reply(w, &all[i])
 	})
+	mux.HandleFunc("GET "+namespace+"/crashgroups/{name}", func(w http.ResponseWriter, r *http.Request) {
+		i := slices.IndexFunc(c.Groups, func(g v1alpha1.CrashGroup) bool { return g.Name == r.PathValue("name") })
+		if i < 0 {
+			Refuse(w, apierrors.NewNotFound(v1alpha1.Resource("crashgroups"), r.PathValue("name")))
+			return
+		}
+		Reply(w, &c.Groups[i])
+	})
 	mux.HandleFunc("GET "+namespace+"/coredumps/{name}", c.get)
 	mux.HandleFunc("GET "+namespace+"/coredumps/{name}/{part}", c.get)
 	mux.HandleFunc("POST "+pods, func(w http.ResponseWriter, r *http.Request) {
@@ -134,6 +142,7 @@ func (c *Cluster) list(w http.ResponseWriter, r *http.Request) {
 	case resource == "coredumps":
 		dumps := &v1alpha1.CoreDumpList{}
 		dumps.Items, err = selected(c, r, served(c, c.Dumps), v1alpha1.SelectableFields)
+		dumps.Items, dumps.Continue = page(c, r, dumps.Items)
 		list = dumps
 	case resource == "podcrashes":
 		crashes := &v1alpha1.PodCrashList{}
@@ -143,13 +152,12 @@ func (c *Cluster) list(w http.ResponseWriter, r *http.Request) {
 				s.Summary = crash.WithoutStacks(s.Summary)
 			}
 		}
-		if limit, parseErr := strconv.Atoi(r.URL.Query().Get("limit")); parseErr == nil {
-			crashes.Items = crashes.Items[:min(limit, len(crashes.Items))]
-		}
+		crashes.Items, crashes.Continue = page(c, r, crashes.Items)
 		list = crashes
 	case resource == "crashgroups" && c.Groups != nil:
 		groups := &v1alpha1.CrashGroupList{}
 		groups.Items, err = selected(c, r, c.Groups, v1alpha1.SelectableGroupFields)
+		groups.Items, groups.Continue = page(c, r, groups.Items)
 		list = groups
 	default:
 		err = apierrors.NewNotFound(v1alpha1.Resource(resource), "")
@@ -159,6 +167,20 @@ func (c *Cluster) list(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	Reply(w, list)
+}
+
+// page returns the items for the limit and the continue token of a request, and the next token.
+func page[T any](c *Cluster, r *http.Request, items []T) ([]T, string) {
+	limit, _ := strconv.Atoi(r.FormValue("limit"))
+	first, err := strconv.Atoi(r.FormValue("continue"))
+	items = items[min(first, len(items)):]
+	switch {
+	case limit > 0 && err != nil && c.EmptyPages:
+		return nil, "0"
+	case limit == 0 || len(items) < limit:
+		return items, ""
+	}
+	return items[:limit], strconv.Itoa(first + limit)
 }
 
 // selected returns the items that match the selectors of a request. Other fields than those of
@@ -173,7 +195,8 @@ func selected[T any, P interface {
 		return nil, apierrors.NewBadRequest(err.Error())
 	}
 	for _, requirement := range fieldSelector.Requirements() {
-		later := requirement.Field == "status.workload" || requirement.Field == "status.group" || strings.HasPrefix(requirement.Field, "spec.owner.")
+		later := slices.Contains([]string{"status.workload", "status.group", "spec.workload.name"}, requirement.Field) ||
+			strings.HasPrefix(requirement.Field, "spec.owner.")
 		if !fieldsOf(new(T)).Has(requirement.Field) || later && c.Released {
 			return nil, apierrors.NewBadRequest("field label not supported: " + strconv.Quote(requirement.Field))
 		}

@@ -33,20 +33,20 @@ func findDumps(ctx context.Context, s *cluster.Session, filter cluster.Filter, a
 	names := args
 	group := "" // or the name of the group, if the arguments name one
 	if len(args) < 2 {
-		name, err := findGroup(ctx, s, filter, args)
+		t, err := findGroup(ctx, s, filter, args)
 		if err != nil {
 			return nil, err
 		}
-		g, _, err := s.NamedGroup(ctx, name)
+		g, err := s.NamedGroup(ctx, t)
 		if err != nil {
 			return nil, err
 		}
-		crashes, err := s.GroupCrashes(ctx, g)
+		crashes, err := s.GroupDumps(ctx, g)
 		if err != nil {
 			return nil, err
 		}
 		names = selectDumps(crashes, download.BuildID(executable))
-		group = name
+		group = g.Name
 	}
 	if len(names) > maxCompared {
 		return nil, cli.Usagef("%d dumps: specify at most %d", len(names), maxCompared)
@@ -72,23 +72,22 @@ func findDumps(ctx context.Context, s *cluster.Session, filter cluster.Filter, a
 	return dumps, checkComparable(dumps, executable)
 }
 
-// findGroup returns the name of the crash group that the arguments select, or of the group of their
-// newest crash.
-func findGroup(ctx context.Context, s *cluster.Session, filter cluster.Filter, args []string) (string, error) {
+// findGroup returns the crash group that the arguments select, or the group of their newest crash.
+func findGroup(ctx context.Context, s *cluster.Session, filter cluster.Filter, args []string) (cluster.Target, error) {
 	t, err := s.Resolve(ctx, s.Namespace, filter, args...)
 	if err != nil || t.Group != "" {
-		return t.Group, err
+		return t, err
 	}
 	t.Fields = "status.group!=" // not a snapshot
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
-		return "", err
+		return t, err
 	}
 	if r.Status.Group == "" {
-		return "", cli.Usagef("%s has no crash group, because it is a snapshot, an echo or a stop", r.Name)
+		return t, cli.Usagef("%s has no crash group, because it is a snapshot, an echo or a stop", r.Name)
 	}
 	fmt.Fprintf(s.App.ErrOut, "comparing %s%s, the group of %s\n", cluster.GroupPrefix, cli.Line(r.Status.Group), cli.Line(r.Name))
-	return r.Status.Group, nil
+	return s.WithGroup(ctx, s.Namespace, cluster.Target{}, r.Status.Group), nil
 }
 
 // selectDumps returns the names of the newest dumps in a list of crashes that begins with the

@@ -26,8 +26,8 @@ import (
 )
 
 // printGroup prints a crash group in words, or in the format of --output.
-func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, name string, output *facts.Output) error {
-	g, _, err := s.NamedGroup(ctx, name)
+func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, t cluster.Target, output *facts.Output) error {
+	g, err := s.NamedGroup(ctx, t)
 	if err != nil {
 		return err
 	}

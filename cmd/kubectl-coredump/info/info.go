@@ -78,7 +78,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		if t.Labels+t.Container+t.UID != "" {
 			fmt.Fprintln(s.App.ErrOut, "warning: info shows the whole group, and ignores --selector, --container and --uid")
 		}
-		return printGroup(ctx, s, resolver, t.Group, &o.output)
+		return printGroup(ctx, s, resolver, t, &o.output)
 	}
 	r, err := s.FindRecord(ctx, t)
 	switch missing := err != nil && cli.ExitCode(ctx, err) == cli.ExitNotFound; {

@@ -75,7 +75,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return err
 	}
 	if t.Group != "" {
-		return writeGroup(ctx, s, resolver, t.Group, o.output)
+		return writeGroup(ctx, s, resolver, t, o.output)
 	}
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
@@ -89,8 +89,8 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 }
 
 // writeGroup writes a report about a crash group.
-func writeGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, name, output string) error {
-	g, groups, err := s.NamedGroup(ctx, name)
+func writeGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, t cluster.Target, output string) error {
+	g, err := s.NamedGroup(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -100,10 +100,14 @@ func writeGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resol
 	}
 	resolver.Group(ctx, s, g)
 	resolver.Crashes(ctx, crashes)
-	if output == "html" {
-		return write(s, view(s).Group(g, crashes, groups, nil))
+	if output != "html" {
+		return writeStacks(s, g.Name, crashes, output)
 	}
-	return writeStacks(s, g.Name, crashes, output)
+	groups, err := s.FindGroups(ctx, s.Namespace, cluster.Target{}) // the page compares their nodes
+	if err != nil {
+		return err
+	}
+	return write(s, view(s).Group(g, crashes, groups, nil))
 }
 
 // view returns the view that renders reports about the namespace.

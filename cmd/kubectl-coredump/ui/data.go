@@ -72,7 +72,7 @@ func (d *data) Snapshots(ctx context.Context) (snapshots []v1alpha1.PodCrash, er
 
 // Group implements pages.Cluster.
 func (d *data) Group(ctx context.Context, namespace, name string) (*v1alpha1.CrashGroup, error) {
-	g, _, err := d.FindGroup(ctx, namespace, name)
+	g, err := d.FindGroup(ctx, namespace, d.WithGroup(ctx, namespace, cluster.Target{}, name))
 	if err == nil {
 		d.symbols.Group(ctx, d.Session, g)
 	}

@@ -88,7 +88,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 // pagePath returns the path of the page about a crash group, a crash, or the newest crash of a pod.
 func pagePath(ctx context.Context, s *cluster.Session, t cluster.Target) (string, error) {
 	if t.Group != "" {
-		g, _, err := s.NamedGroup(ctx, t.Group)
+		g, err := s.NamedGroup(ctx, t)
 		if err != nil {
 			return "", err
 		}
