@@ -37,6 +37,7 @@ func Complete(a *cli.App, find candidates) cobra.CompletionFunc {
 		}
 		ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 		defer cancel()
+		s.WithoutStacks = true
 		descriptions, err := find(ctx, s, prefix)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
@@ -61,9 +62,9 @@ func DumpNames(ctx context.Context, s *Session, _ string) (map[string]string, er
 	return describeRecords(s.Namespace, dumps), err
 }
 
-// CrashNames are the candidates for crashes with and without a dump, and their pods.
+// CrashNames are the candidates for the newest crashes with and without a dump, and their pods.
 func CrashNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
-	crashes, err := s.ListCrashes(ctx, s.Namespace, metav1.ListOptions{Limit: completionLimit}, s.App.Now().Add(-Recent))
+	crashes, _, err := s.NewestCrashes(ctx, s.Namespace, metav1.ListOptions{}, s.App.Now().Add(-Recent))
 	return describeRecords(s.Namespace, crashes), err
 }
 
@@ -90,8 +91,7 @@ func WithGroups(find candidates) candidates {
 			}
 			descriptions = found
 		}
-		s.WithoutStacks = true
-		groups, _ := s.ListGroups(ctx, s.Namespace, metav1.ListOptions{Limit: completionLimit}) // the other names are useful without them
+		groups, _ := s.WorkloadGroups(ctx, s.Namespace, "") // the other names are useful without them
 		for _, g := range groups {
 			if strings.HasPrefix(prefix, GroupPrefix) && storage.ValidPod(g.Name) {
 				descriptions[GroupPrefix+g.Name] = cli.Line(g.Status.Text)

@@ -34,40 +34,14 @@ type Record struct {
 }
 
 // ListDumps returns the dumps that match o. An empty namespace selects all namespaces. If o has a
-// limit, ListDumps requests only one page.
+// limit, ListDumps stops at that number.
 func (s *Session) ListDumps(ctx context.Context, namespace string, o metav1.ListOptions) (records []Record, err error) {
-	err = eachPage(ctx, o, pageSize, s.dumpPages(namespace), func(page *v1alpha1.CoreDumpList) (more bool) {
+	err = eachPage(ctx, o, cmp.Or(o.Limit, pageSize), s.dumpPages(namespace), func(page *v1alpha1.CoreDumpList) (more bool) {
 		for i := range page.Items {
 			records = append(records, RecordOf(&page.Items[i]))
 		}
-		return true
+		return o.Limit == 0 || int64(len(records)) < o.Limit
 	})
-	return records, err
-}
-
-// ListCrashes returns the same dumps as ListDumps, and the crashes without a dump since the given
-// time.
-func (s *Session) ListCrashes(ctx context.Context, namespace string, o metav1.ListOptions, since time.Time) ([]Record, error) {
-	var crashes []v1alpha1.PodCrash
-	// The dumps follow, because a core can be uploaded between the requests.
-	err := eachPage(ctx, o, pageSize, s.crashPages(namespace), func(page *v1alpha1.PodCrashList) (more bool) {
-		crashes = append(crashes, page.Items...)
-		n := len(page.Items) // newest first
-		return n == 0 || !page.Items[n-1].Spec.Process.Time.Time.Before(since)
-	})
-	if err != nil && !LacksResource(err) {
-		return nil, err
-	}
-	records, err := s.ListDumps(ctx, namespace, o)
-	stored := map[string]bool{}
-	for _, r := range records {
-		stored[r.Namespace+"/"+r.Name] = true
-	}
-	for i := range crashes {
-		if c := &crashes[i]; !stored[c.Namespace+"/"+c.Name] && !c.LastTime().Before(since) {
-			records = append(records, RecordOfCrash(c))
-		}
-	}
 	return records, err
 }
 
@@ -88,20 +62,17 @@ func pages[L any, P interface {
 	}
 }
 
-// eachPage requests a list in pages of size until add returns false. If o has a limit, it requests
-// only one.
+// eachPage requests a list in pages of size until add returns false. Any page can be shorter, or
+// empty.
 func eachPage[L metav1.ListInterface](ctx context.Context, o metav1.ListOptions, size int64, list pager[L], add func(L) (more bool)) error {
-	onePage := o.Limit > 0
-	if !onePage {
-		o.Limit = size
-	}
+	o.Limit = size
 	for {
 		page, err := list(ctx, o)
 		if err != nil {
 			return err
 		}
 		o.Continue = page.GetContinue()
-		if !add(page) || onePage || o.Continue == "" {
+		if !add(page) || o.Continue == "" {
 			return nil
 		}
 	}

@@ -37,7 +37,7 @@ func (l *lister) listGroups(ctx context.Context) error {
 	}
 	defer resolver.Close()
 	printed := map[string]string{}
-	return l.repeat(ctx, func() (listErr, printErr error) {
+	return l.repeat(ctx, func() (listErr, fatal error) {
 		groups, err := l.FindGroups(ctx, l.namespace, l.target)
 		if err != nil {
 			return err, nil

@@ -6,7 +6,7 @@ package list
 
 import (
 	"context"
-	"slices"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,6 +20,7 @@ import (
 
 // options are the flags of the command list.
 type options struct {
+	all           bool
 	allNamespaces bool
 	filter        cluster.Filter
 	since         string
@@ -55,6 +56,8 @@ func Command(a *cli.App) *cobra.Command {
 			"contains the size of the core, \"pending\" before its upload, or the reason why there is no core. " +
 			"The newest is last. Crashes of a workload with the same stack and no core share a line, and AGE ends with their number, as in 5s (x21). " +
 			"--watch prints a crash again when its core is uploaded.\n\n" +
+			fmt.Sprintf("In a terminal, a table that is sorted by time shows only the newest %d records, and says if there may be more. ", cluster.Newest) +
+			"--all, pipes and other formats print all.\n\n" +
 			cluster.NamesHelp + "\n\n" +
 			"With --output, except wide, list prints only dumps that can be downloaded. " + facts.Help + "\n\n" +
 			"With --group, list prints one line for all crashes of a workload that probably have the same cause. " +
@@ -75,6 +78,7 @@ func Command(a *cli.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "list crashes of all namespaces")
+	f.BoolVar(&o.all, "all", false, "in a terminal, also list the crashes before the newest ones, which can take minutes")
 	o.filter.AddSelector(f)
 	f.StringVar(&o.filter.Fields, "field-selector", "",
 		"only crashes with these fields, for example spec.podName=checkout,spec.signal=SIGSEGV")
@@ -137,33 +141,5 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) (e
 	case l.watch:
 		return l.watchCrashes(ctx)
 	}
-	records, err := l.list(ctx)
-	if err != nil {
-		return err
-	}
-	if len(records) == 0 && l.onlyDumps {
-		defer l.noteOmitted(ctx)
-	}
-	if len(records) == 0 && !l.output.Objects() {
-		objects := "core dumps or recent crashes"
-		if l.onlyDumps {
-			objects = "core dumps"
-		}
-		l.printNone(objects)
-		return nil
-	}
-	return l.print(records)
+	return l.listCrashes(ctx)
 }
-
-// list returns the crashes that match the arguments.
-func (l *lister) list(ctx context.Context) (records []cluster.Record, err error) {
-	if l.onlyDumps {
-		records, err = l.ListDumps(ctx, l.namespace, l.target.Options())
-	} else {
-		records, err = l.ListCrashes(ctx, l.namespace, l.target.Options(), l.firstWithoutDump)
-	}
-	return slices.DeleteFunc(records, l.tooOld), err
-}
-
-// tooOld reports whether the crash was before --since.
-func (l *lister) tooOld(r cluster.Record) bool { return r.LastTime().Before(l.first) }

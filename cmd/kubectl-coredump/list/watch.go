@@ -10,60 +10,105 @@ import (
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/util/duration"
 )
 
+// watcher executes the command list with --watch.
+type watcher struct {
+	*lister
+	printed printed
+	cutoff  cutoff
+}
+
 // watchCrashes prints the list, and then new crashes until ctx ends. It prints a crash again when
-// its core has been uploaded, or turns out to be missing. After the end of a watch, it lists all
-// crashes again. If the server refuses watches, it thereby polls.
+// its core has been uploaded, or turns out to be missing. After the end of a watch, it lists the
+// crashes again. If the server has no watches, it thereby polls. It fails if there are too many
+// records to watch, because polls would cost the server even more.
 func (l *lister) watchCrashes(ctx context.Context) error {
-	printed := map[string]v1alpha1.CoreState{}
-	printNew := func(records ...cluster.Record) error {
-		return l.print(slices.DeleteFunc(records, func(r cluster.Record) bool {
-			name := r.Namespace + "/" + r.Name
-			state := r.Status.Core.State
-			skip := printed[name] == state || l.tooOld(r)
-			printed[name] = state
-			return skip
-		}))
-	}
+	w := &watcher{lister: l, printed: printed{}}
 	o, matches := cluster.SplitSelector(l.target.Options())
-	return l.repeat(ctx, func() (listErr, printErr error) {
-		events := l.startWatch(ctx, o) // before the list, so that no crash is missed
-		defer events.Stop()
-		records, err := l.list(ctx)
-		if err != nil {
-			return err, nil
+	return l.repeat(ctx, func() (listErr, fatal error) {
+		events, watchErr := l.startWatch(ctx, o) // before the list, so that no crash is missed
+		if watchErr == nil {
+			defer events.Stop()
 		}
-		if err := printNew(records...); err != nil {
-			return nil, err
+		if listErr, fatal := w.printList(ctx); listErr != nil || fatal != nil {
+			return listErr, fatal
 		}
-		for event := range events.ResultChan() {
-			if r, ok := changed(event); ok && matches(r) {
-				if err := printNew(r); err != nil {
-					return nil, err
-				}
-			}
+		if watchErr != nil {
+			return nil, refusal(watchErr)
 		}
-		return nil, nil
+		return nil, w.printEvents(events, matches)
 	})
+}
+
+// printList prints the crashes of a list that are new. Only the first list can be cut, because any
+// number of crashes can arrive between two watches.
+func (w *watcher) printList(ctx context.Context) (listErr, fatal error) {
+	records, cut, err := w.list(ctx)
+	if err != nil {
+		return err, nil
+	}
+	w.all = true
+	records = slices.DeleteFunc(records, w.cutoff.leftOut)
+	if cut {
+		w.cutoff = cutoffOf(records)
+		w.firstWithoutDump = duration.Later(w.firstWithoutDump, w.cutoff.oldest.Add(-cluster.RecordSpan))
+		defer w.noteMore(len(records))
+	}
+	return nil, w.printNew(records...)
+}
+
+// printEvents prints crashes until a watch ends.
+func (w *watcher) printEvents(events watch.Interface, matches func(cluster.Record) bool) error {
+	for event := range events.ResultChan() {
+		if event.Type == watch.Error {
+			return refusal(apierrors.FromObject(event.Object))
+		}
+		r, ok := changed(event)
+		if !ok || !matches(r) {
+			continue
+		}
+		unlisted := w.printed[keyOf(r)] == "" && !r.Spec.Process.Time.After(duration.Later(w.cutoff.oldest, w.firstWithoutDump))
+		if unlisted && event.Type == watch.Modified && r.Status.Core.State != v1alpha1.CoreStored {
+			continue // gc has removed a part of an old crash
+		}
+		if err := w.printNew(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *watcher) printNew(records ...cluster.Record) error {
+	return w.print(slices.DeleteFunc(records, func(r cluster.Record) bool { return w.tooOld(r) || !w.printed.add(r) }))
+}
+
+// refusal returns the error of a watch if the next one would fail too, and otherwise nil.
+func refusal(err error) error {
+	if apierrors.IsRequestEntityTooLargeError(err) {
+		return fmt.Errorf("watch crashes: %w", err)
+	}
+	return nil
 }
 
 // repeat calls round, and with --watch calls it again until ctx ends. After the first round, it
 // continues if the list fails, because the server may return.
-func (l *lister) repeat(ctx context.Context, round func() (listErr, printErr error)) error {
+func (l *lister) repeat(ctx context.Context, round func() (listErr, fatal error)) error {
 	for first := true; ; first = false {
-		listErr, printErr := round()
+		listErr, fatal := round()
 		switch {
 		case l.watch && ctx.Err() != nil:
 			return nil
-		case !l.watch || printErr != nil || listErr != nil && first:
-			return cmp.Or(listErr, printErr)
+		case !l.watch || fatal != nil || listErr != nil && first:
+			return cmp.Or(listErr, fatal)
 		case listErr != nil:
 			fmt.Fprintf(l.App.ErrOut, "retrying: %s\n", cli.Message(listErr))
 		}
@@ -75,25 +120,18 @@ func (l *lister) repeat(ctx context.Context, round func() (listErr, printErr err
 	}
 }
 
-// startWatch returns the changes from now on, or none if the server refuses the watch.
-func (l *lister) startWatch(ctx context.Context, o metav1.ListOptions) watch.Interface {
+// startWatch returns the changes from now on.
+func (l *lister) startWatch(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 	o.SendInitialEvents = new(false)
 	o.ResourceVersionMatch = metav1.ResourceVersionMatchNotOlderThan
 	api := l.Dumps.CoredumpV1alpha1()
 	if !l.onlyDumps {
-		w, err := api.PodCrashes(l.namespace).Watch(ctx, o)
-		if err == nil {
-			return w
+		if w, err := api.PodCrashes(l.namespace).Watch(ctx, o); !cluster.LacksResource(err) {
+			return w, err
 		}
-		l.onlyDumps = cluster.LacksResource(err)
+		l.onlyDumps = true
 	}
-	if l.onlyDumps {
-		w, err := api.CoreDumps(l.namespace).Watch(ctx, o)
-		if err == nil {
-			return w
-		}
-	}
-	return watch.NewEmptyWatch()
+	return api.CoreDumps(l.namespace).Watch(ctx, o)
 }
 
 // changed returns the crash of an event, unless it was deleted.

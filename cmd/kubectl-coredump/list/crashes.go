@@ -1,0 +1,71 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package list
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/pkg/util/words"
+)
+
+// listCrashes executes the command list without --group and --watch.
+func (l *lister) listCrashes(ctx context.Context) error {
+	records, cut, err := l.list(ctx)
+	if err != nil {
+		return err
+	}
+	if len(records) == 0 && l.onlyDumps {
+		defer l.noteOmitted(ctx)
+	}
+	if len(records) == 0 && !l.output.Objects() {
+		objects := "core dumps or recent crashes"
+		if l.onlyDumps {
+			objects = "core dumps"
+		}
+		l.printNone(objects)
+		return nil
+	}
+	if cut {
+		defer l.noteMore(len(records))
+	}
+	return l.print(records)
+}
+
+// list returns the crashes that match the arguments. cut is true if these are only the newest ones,
+// of which there is at least one.
+func (l *lister) list(ctx context.Context) (records []cluster.Record, cut bool, err error) {
+	o := l.target.Options()
+	switch {
+	case l.onlyDumps:
+		records, err = l.ListDumps(ctx, l.namespace, o)
+	case l.inTerminal() && !l.all && l.sortBy == "time":
+		records, cut, err = l.NewestCrashes(ctx, l.namespace, o, l.firstWithoutDump)
+	default:
+		records, err = l.ListCrashes(ctx, l.namespace, o, l.firstWithoutDump)
+	}
+	records = slices.DeleteFunc(records, l.tooOld)
+	if cut && len(records) == 0 { // only the whole list shows that there are none
+		l.all = true
+		return l.list(ctx)
+	}
+	return records, cut, err
+}
+
+// isTable reports whether the output is for people, not for programs.
+func (l *lister) isTable() bool { return l.output.Format == "" || l.output.Format == "wide" }
+
+// inTerminal reports whether the output is a table in a terminal.
+func (l *lister) inTerminal() bool { return l.isTable() && l.App.TerminalWidth(l.App.Out) > 0 }
+
+// noteMore says that the list has ended after a number of records.
+func (l *lister) noteMore(records int) {
+	fmt.Fprintf(l.App.ErrOut, "This list covers only the newest %s. To see older crashes and dumps, add --all.\n"+
+		"For an overview with the total numbers, add --group.\n", words.Count(records, "record"))
+}
+
+// tooOld reports whether the crash was before --since.
+func (l *lister) tooOld(r cluster.Record) bool { return r.LastTime().Before(l.first) }
