@@ -19,6 +19,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -86,7 +87,7 @@ func Connect(a *cli.App) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.Dumps, err = newDumpsClient(config, client); err != nil {
+	if s.Dumps, err = newDumpsClient(config, client, a.ErrOut); err != nil {
 		return nil, err
 	}
 	config = rest.CopyConfig(config)
@@ -97,13 +98,13 @@ func Connect(a *cli.App) (*Session, error) {
 
 // newDumpsClient returns a client that supports responses in CBOR. That of the generated package
 // only does so if the user enables it with an environment variable.
-func newDumpsClient(config *rest.Config, client *http.Client) (versioned.Interface, error) {
+func newDumpsClient(config *rest.Config, client *http.Client, warnings io.Writer) (versioned.Interface, error) {
 	config = rest.CopyConfig(config)
 	config.GroupVersion = &v1alpha1.SchemeGroupVersion
 	config.APIPath = "/apis"
 	codecs := serializer.NewCodecFactory(scheme.Scheme, serializer.WithSerializer(cbor.NewSerializerInfo))
 	config.NegotiatedSerializer = codecs.WithoutConversion()
-	c, err := rest.RESTClientForConfigAndClient(config, client)
+	c, err := rest.RESTClientForConfigAndClient(config, explainRetries(client, codecs.UniversalDeserializer(), warnings))
 	if err != nil {
 		return nil, err
 	}
