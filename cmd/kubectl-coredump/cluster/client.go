@@ -47,6 +47,7 @@ type Session struct {
 	config    *rest.Config
 	login     *login
 	clock     *serverClock
+	gaps      *Gaps  // nil if lists must be complete
 	command   string // such as debug
 	Namespace string
 	Dumps     versioned.Interface

@@ -55,10 +55,14 @@ func pages[L any, P interface {
 	runtime.Object
 }](s *Session, namespace, resource string) pager[P] {
 	return func(ctx context.Context, o metav1.ListOptions) (P, error) {
-		page := P(new(L))
-		return page, s.Dumps.CoredumpV1alpha1().RESTClient().Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).
+		r := s.Dumps.CoredumpV1alpha1().RESTClient().Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).
 			VersionedParams(&o, scheme.ParameterCodec).Param("stacks", strconv.FormatBool(!s.WithoutStacks)).
-			SetHeader("Accept", runtime.ContentTypeCBOR+","+runtime.ContentTypeJSON).Do(ctx).Into(page)
+			SetHeader("Accept", runtime.ContentTypeCBOR+","+runtime.ContentTypeJSON)
+		if namespace == "" && s.gaps != nil && resource != "coredumps" {
+			r.Param(v1alpha1.ParamPartial, "true").WarningHandlerWithContext(s.gaps)
+		}
+		page := P(new(L))
+		return page, r.Do(ctx).Into(page)
 	}
 }
 

@@ -71,6 +71,8 @@ type Cluster struct {
 	Denied      map[string]bool // such as "get coredumps/dump"
 	Released    bool            // the server is from release 21d51f4: crashes and dumps lack their workload and group
 	ReviewsFail bool            // access reviews return errors
+	// TooLarge is a namespace for which lists of all namespaces fail, unless they are partial.
+	TooLarge string
 	// EmptyPages lets each list with a limit begin with an empty page.
 	EmptyPages bool
 	// ClockError is the time by which the clock of the plugin is ahead of that of the server.

@@ -162,6 +162,13 @@ func (c *Cluster) list(w http.ResponseWriter, r *http.Request) {
 	default:
 		err = apierrors.NewNotFound(v1alpha1.Resource(resource), "")
 	}
+	if err == nil && c.TooLarge != "" && r.PathValue("namespace") == "" && r.PathValue("resource") != "coredumps" {
+		if r.FormValue(v1alpha1.ParamPartial) == "true" {
+			w.Header().Set("Warning", `299 - "`+v1alpha1.SkippedWarning+c.TooLarge+`: too many records"`)
+		} else {
+			err = apierrors.NewRequestEntityTooLargeError("too many records")
+		}
+	}
 	if err != nil {
 		Refuse(w, err)
 		return

@@ -54,6 +54,7 @@ func (l *lister) listGroups(ctx context.Context) error {
 			return cmp.Or(groupOrder[l.sortBy](a, b), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 		})
 		resolver.Groups(ctx, l.Session, groups)
-		return nil, l.printGroups(groups)
+		fatal = l.printGroups(groups)
+		return l.reportGaps(), fatal
 	})
 }

@@ -43,6 +43,8 @@ type lister struct {
 	firstWithoutDump time.Time
 	onlyDumps        bool // not crashes without a dump
 	table            *tableWriter
+	gaps             *cluster.Gaps
+	noted            map[string]bool // see noteOnce
 }
 
 // Command returns the command list.
@@ -57,7 +59,9 @@ func Command(a *cli.App) *cobra.Command {
 			"The newest is last. Crashes of a workload with the same stack and no core share a line, and AGE ends with their number, as in 5s (x21). " +
 			"--watch prints a crash again when its core is uploaded.\n\n" +
 			fmt.Sprintf("In a terminal, a table that is sorted by time shows only the newest %d records, and says if there may be more. ", cluster.Newest) +
-			"--all, pipes and other formats print all.\n\n" +
+			"--all, pipes and other formats print all. " +
+			"With --all-namespaces, the server can skip a namespace that is too large or too slow. " +
+			"A warning names it, and other formats than tables exit with 1.\n\n" +
 			cluster.NamesHelp + "\n\n" +
 			"With --output, except wide, list prints only dumps that can be downloaded. " + facts.Help + "\n\n" +
 			"With --group, list prints one line for all crashes of a workload that probably have the same cause. " +
@@ -109,7 +113,8 @@ func (o *options) validate(cmd *cobra.Command, _ []string) error {
 
 // run prints the crashes or crash groups that the arguments select.
 func (o *options) run(ctx context.Context, s *cluster.Session, args []string) (err error) {
-	l := &lister{Session: s, options: *o}
+	s, gaps := s.WithGaps()
+	l := &lister{Session: s, options: *o, gaps: gaps, noted: map[string]bool{}}
 	if l.first, err = cli.ParseSince(l.since, s.App.Now()); err != nil {
 		return err
 	}
@@ -141,5 +146,8 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) (e
 	case l.watch:
 		return l.watchCrashes(ctx)
 	}
-	return l.listCrashes(ctx)
+	if err := l.listCrashes(ctx); err != nil {
+		return err
+	}
+	return l.reportGaps()
 }

@@ -14,7 +14,8 @@ import (
 // noteOmitted explains an empty list of dumps on standard error, if crashes match the arguments.
 // It ignores errors, because the list is complete, and old roles cannot read crashes.
 func (l *lister) noteOmitted(ctx context.Context) {
-	c, _ := l.AnyCrash(ctx, l.namespace, l.target)
+	s, _ := l.WithGaps() // they are not those of the list
+	c, _ := s.AnyCrash(ctx, l.namespace, l.target)
 	if c == nil || c.Status.Core.State == v1alpha1.CoreStored || c.LastTime().Before(l.first) {
 		return
 	}

@@ -60,8 +60,11 @@ func (l *lister) printGroups(groups []v1alpha1.CrashGroup) error {
 	return printRows(l, names, &v1alpha1.CrashGroupList{Items: groups}, table.CrashGroupColumns)
 }
 
-// printNone says that there is nothing to list.
+// printNone says that there is nothing to list, if that is known.
 func (l *lister) printNone(objects string) {
+	if len(l.gaps.Skipped) > 0 {
+		return
+	}
 	where := "in any namespace"
 	if l.namespace != "" {
 		where = "in namespace " + l.namespace

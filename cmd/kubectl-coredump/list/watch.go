@@ -63,7 +63,8 @@ func (w *watcher) printList(ctx context.Context) (listErr, fatal error) {
 		w.firstWithoutDump = duration.Later(w.firstWithoutDump, w.cutoff.oldest.Add(-cluster.RecordSpan))
 		defer w.noteMore(len(records))
 	}
-	return nil, w.printNew(records...)
+	fatal = w.printNew(records...)
+	return w.reportGaps(), fatal
 }
 
 // printEvents prints crashes until a watch ends.

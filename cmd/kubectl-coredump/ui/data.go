@@ -39,14 +39,14 @@ type data struct {
 var _ pages.Cluster = (*data)(nil)
 
 // Groups implements pages.Cluster.
-func (d *data) Groups(ctx context.Context) ([]v1alpha1.CrashGroup, error) {
-	s := *d.Session
+func (d *data) Groups(ctx context.Context) (pages.Groups, error) {
+	s, gaps := d.WithGaps()
 	s.WithoutStacks = true
 	groups, err := s.FindGroups(ctx, d.scope, d.target)
 	if err == nil {
 		d.symbols.Groups(ctx, d.Session, groups)
 	}
-	return groups, err
+	return pages.Groups{Items: groups, Warnings: gaps.Warnings()}, err
 }
 
 // Snapshots implements pages.Cluster. Like the command list, it omits old snapshots without a dump.

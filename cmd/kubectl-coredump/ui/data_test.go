@@ -45,7 +45,7 @@ func TestPageData(t *testing.T) {
 	g.Status.EndedWith = "v2" // only the cluster knows that this is too early
 	for _, scope := range []string{"", "shop"} {
 		groups, err := dataOf(c, scope).Groups(t.Context())
-		if err != nil || len(groups) != 1 || groups[0].Status.EndedWith != "" {
+		if err != nil || len(groups.Items) != 1 || groups.Items[0].Status.EndedWith != "" {
 			t.Errorf("Groups in scope %q = %v, %v; want one group without EndedWith", scope, groups, err)
 		}
 	}
@@ -156,10 +156,10 @@ func TestPagesHaveSymbols(t *testing.T) {
 		t.Fatal(err)
 	}
 	crashes, err := d.Crashes(t.Context(), group)
-	if err != nil || len(groups) != 1 || len(crashes) != 1 {
-		t.Fatalf("got %d groups and %d crashes, want one each: %v", len(groups), len(crashes), err)
+	if err != nil || len(groups.Items) != 1 || len(crashes) != 1 {
+		t.Fatalf("got %d groups and %d crashes, want one each: %v", len(groups.Items), len(crashes), err)
 	}
-	for _, text := range []string{groups[0].Status.Text, group.Status.Text, crash.Status.Summary.Text, crashes[0].Status.Summary.Text} {
+	for _, text := range []string{groups.Items[0].Status.Text, group.Status.Text, crash.Status.Summary.Text, crashes[0].Status.Summary.Text} {
 		if !strings.Contains(text, "parse (http.c:2)") {
 			t.Errorf("got %q, want the function parse", text)
 		}

@@ -71,7 +71,11 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	if err := s.RequirePermissions(ctx, namespace, cluster.ListPermission); err != nil {
 		return err
 	}
-	t, err := s.Resolve(ctx, namespace, o.filter, args...)
+	partial, gaps := s.WithGaps()
+	t, err := partial.Resolve(ctx, namespace, o.filter, args...)
+	for _, skipped := range cli.SortedKeys(gaps.Skipped) {
+		fmt.Fprintln(s.App.ErrOut, "warning: "+gaps.Skipped[skipped])
+	}
 	if err != nil {
 		return err
 	}

@@ -306,7 +306,7 @@ func newCluster(bugs ...bug) *cluster {
 	return c
 }
 
-func (c *cluster) Groups(context.Context) ([]v1alpha1.CrashGroup, error) { return c.groups, nil }
+func (c *cluster) Groups(context.Context) (Groups, error) { return Groups{Items: c.groups}, nil }
 
 func (c *cluster) Snapshots(context.Context) ([]v1alpha1.PodCrash, error) { return nil, nil }
 

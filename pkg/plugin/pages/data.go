@@ -15,7 +15,7 @@ import (
 type Cluster interface {
 	// Groups returns all crash groups in the scope of the user interface, with their claims about
 	// versions.
-	Groups(ctx context.Context) ([]v1alpha1.CrashGroup, error)
+	Groups(ctx context.Context) (Groups, error)
 	// Snapshots returns the snapshots in the same scope, the newest first. They can lack stacks.
 	Snapshots(ctx context.Context) ([]v1alpha1.PodCrash, error)
 	// Group returns a crash group.
@@ -30,6 +30,13 @@ type Cluster interface {
 	// Context returns the log and the pod from the crash context of a dump. It requires the role
 	// coredump-downloader.
 	Context(ctx context.Context, namespace, name string) ([]contextarchive.File, error)
+}
+
+// Groups is the result of Cluster.Groups.
+type Groups struct {
+	Items []v1alpha1.CrashGroup
+	// Warnings say what Items lacks, for example a namespace that is too large.
+	Warnings []string
 }
 
 // Rollback says how to return to the version before a bug.

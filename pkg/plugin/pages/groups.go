@@ -53,6 +53,9 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 	if filter != "" {
 		summary += fmt.Sprintf(" of %s", words.Number(len(groups)))
 	}
+	if len(v.warnings) > 0 {
+		summary = "at least " + summary
+	}
 	snapshots = snapshots.matching(filter)
 	var crashTable node
 	if found > 0 || len(snapshots.Items) == 0 {
@@ -98,9 +101,12 @@ func containsWords(filter string, texts ...string) bool {
 }
 
 func (v View) sections(sections [states][]row, found int, filter string) node {
-	if found == 0 && filter != "" {
+	switch {
+	case found == 0 && len(v.warnings) > 0:
+		return class("p", "empty", text("This list is incomplete."))
+	case found == 0 && filter != "":
 		return class("p", "empty", text("No crash matches the filter. "), v.link("", "Show all"))
-	} else if found == 0 {
+	case found == 0:
 		return class("p", "empty", text("Nothing has crashed."))
 	}
 	bodies := make([]node, states)

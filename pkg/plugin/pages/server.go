@@ -32,7 +32,7 @@ type Server struct {
 	used        atomic.Bool
 	// listed contains all groups when they were last listed. In a large cluster, that takes
 	// seconds.
-	listed atomic.Pointer[[]v1alpha1.CrashGroup]
+	listed atomic.Pointer[Groups]
 }
 
 // NewServer returns a server. Its listener must have the address host, for example 127.0.0.1:8001.
@@ -111,6 +111,7 @@ func (s *Server) groups(ctx context.Context, v View, r *http.Request) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
+	v.warnings = groups.Warnings
 	// The search lists the whole bucket, so it would slow down the list of the groups.
 	snapshots := make(chan Snapshots, 1)
 	go func() {
@@ -118,12 +119,12 @@ func (s *Server) groups(ctx context.Context, v View, r *http.Request) ([]byte, e
 		snapshots <- Snapshots{items, err}
 	}()
 	assessed := make(chan []assessedGroup, 1)
-	go func() { assessed <- v.assess(groups) }()
-	found := awaitSnapshots(snapshots, groups, v.Now)
+	go func() { assessed <- v.assess(groups.Items) }()
+	found := awaitSnapshots(snapshots, groups.Items, v.Now)
 	return v.firstPage(<-assessed, found, r.FormValue("filter")), nil
 }
 
-func (s *Server) list(ctx context.Context) ([]v1alpha1.CrashGroup, error) {
+func (s *Server) list(ctx context.Context) (Groups, error) {
 	groups, err := s.cluster.Groups(ctx)
 	if err == nil {
 		s.listed.Store(&groups)
@@ -146,7 +147,9 @@ func (s *Server) group(ctx context.Context, v View, r *http.Request) ([]byte, er
 			return nil, err
 		}
 	}
-	groups := slices.DeleteFunc(slices.Clone(*s.listed.Load()), func(other v1alpha1.CrashGroup) bool {
+	listed := s.listed.Load()
+	v.warnings = listed.Warnings
+	groups := slices.DeleteFunc(slices.Clone(listed.Items), func(other v1alpha1.CrashGroup) bool {
 		return other.Namespace == g.Namespace && other.Name == g.Name
 	})
 	return v.Group(g, crashes, append(groups, *g), s.cluster.Rollback(ctx, g)), nil

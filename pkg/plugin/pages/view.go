@@ -30,6 +30,8 @@ type View struct {
 	Flags string
 	// Now is the current time.
 	Now time.Time
+
+	warnings []string // see Groups
 }
 
 // ContentSecurityPolicy returns a policy that allows the style sheet and the script of the pages,
@@ -51,6 +53,7 @@ func (v View) Message(title, message string) []byte {
 func (v View) page(title string, content ...node) []byte {
 	constant := func(s string) node { return func(b *strings.Builder) { b.WriteString(s) } }
 	scope := join(", ", v.Scope, v.Now.UTC().Format("2 Jan 2006 15:04 UTC"))
+	warnings := each(v.warnings, func(w string) node { return class("p", "warning", text("Warning: "+w)) })
 	var b strings.Builder
 	all(
 		constant("<!doctype html>\n"),
@@ -63,7 +66,7 @@ func (v View) page(title string, content ...node) []byte {
 				el("style", nil, constant(style))),
 			el("body", nil,
 				el("header", nil, v.link("", "Crashes"), el("span", nil, text(scope))),
-				el("main", nil, content...),
+				el("main", nil, warnings, all(content...)),
 				el("script", nil, constant(script)))),
 	)(&b)
 	return []byte(b.String())
