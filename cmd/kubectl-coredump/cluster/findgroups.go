@@ -75,6 +75,9 @@ func (s *Session) FindGroups(ctx context.Context, namespace string, t Target) ([
 // set, they have the beginning, the versions and the claims of the whole group. Otherwise each bug
 // would look new in a new pod.
 func (s *Session) partialGroups(ctx context.Context, namespace string, t Target) ([]v1alpha1.CrashGroup, error) {
+	if s.gaps != nil {
+		s.gaps.Counted = true
+	}
 	parts, err := s.countGroups(ctx, namespace, t.Options(), false)
 	if err != nil || len(parts) == 0 || t.WithoutHistory {
 		return parts, err

@@ -13,10 +13,15 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
+// OnlyStored explains Gaps.Counted.
+const OnlyStored = "the numbers count only the stored records; list --group without a pod or a selector has the totals"
+
 // Gaps collects what the lists of a session lack. It is not safe for concurrent use.
 type Gaps struct {
 	// Skipped maps each namespace that the server has skipped to a warning that names it.
 	Skipped map[string]string
+	// Counted is true if a part of a group was counted from its records, which gc can have removed.
+	Counted bool
 }
 
 // WithGaps returns a copy of the session in which the server can skip a namespace in a list of all
@@ -42,6 +47,9 @@ func (g *Gaps) HandleWarningHeaderWithContext(ctx context.Context, code int, age
 func (g *Gaps) Warnings() (lines []string) {
 	for _, namespace := range cli.SortedKeys(g.Skipped) {
 		lines = append(lines, g.Skipped[namespace])
+	}
+	if g.Counted {
+		lines = append(lines, OnlyStored)
 	}
 	return lines
 }

@@ -76,7 +76,7 @@ type crashFacts struct {
 	Executable string `json:"executable,omitempty"`
 	Error      string `json:"error,omitempty"`
 	CrashedIn  string `json:"crashedIn,omitempty"`
-	// Count and LastTime include the repeats.
+	// Count and LastTime include the repeats, as far as their records are stored.
 	Count    int64       `json:"count"`
 	LastTime metav1.Time `json:"lastTime"`
 	// Notes explain echoes, stops, and the cores of snapshots. Those of info also name failed

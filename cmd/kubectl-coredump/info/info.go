@@ -85,7 +85,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	case missing && t.OnlyDumps:
 		return fmt.Errorf("%w\nWith --facts or without --output, info also shows crashes that have no core dump", err)
 	case missing:
-		return fmt.Errorf("%w%s", err, cli.Enclose("\n", unrecorded(ctx, s, t, nil), ""))
+		return fmt.Errorf("%w%s%s", err, cli.Enclose("\n", unrecorded(ctx, s, t, nil), ""), cli.Enclose("\n", removed(s, t), ""))
 	case err != nil:
 		return err
 	}
@@ -104,4 +104,14 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return o.output.Print(s.App.Out, f)
 	}
 	return s.App.Print(func(w io.Writer) { describe(w, s.App, r, words, notes) })
+}
+
+// removed says why the records of a target can be gone. It returns "" for a workload, because gc
+// keeps the newest records of each group.
+func removed(s *cluster.Session, t cluster.Target) string {
+	if t.Workload != "" {
+		return ""
+	}
+	return "Records are removed after 30 days, and those of frequent crashes can be removed after some hours.\n" +
+		"Their groups still count them: kubectl coredump list --group " + s.App.Scope(s.Namespace)
 }

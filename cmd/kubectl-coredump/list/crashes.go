@@ -63,8 +63,7 @@ func (l *lister) inTerminal() bool { return l.isTable() && l.App.TerminalWidth(l
 
 // noteMore says that the list has ended after a number of records.
 func (l *lister) noteMore(records int) {
-	fmt.Fprintf(l.App.ErrOut, "This list covers only the newest %s. To see older crashes and dumps, add --all.\n"+
-		"For an overview with the total numbers, add --group.\n", words.Count(records, "record"))
+	fmt.Fprintf(l.App.ErrOut, "This list covers only the newest %s. To see older crashes and dumps, add --all.\n", words.Count(records, "record"))
 }
 
 // tooOld reports whether the crash was before --since.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -16,6 +17,9 @@ func (l *lister) reportGaps() error {
 	defer clear(l.gaps.Skipped)
 	for _, namespace := range cli.SortedKeys(l.gaps.Skipped) {
 		l.noteOnce(namespace, "warning: "+l.gaps.Skipped[namespace])
+	}
+	if l.gaps.Counted {
+		l.noteOnce(cluster.OnlyStored, "note: "+cluster.OnlyStored)
 	}
 	if n := len(l.gaps.Skipped); n > 0 && !l.isTable() {
 		return fmt.Errorf("the list is incomplete: the server has skipped %s", words.Count(n, "namespace"))

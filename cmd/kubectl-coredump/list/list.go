@@ -57,6 +57,7 @@ func Command(a *cli.App) *cobra.Command {
 		Long: "list prints all core dumps, and the crashes of the last 7 days that have none. The column CORE " +
 			"contains the size of the core, \"pending\" before its upload, or the reason why there is no core. " +
 			"The newest is last. Crashes of a workload with the same stack and no core share a line, and AGE ends with their number, as in 5s (x21). " +
+			"That number counts only the stored records, of which gc can remove most; --group has the total. " +
 			"--watch prints a crash again when its core is uploaded.\n\n" +
 			fmt.Sprintf("In a terminal, a table that is sorted by time shows only the newest %d records, and says if there may be more. ", cluster.Newest) +
 			"--all, pipes and other formats print all. " +

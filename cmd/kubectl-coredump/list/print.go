@@ -21,7 +21,11 @@ import (
 
 // print prints crashes in the format of --output.
 func (l *lister) print(records []cluster.Record) error {
+	stored := len(records)
 	records = mergeRepeats(records)
+	if len(records) < stored && l.inTerminal() {
+		l.gaps.Counted = true
+	}
 	cluster.SortRecords(records, l.sortBy)
 	dumps := &v1alpha1.CoreDumpList{Items: []v1alpha1.CoreDump{}}
 	crashes := &v1alpha1.PodCrashList{}

@@ -59,7 +59,7 @@ func (v View) Group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups 
 			heading("Debug"), v.commands(g.Namespace, g.Status.NewestDump, "No dump can be downloaded."),
 			v.overTime(g, crashes, versions).node(),
 			heading("Newest crashes"), v.newest(crashes), threads), el("div", nil,
-			heading("What these crashes have in common"), findings(common(g, crashes, groups), crashes), v.comparison(g),
+			heading("What these crashes have in common"), findings(common(g, crashes, groups), crashes), sample(g, crashes), v.comparison(g),
 			heading("Versions"), v.versionTable(versions),
 			heading("Nodes"), nodeTable(g.Status.Nodes))))
 }
@@ -90,14 +90,10 @@ func typicalCrash(crashes []v1alpha1.PodCrash) (typical *v1alpha1.PodCrash) {
 // extent says how many crashes there are, of how many pods and nodes, and when the last one was.
 func (v View) extent(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash) string {
 	s := &g.Status
-	known := int64(0)
-	for _, c := range crashes {
-		known += c.Count()
-	}
 	where := "on " + words.Count(len(s.Nodes), "node")
 	if pods := len(podsOf(crashes)); pods > 0 {
 		least := ""
-		if known < s.Count {
+		if countOf(crashes) < s.Count {
 			least = "at least "
 		}
 		where = "of " + least + words.Count(pods, "pod") + " " + where
@@ -107,6 +103,24 @@ func (v View) extent(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash) string
 		return fmt.Sprintf("1 crash %s, %s ago.", where, last)
 	}
 	return fmt.Sprintf("%s %s, the last %s ago.", words.Count(s.Count, "crash"), where, last)
+}
+
+// countOf returns the number of crashes, including their repeats.
+func countOf(crashes []v1alpha1.PodCrash) (n int64) {
+	for i := range crashes {
+		n += crashes[i].Count()
+	}
+	return n
+}
+
+// sample says if the findings describe only some crashes of a group.
+func sample(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash) node {
+	known := countOf(crashes)
+	if known >= g.Status.Count {
+		return nil
+	}
+	return class("p", "dim", textf("Pods and times are from the newest stored records, with %s of %s.",
+		words.Number(known), words.Count(g.Status.Count, "crash")))
 }
 
 func findings(found []finding, crashes []v1alpha1.PodCrash) node {

@@ -27,7 +27,8 @@ func (v View) problem(err error) (status int, page []byte) {
 		message = "The cluster does not have the coredump API. Check the context of your kubeconfig."
 	case apierrors.IsNotFound(err):
 		title = "This crash does not exist"
-		message = "It was deleted, or the address is wrong."
+		message = "It was deleted, or the address is wrong. " +
+			"The records of frequent crashes can be removed after some hours, but their groups still count them."
 	}
 	var api apierrors.APIStatus
 	if errors.As(err, &api) {
