@@ -45,7 +45,7 @@ func (s *Session) groupsForName(ctx context.Context, namespace, kind, name strin
 	if kind != "" {
 		return small.WorkloadGroups(ctx, namespace, kind+"/"+name)
 	}
-	if !crashgroup.IsName(name) {
+	if !crashgroup.CanBeName(name) {
 		groups, err := small.servedGroups(ctx, namespace, metav1.ListOptions{FieldSelector: term("spec.workload.name", name)})
 		if !LacksResource(err) { // release 5eb836a2 lacks the field
 			return groups, err

@@ -36,11 +36,13 @@ func TestInfoGroup(t *testing.T) {
 	}, "info", "group/checkout-1")
 	c.Expect(0, []string{`"kind": "CrashGroup"`, `"count": 576`}, "info", "crashgroup.coredump.example.io/checkout-1", "-o", "json")
 	c.Expect(4, []string{`crashgroups.coredump.example.io "cart-1" not found`}, "info", "group/cart-1")
-	c.Expect(0, []string{"checkout-1\n", "576"}, "info", "checkout-1")
 	c.Expect(0, []string{"576", "warning: info shows the whole group"}, "info", "group/checkout-1", "-c", "app")
 	c.Expect(2, []string{"invalid name"}, "info", "group/../x")
 	g.Status.NewestDump = "x; reboot"
 	c.Expect(0, []string{"No dump can be downloaded."}, "info", "group/checkout-1")
+	for _, g.Name = range []string{"checkout-0123456789", "other-crashes"} {
+		c.Expect(0, []string{g.Name + "\n", "576"}, "info", g.Name)
+	}
 }
 
 // The server knows only versions that crashed. Here, version v2 began to run ten minutes ago, and

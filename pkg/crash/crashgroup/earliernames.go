@@ -17,6 +17,9 @@ var hashed = regexp.MustCompile(`(^|-)[0-9a-f]{10}$`)
 // IsName reports whether a text ends like the results of Name.
 func IsName(text string) bool { return hashed.MatchString(text) }
 
+// CanBeName is like IsName, and also true for the group of all crashes that have none of their own.
+func CanBeName(text string) bool { return IsName(text) || text == mergedName }
+
 // HasName reports whether this release or an earlier one can give a name to the group of a crash.
 // Release 21d51f4 has another rule, and counts each run with a generated name as its own workload.
 func HasName(c *v1alpha1.PodCrash, group string) bool {
