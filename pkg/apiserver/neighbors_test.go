@@ -59,6 +59,9 @@ func TestListsForOneWorkloadDoNotReadItsNeighbors(t *testing.T) {
 	if selected := f.groupOf("admin", "shop", "statefulset/web"); selected.Status.Count != 3 || named.Status.Count != 3 {
 		t.Errorf("the group has %d crashes in a list and %d by name, want 3", selected.Status.Count, named.Status.Count)
 	}
+	if got, want := f.groups("admin", shopGroups+"?fieldSelector=spec.workload.name%3Dweb"), []string{"shop statefulset/web 3 0"}; !slices.Equal(got, want) {
+		t.Errorf("groups of the workloads with the name web: got %q, want %q", got, want)
+	}
 	f.fails("admin", shopGroups+"/web-0123456789", 404)
 	for _, c := range f.store.Calls()[before:] {
 		if strings.Contains(c.Key, storage.HashPod("db-0")) {

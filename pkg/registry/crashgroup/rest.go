@@ -56,6 +56,9 @@ func NewREST(store generic.Store[v1alpha1.CrashGroup], reader *Reader) *REST {
 			q.FixedFields = true // a new crash modifies its group, but not these fields
 			if q.Scope.Namespace != "" {
 				q.Scope.Workload = q.Field("spec.workload")
+				if name := q.Field("spec.workload.name"); name != "" {
+					q.Scope.Workload = crashgroup.AnyKind(name)
+				}
 			}
 			return q
 		},
