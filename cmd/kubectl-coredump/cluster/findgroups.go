@@ -65,7 +65,10 @@ func (s *Session) FindGroups(ctx context.Context, namespace string, t Target) ([
 		return groups, nil
 	}
 	if t.Labels == "" { // the server explains invalid values
-		_, err = s.ListGroups(ctx, namespace, metav1.ListOptions{FieldSelector: t.Fields})
+		_, err = s.servedGroups(ctx, namespace, metav1.ListOptions{FieldSelector: t.Fields})
+		if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+			return nil, nil
+		}
 		return nil, err
 	}
 	return s.partialGroups(ctx, namespace, t) // only crashes have the labels of a version

@@ -15,20 +15,9 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 )
 
-// ListGroups returns the crash groups that match o. An empty namespace selects all namespaces. It
-// counts the crashes itself if the server or the role of the user is from a release without crash
-// groups, or if only crashes have the labels or fields of the selector.
-func (s *Session) ListGroups(ctx context.Context, namespace string, o metav1.ListOptions) ([]v1alpha1.CrashGroup, error) {
-	groups, err := s.servedGroups(ctx, namespace, o)
-	unknownLabels := err == nil && len(groups) == 0 && o.LabelSelector != ""
-	if LacksResource(err) || unknownLabels {
-		return s.countGroups(ctx, namespace, o, o.LabelSelector+o.FieldSelector == "")
-	}
-	return groups, err
-}
-
-// WorkloadGroups is ListGroups for a workload, or for all if it is empty. The server does not read
-// the records of other workloads.
+// WorkloadGroups returns the crash groups of a workload. An empty namespace or workload selects
+// all. It counts the crashes itself if the server or the role of the user is from a release without
+// crash groups.
 func (s *Session) WorkloadGroups(ctx context.Context, namespace, workload string) ([]v1alpha1.CrashGroup, error) {
 	groups, err := s.servedGroups(ctx, namespace, metav1.ListOptions{FieldSelector: term("spec.workload", workload)})
 	if LacksResource(err) {

@@ -17,7 +17,6 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/cmd/kubectl-coredump/rollout"
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
 // findWorkload returns the name of the workload that the argument, or else the selector, stands
@@ -74,11 +73,7 @@ func read(ctx context.Context, s *cluster.Session, workload string) (*check, err
 	for _, r := range records {
 		c.crashes = append(c.crashes, *r.PodCrash)
 	}
-	groups, err := s.ListGroups(ctx, s.Namespace, metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.workload", w.Name).String()})
-	if cluster.LacksResource(err) { // without crashgroups, the plugin counts crashes, which lack that field
-		groups, err = s.ListGroups(ctx, s.Namespace, metav1.ListOptions{})
-	}
-	c.groups = slices.DeleteFunc(groups, func(g v1alpha1.CrashGroup) bool { return g.Spec.Workload != w.Name })
+	c.groups, err = s.WorkloadGroups(ctx, s.Namespace, w.Name)
 	return c, err
 }
 
