@@ -48,7 +48,7 @@ func (l *lister) list(ctx context.Context) (records []cluster.Record, cut bool, 
 		records, err = l.ListCrashes(ctx, l.namespace, o, l.firstWithoutDump)
 	}
 	records = slices.DeleteFunc(records, l.tooOld)
-	if cut && len(records) == 0 { // only the whole list shows that there are none
+	if cut && len(records) == 0 { // the rest of the list can contain matches
 		l.all = true
 		return l.list(ctx)
 	}
