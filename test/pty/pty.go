@@ -5,6 +5,7 @@
 package pty
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"testing"
@@ -16,14 +17,30 @@ import (
 // it on. Closing user has the effect of closing the window.
 func Open(t testing.TB, columns uint16) (user, program *os.File) {
 	t.Helper()
-	user, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	user, program, err := New(columns)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = user.Close() })
+	t.Cleanup(func() { _ = errors.Join(program.Close(), user.Close()) })
+	return user, program
+}
+
+// New is Open outside of a test. The caller closes both ends.
+func New(columns uint16) (user, program *os.File, err error) {
+	user, err = os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	if program, err = otherEnd(user, columns); err != nil {
+		return nil, nil, errors.Join(fmt.Errorf("prepare the terminal: %w", err), user.Close())
+	}
+	return user, program, nil
+}
+
+func otherEnd(user *os.File, columns uint16) (*os.File, error) {
 	control, err := user.SyscallConn() // with user.Fd, Close would wait for Read
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	number := 0
 	set := func(fd uintptr) {
@@ -35,12 +52,7 @@ func Open(t testing.TB, columns uint16) (user, program *os.File) {
 		}
 	}
 	if e := control.Control(set); e != nil || err != nil {
-		t.Fatalf("prepare the terminal: %v, %v", e, err)
+		return nil, errors.Join(e, err)
 	}
-	program, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = program.Close() })
-	return user, program
+	return os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
 }
