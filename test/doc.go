@@ -15,6 +15,7 @@
 // These packages help tests:
 //
 //	cluster      starts the control plane, the S3 server, a node, and the programs
+//	scale        models the bucket of a cluster with many crash loops
 //	crash        crashes a process with a given core_pattern
 //	kerneltest   does so in tests, and changes other settings of the kernel
 //	required     skips tests if their programs are not installed, except in CI

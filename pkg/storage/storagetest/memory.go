@@ -154,7 +154,7 @@ func (m *Memory) List(ctx context.Context, prefix, after string) iter.Seq2[stora
 				return
 			}
 			var page []storage.Object
-			page, more = m.page(prefix, after)
+			page, more = m.Page(prefix, after, memoryPage)
 			for _, o := range page {
 				if !yield(o, nil) {
 					return
@@ -165,7 +165,8 @@ func (m *Memory) List(ctx context.Context, prefix, after string) iter.Seq2[stora
 	}
 }
 
-func (m *Memory) page(prefix, after string) (page []storage.Object, more bool) {
+// Page returns the first objects of List, and whether more follow.
+func (m *Memory) Page(prefix, after string, most int) (page []storage.Object, more bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	i, found := slices.BinarySearch(m.keys, max(prefix, after))
@@ -173,7 +174,7 @@ func (m *Memory) page(prefix, after string) (page []storage.Object, more bool) {
 		i++
 	}
 	for ; i < len(m.keys) && strings.HasPrefix(m.keys[i], prefix); i++ {
-		if len(page) == memoryPage {
+		if len(page) == most {
 			return page, true
 		}
 		page = append(page, m.objects[m.keys[i]].Object)
