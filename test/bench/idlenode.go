@@ -35,12 +35,7 @@ type idleNode struct {
 }
 
 func (n *idleNode) start(ctx context.Context, socket string) (err error) {
-	dir := cgroupRoot
-	limitFile := "memory.max"
-	if _, err := os.Stat(cgroupRoot + "/memory"); err == nil {
-		dir += "/memory"
-		limitFile = "memory.limit_in_bytes"
-	}
+	dir, limitFile := memoryCgroups()
 	for _, name := range []string{"coredump-bench", "kubepods", "burstable"} { // where no kubelet removes them
 		dir = n.cgroup(dir, name)
 	}

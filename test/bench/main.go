@@ -27,6 +27,10 @@
 // rss_nodehandler_two_crashes_mib. So does exits_. list_100k, groups_1m and demo_cold_cpu_minutes
 // run only on request. A benchmark fails if its median breaks a limit, or if one run breaks a limit
 // of memory.
+//
+// The benchmarks cluster_ also run only on request, and need root for their cgroups. They use the
+// model of package scale; see docs/performance.md. With BENCH_HOLD=1, the selected one measures
+// nothing, prints a kubeconfig, and keeps running.
 package main
 
 import (

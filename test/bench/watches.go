@@ -14,6 +14,8 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/test/scale"
 )
 
 const (
@@ -23,8 +25,6 @@ const (
 	// costTime is the time for which requests are counted, before it is shortened. The server lists
 	// all records once in that time.
 	costTime = 45 * time.Minute
-	// The prices of Amazon S3 in dollars: for a list or a write, and for a read.
-	listPrice, readPrice = 0.005 / 1000, 0.0004 / 1000
 )
 
 // watches measures the watches of all resources in all namespaces on one replica, with 10,000 dumps
@@ -77,7 +77,7 @@ func (w *watchBench) measure(ctx context.Context) (values, error) {
 	delay, peak, err := w.run(ctx, 1, 10, 3500*time.Millisecond) // in each tenth of the time between two polls
 	return values{
 		"watch_lists_per_hour": lists, "watch_reads_per_hour": reads,
-		"watch_dollars_per_month": (lists*listPrice + reads*readPrice) * 30 * 24,
+		"watch_dollars_per_month": (lists*scale.ListPrice + reads*scale.ReadPrice) * 30 * 24,
 		"watch_delay_s":           delay.Seconds(), "watch_rss_apiserver_mib": peak,
 	}, err
 }

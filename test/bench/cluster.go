@@ -1,0 +1,146 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.io/coredump/test/scale"
+)
+
+// clusterPart is a benchmark with the model of a cluster; see package scale.
+type clusterPart struct {
+	name string
+	size *scale.Cluster
+	// unthinned selects the bucket that release 5eb836a2 leaves.
+	unthinned   bool
+	chartValues []string
+	measure     func(*model, context.Context) error
+}
+
+// recoveryRuns is the number of runs in which gc must thin out the bucket of release 5eb836a2.
+const recoveryRuns = 48
+
+func clusterBenchmarks() []benchmark {
+	thinning := []string{scale.Thinning}
+	l := scale.Sized(1000, 1000, 200)
+	var supported []result
+	for _, c := range clusterCommands {
+		supported = append(supported,
+			result{name: c.name + "_first_s", Unit: "s", most: c.first}, result{name: c.name + "_repeated_s", Unit: "s", most: c.repeated})
+	}
+	supported = append(supported,
+		result{name: "_rss_apiserver_mib", Unit: "MiB", most: 400}, result{name: "_rss_gc_mib", Unit: "MiB", most: 300},
+		result{name: "_gc_s", Unit: "s", most: 600}, result{name: "_dollars_per_month", Unit: "$", most: 45})
+	gc := result{name: "_rss_gc_mib", Unit: "MiB", most: 512}
+	overloaded := []result{{name: "_rss_apiserver_mib", Unit: "MiB", most: 512}, {name: "_small_namespace_s", Unit: "s"}, gc}
+	recovered := []result{{name: "_runs", Unit: "runs", most: recoveryRuns}, gc}
+	return []benchmark{
+		clusterPart{name: "cluster_m", size: scale.Sized(150, 60, 10), chartValues: thinning, measure: (*model).supported}.with(supported),
+		clusterPart{name: "cluster_l", size: l, chartValues: thinning, measure: (*model).supported}.with(supported),
+		clusterPart{name: "cluster_10l", size: scale.Sized(10_000, 10_000, 2000), chartValues: thinning, measure: (*model).overloaded}.with(overloaded),
+		clusterPart{name: "cluster_unthinned", size: l, unthinned: true, measure: (*model).overloaded}.with(overloaded),
+		clusterPart{name: "cluster_recovery", size: l, unthinned: true, chartValues: thinning, measure: (*model).recovery}.with(recovered),
+	}
+}
+
+// with returns the benchmark. The names of the results lack that of the part.
+func (p clusterPart) with(results []result) benchmark {
+	results = slices.Clone(results)
+	for i := range results {
+		results[i].name = p.name + results[i].name
+	}
+	return benchmark{results: results, onRequest: "cluster", measure: p.run}
+}
+
+// supported measures a cluster in which all requests must succeed.
+func (m *model) supported(ctx context.Context) error {
+	big := m.size.Namespaces[0]
+	for _, c := range clusterCommands {
+		if err := m.restart(ctx); err != nil {
+			return err
+		}
+		for _, suffix := range []string{"_first_s", "_repeated_s"} {
+			m.s3.Take()
+			took, err := c.run(m, ctx, big)
+			m.check(c.name[1:], err)
+			requests, _ := m.s3.Take()
+			progress("         %+v", requests)
+			m.report(c.name+suffix, took.Seconds())
+		}
+	}
+	m.underLoad(ctx, false, func() {
+		for _, c := range clusterCommands {
+			_, err := c.run(m, ctx, big)
+			m.check(c.name[1:]+" under load", err)
+		}
+	})
+	nodes := m.bucket.MonthOfNodes(ctx)
+	took, requests := m.runGC(ctx)
+	m.report("_gc_s", took.Seconds())
+	m.report("_dollars_per_month", nodes+requests.MonthOfGC())
+	return m.countAgain(ctx, scale.Big)
+}
+
+// overloaded measures a cluster in which only the requests for a small namespace must succeed.
+func (m *model) overloaded(ctx context.Context) error {
+	if err := m.restart(ctx); err != nil {
+		return err
+	}
+	small := m.size.Namespaces[1]
+	m.underLoad(ctx, true, func() { m.besideLargeRequests(ctx, small) })
+	m.s3.SetDelay(0) // the time of gc has no limit here
+	m.runGC(ctx)
+	return m.countAgain(ctx, small.Name)
+}
+
+// recovery runs gc until no namespace has many records. The runs follow each other at once, and the
+// store has no delay.
+func (m *model) recovery(ctx context.Context) error {
+	// gc keeps the records of three hours. One more hour allows for the time of the runs.
+	const perPod = int(4 * time.Hour / scale.BackOff)
+	large := func(n scale.Namespace) bool { return m.bucket.Records(n.Name) > perPod*n.Workloads*n.Replicas }
+	m.s3.SetDelay(0)
+	runs := 0
+	for ; runs <= recoveryRuns && slices.ContainsFunc(m.size.Namespaces, large) && ctx.Err() == nil; runs++ {
+		m.runGC(ctx)
+	}
+	m.report("_runs", float64(runs))
+	return m.countAgain(ctx, "")
+}
+
+// runGC stops the API server, runs gc, and checks that it has removed the old dumps.
+func (m *model) runGC(ctx context.Context) (time.Duration, scale.Requests) {
+	m.killServer()
+	m.s3.Take()
+	start := time.Now()
+	out, err := m.system.GC(ctx)
+	took := time.Since(start)
+	requests, _ := m.s3.Take()
+	progress("%7.2fs gc %+v; %d records are left, %d of them in %s", took.Seconds(), requests, m.bucket.Records(""),
+		m.bucket.Records(scale.Big), scale.Big)
+	if err != nil {
+		m.check("gc", fmt.Errorf("%w: %s", err, tail(out)))
+	}
+	m.check("dumps after gc", m.bucket.CheckDumps(ctx))
+	m.report("_rss_gc_mib", float64(m.gc.peak.Load()))
+	return took, requests
+}
+
+// countAgain checks the groups after gc.
+func (m *model) countAgain(ctx context.Context, namespace string) error {
+	if err := m.restart(ctx); err != nil {
+		return err
+	}
+	_, err := m.groups(ctx, scale.Namespace{Name: namespace})
+	m.check("groups after gc", err)
+	return nil
+}
+
+// tail returns the end of the output of a program.
+func tail(out string) string { return strings.TrimSpace(out[max(0, len(out)-700):]) }
