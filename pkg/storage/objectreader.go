@@ -4,6 +4,7 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -142,20 +143,27 @@ func (r *ObjectReader) Close() error {
 // ReadObject returns the content of an object, but at most its first maxSize bytes. With a
 // non-empty etag it returns ErrChanged if the object has another one. If the connection breaks, it
 // reads the object again.
-func ReadObject(ctx context.Context, b Bucket, key, etag string, maxSize int64) (data []byte, err error) {
+func ReadObject(ctx context.Context, b Bucket, key, etag string, maxSize int64) ([]byte, error) {
+	return ReadListed(ctx, b, Object{Key: key, ETag: etag}, maxSize)
+}
+
+// ReadListed is ReadObject for an object of a list. It allocates the memory for its size at once.
+func ReadListed(ctx context.Context, b Bucket, obj Object, maxSize int64) (_ []byte, err error) {
+	data := bytes.NewBuffer(make([]byte, 0, max(0, min(obj.Size, maxSize))+bytes.MinRead))
 	for range 3 {
 		var r io.ReadCloser
-		if r, err = b.Open(ctx, key, etag, 0, -1); err != nil {
+		if r, err = b.Open(ctx, obj.Key, obj.ETag, 0, -1); err != nil {
 			return nil, err // the driver has repeated the request
 		}
-		data, err = io.ReadAll(io.LimitReader(r, maxSize))
+		data.Reset()
+		_, err = data.ReadFrom(io.LimitReader(r, maxSize))
 		_ = r.Close()
 		if err == nil {
-			return data, nil
+			return data.Bytes(), nil
 		}
 		if !errors.Is(err, ErrUnavailable) {
 			break
 		}
 	}
-	return nil, withKey("read", key, err)
+	return nil, withKey("read", obj.Key, err)
 }

@@ -25,7 +25,7 @@ type Group struct {
 	v1alpha1.CrashGroup
 	// Crashes contains the IDs of the crashes, sorted. They prevent that a crash is counted twice.
 	// The IDs of crashes that are no longer stored can be missing.
-	Crashes []string `json:"crashes"`
+	Crashes IDs `json:"crashes"`
 	// Hours contains the hours of each day in status.days with a crash: bit 0 is the first hour in
 	// UTC.
 	Hours map[string]uint32 `json:"hours,omitempty"`

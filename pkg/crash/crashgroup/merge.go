@@ -62,7 +62,11 @@ func (c *counter) add(g *Group) {
 	}
 	extend(&s.FirstTime, &s.LastTime, o.FirstTime, o.LastTime)
 	s.Count += o.Count
-	c.Crashes = append(c.Crashes, g.Crashes...)
+	if c.Crashes == nil && len(g.Crashes) > 0 {
+		c.Crashes = slices.Clip(g.Crashes) // shared until the next call
+	} else {
+		c.Crashes = append(c.Crashes, g.Crashes...)
+	}
 	for _, d := range o.Days {
 		c.days[d.Date] += d.Count
 	}

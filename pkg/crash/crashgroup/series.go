@@ -15,7 +15,7 @@ type Series struct {
 
 // SeriesOf returns the series of the group that counts a crash, or the zero value.
 func (s *Set) SeriesOf(id string) Series {
-	c := s.crashes[id]
+	c := s.crashes.find(id)
 	if c == nil {
 		return Series{}
 	}

@@ -13,16 +13,16 @@ import (
 // Set counts the crashes of a namespace. The zero value is empty. It is not safe for concurrent
 // use.
 type Set struct {
-	groups  map[string]*counter // by name
-	crashes map[string]*counter // by ID
+	groups  map[string]int // indexes of crashes.counters, by name
+	crashes index
 }
 
 // Contains reports whether the crash is counted.
-func (s *Set) Contains(id string) bool { return s.crashes[id] != nil }
+func (s *Set) Contains(id string) bool { return s.crashes.find(id) != nil }
 
 // WorkloadOf returns the workload of the group that counts a crash, or "" if there is none.
 func (s *Set) WorkloadOf(id string) string {
-	if c := s.crashes[id]; c != nil {
+	if c := s.crashes.find(id); c != nil {
 		return c.Spec.Workload
 	}
 	return ""
@@ -48,23 +48,24 @@ func (s *Set) Add(id string, c *v1alpha1.PodCrash) {
 // group must not change later. Its dumps do not count, because they may have been deleted.
 func (s *Set) AddGroup(g *Group) {
 	if s.groups == nil {
-		s.groups = map[string]*counter{}
-		s.crashes = map[string]*counter{}
+		s.groups = map[string]int{}
 	}
-	c := s.groups[g.Name]
-	if c == nil {
-		c = newCounter()
-		s.groups[g.Name] = c
+	i, exists := s.groups[g.Name]
+	if !exists {
+		i = len(s.groups)
+		s.groups[g.Name] = i
+		s.crashes.counters = append(s.crashes.counters, newCounter())
 	}
-	c.add(g)
-	for _, id := range g.Crashes {
-		s.crashes[id] = c
-	}
+	s.crashes.counters[i].add(g)
+	s.crashes.add(i, len(g.Crashes))
 }
+
+// Grow makes space for the IDs of n more crashes.
+func (s *Set) Grow(n int) { s.crashes.grow(n) }
 
 // AddDump counts the dump of a crash that is in the set. Call it after Add.
 func (s *Set) AddDump(id, name string) {
-	c := s.crashes[id]
+	c := s.crashes.find(id)
 	if c == nil {
 		return
 	}
@@ -78,7 +79,7 @@ func (s *Set) AddDump(id, name string) {
 func (s *Set) Groups() []*Group {
 	groups := make([]*Group, 0, len(s.groups))
 	for _, name := range slices.Sorted(maps.Keys(s.groups)) {
-		groups = append(groups, s.groups[name].group())
+		groups = append(groups, s.crashes.counters[s.groups[name]].group())
 	}
 	return groups
 }

@@ -68,7 +68,7 @@ func Read(ctx context.Context, b storage.Bucket, namespace, uid string, last sto
 	if last.Key == "" {
 		return h, nil
 	}
-	data, err := storage.ReadObject(ctx, b, last.Key, last.ETag, maxSize+1)
+	data, err := storage.ReadListed(ctx, b, last, maxSize+1)
 	if err != nil {
 		return nil, changed(err)
 	}
@@ -80,6 +80,7 @@ func Read(ctx context.Context, b storage.Bucket, namespace, uid string, last sto
 	h.saved = last.LastModified
 	h.ClusterUID = o.ClusterUID
 	h.irregular = o.Irregular
+	h.groups.Grow(o.crashes())
 	for _, g := range o.Groups {
 		h.groups.AddGroup(g)
 	}

@@ -40,10 +40,18 @@ type object struct {
 	// Groups are sorted by name.
 	Groups []*crashgroup.Group `json:"groups"`
 	// Others is History.others, sorted.
-	Others []string `json:"others,omitempty"`
+	Others crashgroup.IDs `json:"others,omitempty"`
 	// Series has a line for each series of Others: its name, and the indexes of its IDs, separated
 	// by spaces. It is text, because released programs reject long lists; see maxEntries.
 	Series string `json:"series,omitempty"`
+}
+
+// crashes returns the number of IDs in the groups.
+func (o *object) crashes() (n int) {
+	for _, g := range o.Groups {
+		n += len(g.Crashes)
+	}
+	return n
 }
 
 // encode merges the groups with the fewest crashes if they would exceed maxGroupsSize. Pods choose
@@ -54,10 +62,7 @@ func (o *object) encode() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		size := int64(len(data)-len(o.Series)) - idSize*int64(len(o.Others))
-		for _, g := range o.Groups {
-			size -= idSize * int64(len(g.Crashes))
-		}
+		size := int64(len(data)-len(o.Series)) - idSize*int64(o.crashes()+len(o.Others))
 		if size <= maxGroupsSize && len(data) <= maxSize && shapeOf(data).check() == nil {
 			return data, nil
 		}

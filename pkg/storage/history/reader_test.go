@@ -59,7 +59,7 @@ func TestGroupsCountEachCrashOfNamespaceOnce(t *testing.T) {
 	if all := groups(t, b, "shop", "uid"); len(all) != 1 || all[0].Status.Count != 6 {
 		t.Errorf("a snapshot counts as a crash: %+v", all)
 	}
-	h := &History{key: Key{Namespace: "shop", NamespaceUID: "uid"}, others: map[string]bool{}}
+	h := &History{key: Key{Namespace: "shop", NamespaceUID: "uid"}, others: map[string]string{}}
 	if h.add(storage.ListedCrash{Key: storage.Key{ID: k.ID}, NamespaceUID: "uid", Record: snapshot}); !h.Contains(k.ID) { // gc removes only what the history contains
 		t.Error("the history does not contain the snapshot")
 	}

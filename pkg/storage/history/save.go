@@ -145,10 +145,7 @@ func (l Limits) apply(groups []*crashgroup.Group) []*crashgroup.Group {
 // forgetOldest enforces MaxCrashes. The removed IDs only prevent that a repeated upload is counted
 // again, which is least likely for old crashes.
 func (l Limits) forgetOldest(o *object) {
-	all := len(o.Others)
-	for _, g := range o.Groups {
-		all += len(g.Crashes)
-	}
+	all := o.crashes() + len(o.Others)
 	if l.MaxCrashes == 0 || all <= l.MaxCrashes {
 		return
 	}
