@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 )
 
 const (
@@ -23,7 +24,7 @@ const (
 )
 
 // ListCrashes returns the same dumps as ListDumps, and the crashes without a dump since the given
-// time.
+// time or with repeats that can still wait on the node.
 func (s *Session) ListCrashes(ctx context.Context, namespace string, o metav1.ListOptions, since time.Time) ([]Record, error) {
 	crashes, _, err := s.crashesSince(ctx, namespace, o, since)
 	if err != nil && !LacksResource(err) {
@@ -62,7 +63,7 @@ func (s *Session) crashesSince(ctx context.Context, namespace string, o metav1.L
 		more = true
 		for i := range page.Items {
 			c := &page.Items[i]
-			if !c.LastTime().Before(since) || c.Status.Core.State == v1alpha1.CoreStored {
+			if !c.LastTime().Before(since) || crashgroup.RepeatsWait(c.Status.RepeatsDueTime, s.App.Now()) || c.Status.Core.State == v1alpha1.CoreStored {
 				crashes = append(crashes, RecordOfCrash(c))
 			}
 			more = !c.Spec.Process.Time.Add(RecordSpan).Before(since)

@@ -66,5 +66,7 @@ func (l *lister) noteMore(records int) {
 	fmt.Fprintf(l.App.ErrOut, "This list covers only the newest %s. To see older crashes and dumps, add --all.\n", words.Count(records, "record"))
 }
 
-// tooOld reports whether the crash was before --since.
-func (l *lister) tooOld(r cluster.Record) bool { return r.LastTime().Before(l.first) }
+// tooOld reports whether the crash and all its repeats were before --since.
+func (l *lister) tooOld(r cluster.Record) bool {
+	return r.LastTime().Before(l.first) && !l.repeatsWait(r.Status.RepeatsDueTime)
+}

@@ -46,7 +46,8 @@ func (l *lister) listGroups(ctx context.Context) error {
 			name := g.Namespace + "/" + g.Name
 			a := crashgroup.Assess(&g, l.App.Now())
 			state := fmt.Sprint(g.Status.Count, a.Activity(), a.Label)
-			skip := printed[name] == state || g.Status.LastTime.Time.Before(l.first)
+			tooOld := g.Status.LastTime.Time.Before(l.first) && !l.repeatsWait(g.Status.RepeatsDueTime)
+			skip := printed[name] == state || tooOld
 			printed[name] = state
 			return skip
 		})

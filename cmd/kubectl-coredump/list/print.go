@@ -113,9 +113,10 @@ func printRows[T runtime.Object](l *lister, names []string, list runtime.Object,
 	if l.output.Format != "wide" {
 		switch list := list.(type) {
 		case *v1alpha1.CrashGroupList:
+			l.markGroups(rows, list.Items)
 			table.FitGroups(rows, l.groupsWidth(list))
 		case *v1alpha1.PodCrashList:
-			addCounts(rows, list.Items)
+			l.addCounts(rows, list.Items)
 		}
 	}
 	return l.table.print(rows)

@@ -13,6 +13,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 )
 
 // mergeRepeats merges crashes of a workload that have the same stack trace and no core: the newest
@@ -27,6 +28,9 @@ func mergeRepeats(records []cluster.Record) (merged []cluster.Record) {
 			if last := newest[key]; last != nil {
 				last.Status.Repeats = &v1alpha1.CrashRepeats{
 					Count: last.Count() - 1 + r.Count(), LastTime: metav1.NewTime(last.LastTime()),
+				}
+				if due := r.Status.RepeatsDueTime; last.Status.RepeatsDueTime == nil || last.Status.RepeatsDueTime.Before(due) {
+					last.Status.RepeatsDueTime = due
 				}
 				continue
 			}
@@ -49,11 +53,30 @@ func stackOf(c *v1alpha1.PodCrash) string {
 
 // addCounts adds the number of crashes to the age in each row with repeats, as kubectl events does.
 // The age is the last column without --output=wide, so the others keep their positions.
-func addCounts(t *metav1.Table, crashes []v1alpha1.PodCrash) {
+func (l *lister) addCounts(t *metav1.Table, crashes []v1alpha1.PodCrash) {
 	age := slices.IndexFunc(t.ColumnDefinitions, func(c metav1.TableColumnDefinition) bool { return c.Name == "Age" })
 	for i, row := range t.Rows {
-		if n := crashes[i].Count(); n > 1 {
-			row.Cells[age] = fmt.Sprintf("%s (x%d)", row.Cells[age], n)
+		if count := fmt.Sprint(crashes[i].Count()) + l.mark(crashes[i].Status.RepeatsDueTime); count != "1" {
+			row.Cells[age] = fmt.Sprintf("%s (x%s)", row.Cells[age], count)
 		}
 	}
 }
+
+// markGroups marks the counts of the groups with repeats that can still wait on a node.
+func (l *lister) markGroups(t *metav1.Table, groups []v1alpha1.CrashGroup) {
+	count := slices.IndexFunc(t.ColumnDefinitions, func(c metav1.TableColumnDefinition) bool { return c.Name == "Count" })
+	for i, row := range t.Rows {
+		row.Cells[count] = fmt.Sprint(row.Cells[count], l.mark(groups[i].Status.RepeatsDueTime))
+	}
+}
+
+// mark returns the suffix of a count with a status.repeatsDueTime, and explains it once.
+func (l *lister) mark(due *metav1.Time) string {
+	if !l.repeatsWait(due) {
+		return ""
+	}
+	l.noteOnce("+", "note: + marks an old crash loop. Further repeats can wait on its node for up to 30 minutes.")
+	return "+"
+}
+
+func (l *lister) repeatsWait(due *metav1.Time) bool { return crashgroup.RepeatsWait(due, l.App.Now()) }
