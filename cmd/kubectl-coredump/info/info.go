@@ -95,7 +95,8 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	words := lastWords(ctx, s, r.Dump)
 	notes := exitNotes(ctx, s, r.PodCrash)
-	if t.Pod != "" && (r.Spec.Process.Snapshot || !r.RepeatsDue().After(s.App.Now())) { // a later end can still become a repeat
+	repeatsSoon := !r.Spec.Process.Snapshot && r.Status.RepeatsDueTime == nil && r.RepeatsDue().After(s.App.Now())
+	if t.Pod != "" && !repeatsSoon {
 		fmt.Fprint(s.App.ErrOut, cli.Enclose("warning: a container has ended after this record\n", unrecorded(ctx, s, t, r.PodCrash), "\n\n"))
 	}
 	if o.output.Facts {

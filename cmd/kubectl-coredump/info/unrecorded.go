@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -16,6 +17,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -46,7 +48,9 @@ func unrecorded(ctx context.Context, s *cluster.Session, t cluster.Target, newes
 	lines = append(lines, fmt.Sprintf("The status of pod %s shows that container %s ended %s ago: %s.",
 		e.pod.Name, e.container, duration.Words(s.App.Now().Sub(e.FinishedAt.Time)), e.describe()))
 	lines = append(lines, probe...)
-	if reasons := e.possibleReasons(); len(reasons) > 0 {
+	if newest != nil && e.canRepeat(newest, s.App.Now()) {
+		lines = append(lines, "If this end repeats the crash, it can wait on the node for up to 30 minutes before it is counted.")
+	} else if reasons := e.possibleReasons(); len(reasons) > 0 {
 		lines = append(lines, "This end has no record. Possible reasons:")
 		for _, reason := range reasons {
 			lines = append(lines, "  - "+reason)
@@ -54,6 +58,14 @@ func unrecorded(ctx context.Context, s *cluster.Session, t cluster.Target, newes
 	}
 	lines = append(lines, fmt.Sprintf("To see its output, run kubectl logs %s -c %s %s", e.pod.Name, e.container, s.App.Scope(s.Namespace))+e.previous())
 	return cli.Lines(strings.Join(lines, "\n"))
+}
+
+// canRepeat reports whether the end can be a repeat that an old crash loop delays. A crash that
+// keeps its core does not say whether it is part of one.
+func (e *end) canRepeat(c *v1alpha1.PodCrash, now time.Time) bool {
+	recentCore := c.RepeatDelay() == 0 && now.Sub(c.LastTime()) < 30*time.Minute
+	waits := recentCore || crashgroup.RepeatsWait(c.Status.RepeatsDueTime, now)
+	return waits && e.container == c.Spec.ContainerName && e.ExitCode == cluster.ExitCode(&c.Spec.Process)
 }
 
 func (e *end) dumpsCore() bool { return cluster.ExitSignal(e.ExitCode).Fatal() }
