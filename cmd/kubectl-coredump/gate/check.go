@@ -5,6 +5,7 @@ package gate
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -62,9 +63,8 @@ func (c *check) result() *Result {
 		delete(records, g.Name)
 	}
 	r.Ungrouped, r.Ignored = c.unrecorded(r.Since.Time)
-	for _, crashes := range records { // gc has merged their group, or it does not exist yet
-		r.Ungrouped += len(c.recent(crashes, started))
-	}
+	// gc has merged the group of the remaining ones, or it does not exist yet.
+	r.Ungrouped += c.recentPods(slices.Concat(slices.Collect(maps.Values(records))...), started)
 	slices.SortStableFunc(r.Crashes, func(a, b Crash) int {
 		return cmp.Or(cmp.Compare(severity[b.Kind], severity[a.Kind]), cmp.Compare(b.Pods, a.Pods), cmp.Compare(b.rated, a.rated))
 	})

@@ -23,16 +23,12 @@ func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, st
 		Error: g.Status.Reason, exit: crash.GroupExitKind(g) != "",
 		named: crash.NamesBug(g.Status.Frames), FirstTime: g.Status.FirstTime, ObservedTime: c.observed(g), firstSeen: crashgroup.FirstSeen(g, c.now),
 	}
-	pods := map[string]bool{}
-	for _, pc := range c.recent(records, started) {
-		pods[pc.Spec.PodName] = true // gc keeps a record for each name
-	}
 	for _, v := range g.Status.Versions {
 		if c.isEarlier(v) {
 			found.FirstVersion = cmp.Or(found.FirstVersion, crashgroup.VersionName(&v, g.Status.Versions...))
 		}
 	}
-	found.Pods = len(pods)
+	found.Pods = c.recentPods(records, started)
 	c.count(found, g, records, started)
 	known, doubt := c.workload.Knows(g, c.now)
 	switch {

@@ -107,7 +107,12 @@ func groupsOf(records []v1alpha1.PodCrash, since, now time.Time) []v1alpha1.Cras
 	for i := range records {
 		set.Add(records[i].Name, &records[i])
 	}
-	published := crashgroup.Publish(set.Groups())
+	return served(set.Groups(), since, now)
+}
+
+// served returns counted groups as the server does.
+func served(counted []*crashgroup.Group, since, now time.Time) []v1alpha1.CrashGroup {
+	published := crashgroup.Publish(counted)
 	crashgroup.UpdateClaims(published, nil, since, now)
 	groups := []v1alpha1.CrashGroup{}
 	for _, g := range published {

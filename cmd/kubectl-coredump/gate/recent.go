@@ -46,17 +46,18 @@ func (c *check) byGroup() map[string][]*v1alpha1.PodCrash {
 	return groups
 }
 
-// recent returns the crashes of the rollout that count. One before --since counts while its repeats
-// can wait on the node, or if its container still ends that way.
-func (c *check) recent(crashes []*v1alpha1.PodCrash, started time.Time) (recent []*v1alpha1.PodCrash) {
+// recentPods returns the number of pods with a crash of the rollout that counts. One before --since
+// counts while its repeats can wait on the node, or if its container still ends that way.
+func (c *check) recentPods(crashes []*v1alpha1.PodCrash, started time.Time) int {
+	pods := map[string]bool{} // gc keeps a record for each name, not for each UID
 	for _, pc := range crashes {
 		last := pc.LastTime()
 		continues := !last.Before(c.since) || c.repeatsWait(pc) || c.stillEnds(pc)
 		if continues && !last.Before(started) {
-			recent = append(recent, pc)
+			pods[pc.Spec.PodName] = true
 		}
 	}
-	return recent
+	return len(pods)
 }
 
 // repeatsWait reports whether repeats of a crash since --since can wait on the node. The status of

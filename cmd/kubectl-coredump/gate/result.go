@@ -43,7 +43,7 @@ type Result struct {
 	// Crashes contains an element for each crash group, new ones first.
 	Crashes []Crash `json:"crashes"`
 	// Ungrouped is the number of further crashes that cannot be compared: containers that a signal
-	// has ended without a record, and records without a group.
+	// has ended without a record, and pods with records that have no group.
 	Ungrouped int `json:"ungrouped,omitempty"`
 	// Ignored is the number of failed containers that do not count. They have only an exit code, or
 	// neither a record nor a signal that dumps core.
@@ -65,6 +65,7 @@ type Crash struct {
 	// known crash in that time.
 	Count int64 `json:"count"`
 	// CountIsMinimum is true if there can be more: repeats wait on a node, or their times are unknown.
+	// Pods is then a minimum too.
 	CountIsMinimum bool `json:"countIsMinimum,omitempty"`
 	// FirstTime is the time of the first crash in any version, and FirstVersion that version, if it
 	// is another one.
