@@ -8,6 +8,8 @@ import (
 	"path"
 	"time"
 
+	"k8s.io/klog/v2"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 )
@@ -120,16 +122,31 @@ func (c *Cluster) ReadOrigins(ctx context.Context, b storage.Bucket, inv *Invent
 			d.Origin = known[Origin{NamespaceUID: path.Base(d.Dir), ClusterUID: c.UID}]
 		}
 	}
-	return c.readCrashOrigins(ctx, dumps, inv.Crashes)
+	return c.readCrashOrigins(ctx, dumps, inv)
 }
 
-// readCrashOrigins sets the origins of the crash records of deleted namespaces.
-func (c *Cluster) readCrashOrigins(ctx context.Context, from *storage.Dumps, all []*Crashes) (err error) {
-	for _, crashes := range all {
-		if crashes.Namespace == storage.UnknownNamespace || c.Namespaces[crashes.Namespace].UID == crashes.Owner {
+// readCrashOrigins sets the origins of the crash records of deleted namespaces. It omits those that
+// take too long, which then do not count as deleted.
+func (c *Cluster) readCrashOrigins(ctx context.Context, from *storage.Dumps, inv *Inventory) error {
+	const sample = 500 // records, which fit into a page of a list
+	late := countdown(timeLeft(ctx) / 6)
+	for _, crashes := range inv.Crashes {
+		if crashes.Namespace == storage.UnknownNamespace || c.Namespaces[crashes.Namespace].UID == crashes.Owner || late() {
 			continue
 		}
-		if crashes.Origin, err = readCrashOrigin(ctx, from, crashes); err != nil {
+		slow, err := within(ctx, timeLeft(ctx)/30, func(ctx context.Context) (err error) {
+			listed := *crashes
+			if inv.Large {
+				err = listed.list(ctx, from.Bucket(), sample)
+			}
+			if err == nil {
+				crashes.Origin, err = readCrashOrigin(ctx, from, &listed)
+			}
+			return err
+		})
+		if slow {
+			klog.FromContext(ctx).Error(err, "[coredump] Failed to read the cluster of crash records; the next run tries again", "key", crashes.Dir())
+		} else if err != nil {
 			return err
 		}
 	}

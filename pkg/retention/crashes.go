@@ -25,11 +25,13 @@ type Crashes struct {
 	Origin *Origin
 	// Records are sorted by the time of the crash, the oldest first.
 	Records []CrashRecord
+	// unlisted is the ID of the first record after Records, if Crashes.list has omitted some.
+	unlisted string
 	// History contains the objects with the history of the namespace, the current one last.
 	History []storage.Object
 }
 
-// CrashRecord describes the one or two objects of a crash record. Millions of them can be in
+// CrashRecord describes the one or two objects of a crash record. A million of them can be in
 // memory, so it is small and contains no pointers.
 type CrashRecord struct {
 	id           crashID
@@ -111,7 +113,11 @@ func (inv *Inventory) crashes(namespace, owner string) *Crashes {
 
 // addCrash adds an object of a crash record. Keys must come in sorted order.
 func (inv *Inventory) addCrash(k storage.CrashKey, core bool, o storage.Object) {
-	c := inv.crashes(k.Namespace, k.Owner)
+	inv.listed++
+	inv.crashes(k.Namespace, k.Owner).add(k, core, o)
+}
+
+func (c *Crashes) add(k storage.CrashKey, core bool, o storage.Object) {
 	last := len(c.Records) - 1
 	if id := newCrashID(k); last < 0 || c.Records[last].id != id {
 		c.Records = append(c.Records, CrashRecord{id: id})

@@ -12,6 +12,8 @@ type CrashPlan struct {
 	Postponed []CrashAction
 	// Kept counts the records that remain.
 	Kept Count
+	// excess counts those of Kept that a rule has selected, but that Sweep leaves to later runs.
+	excess Count
 	// Histories contains the histories of deleted namespaces that will be removed. They have no
 	// crash records.
 	Histories []*Crashes
@@ -21,13 +23,18 @@ type CrashPlan struct {
 type CrashAction struct {
 	Rule Rule
 	Crashes
+	// omitted counts the records if Sweep has not kept them in memory.
+	omitted Count
 }
 
 func (a CrashAction) thins() bool { return a.Rule == RuleMaxRecordsPerGroup }
 
+func (a CrashAction) empty() bool { return len(a.Records)+a.omitted.N == 0 }
+
 // CountCrashes counts the records that the actions remove.
 func CountCrashes(actions []CrashAction) (n Count) {
 	for _, a := range actions {
+		n = n.plus(a.omitted)
 		for i := range a.Records {
 			n.add(int64(a.Records[i].bytes))
 		}
@@ -38,32 +45,35 @@ func CountCrashes(actions []CrashAction) (n Count) {
 // crashRules are the rules for crash records in the order in which they are applied.
 var crashRules = []Rule{RuleGoneNamespace, RuleMaxRecordsPerGroup, RuleInHistory, RuleMaxCrashAge}
 
-// crashes removes crash records, and the histories of deleted namespaces. A record stays while its
-// dump exists.
-func (p *planner) crashes(inv *Inventory) {
-	dumps := map[string]bool{} // by ID, which is that of the crash
+// dumpIDs returns the IDs of the dumps, which are those of their crashes.
+func (inv *Inventory) dumpIDs() map[string]bool {
+	ids := map[string]bool{}
 	for _, d := range inv.Dumps {
-		dumps[d.ID] = true
+		ids[d.ID] = true
 	}
-	for _, c := range inv.Crashes {
-		gone := p.gone(c.Namespace, c.Origin)
-		if n := len(c.History); gone && len(c.Records) == 0 && !p.recentlyStored(c.Namespace, c.History[n-1].LastModified) {
-			p.plan.Crashes.Histories = append(p.plan.Crashes.Histories, c)
+	return ids
+}
+
+// crashes removes crash records, or the history of a deleted namespace. A record stays while its
+// dump exists.
+func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) {
+	gone := p.gone(c.Namespace, c.Origin)
+	if n := len(c.History); gone && n > 0 && len(c.Records) == 0 && !p.recentlyStored(c.Namespace, c.History[n-1].LastModified) {
+		p.plan.Crashes.Histories = append(p.plan.Crashes.Histories, c)
+	}
+	removed := map[Rule][]CrashRecord{}
+	for i := range c.Records {
+		r := &c.Records[i]
+		if rule := p.crashRule(c.Namespace, r, gone); rule != "" && !dumpIDs[r.ID()] {
+			removed[rule] = append(removed[rule], *r)
+		} else {
+			p.plan.Crashes.Kept.add(int64(r.bytes))
 		}
-		removed := map[Rule][]CrashRecord{}
-		for i := range c.Records {
-			r := &c.Records[i]
-			if rule := p.crashRule(c.Namespace, r, gone); rule != "" && !dumps[r.ID()] {
-				removed[rule] = append(removed[rule], *r)
-			} else {
-				p.plan.Crashes.Kept.add(int64(r.bytes))
-			}
-		}
-		for _, rule := range crashRules {
-			if records := removed[rule]; len(records) > 0 {
-				a := CrashAction{rule, Crashes{CrashKey: c.CrashKey, Origin: c.Origin, Records: records}}
-				p.plan.Crashes.Actions = append(p.plan.Crashes.Actions, a)
-			}
+	}
+	for _, rule := range crashRules {
+		if records := removed[rule]; len(records) > 0 {
+			a := CrashAction{Rule: rule, Crashes: Crashes{CrashKey: c.CrashKey, Origin: c.Origin, Records: records}}
+			p.plan.Crashes.Actions = append(p.plan.Crashes.Actions, a)
 		}
 	}
 }
@@ -92,8 +102,8 @@ func (p *planner) crashRule(namespace string, r *CrashRecord, gone bool) Rule {
 // all records or their bytes. The records of RuleMaxRecordsPerGroup count as neither.
 func (p *CrashPlan) postpone(percent int, d *delays) {
 	removed := CountCrashes(slices.DeleteFunc(slices.Clone(p.Actions), CrashAction.thins))
-	all := Count{N: removed.N + p.Kept.N, Bytes: removed.Bytes + p.Kept.Bytes}
-	if all.N <= smallBucket || !removed.exceeds(percent, all) {
+	all := removed.plus(p.Kept)
+	if all.N <= smallBucket || !removed.plus(p.excess).exceeds(percent, all) {
 		return
 	}
 	for i := range p.Actions {
@@ -114,7 +124,7 @@ func (p *CrashPlan) postpone(percent int, d *delays) {
 			p.Postponed = append(p.Postponed, later)
 		}
 	}
-	p.Actions = slices.DeleteFunc(p.Actions, func(a CrashAction) bool { return len(a.Records) == 0 })
+	p.Actions = slices.DeleteFunc(p.Actions, CrashAction.empty)
 }
 
 // removeSome moves postponed removals back to p.Actions until they reach percent of all postponed
@@ -130,7 +140,6 @@ func (p *CrashPlan) removeSome(percent int) {
 		budget -= n
 		p.Actions = append(p.Actions, now)
 	}
-	empty := func(a CrashAction) bool { return len(a.Records) == 0 }
-	p.Actions = slices.DeleteFunc(p.Actions, empty)
-	p.Postponed = slices.DeleteFunc(p.Postponed, empty)
+	p.Actions = slices.DeleteFunc(p.Actions, CrashAction.empty)
+	p.Postponed = slices.DeleteFunc(p.Postponed, CrashAction.empty)
 }

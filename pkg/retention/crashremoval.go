@@ -26,7 +26,7 @@ func (e *executor) removeCrashes(ctx context.Context, a CrashAction) error {
 				"records", removed.N, "bytes", removed.Bytes, "rule", a.Rule, "reason", e.policy.Reason(a.Rule, Key{Namespace: a.Namespace}))
 		}
 	}()
-	if a.Rule == RuleInHistory || a.thins() {
+	if needsHistory := a.Rule == RuleInHistory || a.thins(); needsHistory && len(a.Records) > 0 {
 		if err := e.keepUncounted(ctx, &a); err != nil {
 			for i := range a.Records {
 				e.result.FailedCrashes.add(int64(a.Records[i].bytes))
@@ -61,6 +61,8 @@ func (e *executor) removeCrashes(ctx context.Context, a CrashAction) error {
 // keepUncounted removes the crashes from the action that the history does not contain. It may have
 // changed since the plan was made.
 func (e *executor) keepUncounted(ctx context.Context, a *CrashAction) error {
+	ctx, cancel := context.WithTimeout(ctx, timeLeft(ctx)/4)
+	defer cancel()
 	h, err := history.Load(ctx, e.bucket, a.Namespace, a.Owner)
 	if err == nil {
 		a.Records = slices.DeleteFunc(slices.Clone(a.Records), func(r CrashRecord) bool { return !h.Contains(r.ID()) })

@@ -45,6 +45,8 @@ type Dump struct {
 
 	// keep prevents the removal in this run; see Histories.Update.
 	keep bool
+	// removed is true if this run has tried to remove the dump.
+	removed bool
 	// echo is true if the dump is known to be an echo; see Plan.ReadEchoes.
 	echo    bool
 	objects objects

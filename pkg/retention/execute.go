@@ -39,7 +39,18 @@ type Result struct {
 // If a removal fails, Execute logs and counts it, and continues. Execute returns an error only if
 // it stops early, because ctx has ended or the store does not respond.
 func (p *Plan) Execute(ctx context.Context, b storage.Bucket) (Result, error) {
-	e := &executor{bucket: b, policy: p.Policy, result: Result{Removed: map[Rule]Count{}, Failed: map[Rule]Count{}}}
+	var r Result
+	err := r.Execute(ctx, b, p)
+	return r, err
+}
+
+// Execute is Plan.Execute for one of several plans of a run. It adds the result to r.
+func (r *Result) Execute(ctx context.Context, b storage.Bucket, p *Plan) error {
+	if r.Removed == nil {
+		r.Removed = map[Rule]Count{}
+		r.Failed = map[Rule]Count{}
+	}
+	e := &executor{bucket: b, policy: p.Policy, result: r}
 	var pending []Action
 	for _, a := range p.Actions {
 		var err error
@@ -55,29 +66,29 @@ func (p *Plan) Execute(ctx context.Context, b storage.Bucket) (Result, error) {
 			}
 		}
 		if err != nil {
-			return e.result, err
+			return err
 		}
 	}
 	if err := e.remove(ctx, pending); err != nil {
-		return e.result, err
+		return err
 	}
 	for _, a := range p.Crashes.Actions {
 		if err := e.removeCrashes(ctx, a); err != nil {
-			return e.result, err
+			return err
 		}
 	}
 	for _, c := range p.Crashes.Histories {
 		if err := e.removeHistory(ctx, c); err != nil {
-			return e.result, err
+			return err
 		}
 	}
-	return e.result, nil
+	return nil
 }
 
 type executor struct {
 	bucket storage.Bucket
 	policy Policy
-	result Result
+	result *Result
 }
 
 // remove removes the dumps of the actions.
@@ -88,6 +99,7 @@ func (e *executor) remove(ctx context.Context, actions []Action) error {
 	var keys []recordFirst
 	for _, a := range actions {
 		keys = append(keys, a.Dump.keys())
+		a.Dump.removed = true
 	}
 	failed, err := deleteInOrder(ctx, e.bucket, keys)
 	for i, a := range actions {

@@ -10,7 +10,6 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
 )
@@ -35,6 +34,10 @@ type Histories struct {
 	Limits history.Limits
 	// DryRun prevents all changes of the bucket.
 	DryRun bool
+	// Unreached is the number of namespaces for which Update or Sweep had no time.
+	Unreached int
+	// denied is true if the store does not allow gc to write any history.
+	denied bool
 }
 
 // Update updates the history of each existing namespace once or twice a day, and after a new
@@ -47,28 +50,53 @@ type Histories struct {
 // only those. It also marks the dumps that could not be added because of a temporary error. Plan
 // keeps them.
 //
+// Update takes at most a third of the time of ctx, and one namespace a twelfth. If inv is Large, it
+// only records since when crashes are counted.
+//
 // Update returns an error if the store denies access or does not respond. It logs other errors, and
 // returns the number of namespaces that they concern.
 func (h *Histories) Update(ctx context.Context, inv *Inventory) (failed int, err error) {
 	all, records := h.namespaces(inv)
+	limit := timeLeft(ctx) / 12
+	beginning, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	late := countdown(3 * limit)
 	if !h.DryRun {
 		// Without the permission to write, this fails before anything is read.
-		if err := history.Begin(ctx, h.Bucket, h.Cluster.UID, firstCrash(all), h.Limits); errors.Is(err, storage.ErrDenied) {
+		if err := history.Begin(beginning, h.Bucket, h.Cluster.UID, firstCrash(all), h.Limits); errors.Is(err, storage.ErrDenied) {
+			h.denied = true
 			return 0, err
 		} else if err != nil {
 			klog.FromContext(ctx).Error(err, "[coredump] Failed to save since when crashes are counted; the next run tries again")
 		}
 	}
-	writable := h.writable(ctx, all)
+	if inv.Large {
+		return 0, nil
+	}
+	writable := h.writable(beginning, all)
 	turns := newTurns(len(all), records)
 	var denied error
 	for i, ns := range all {
-		due := h.Limits.Now.Sub(ns.last().LastModified).Abs() >= ns.interval() && turns.left() || ns.hasLateRecord()
+		due := ns.due(h.Limits.Now) && turns.left() || ns.hasLateRecord()
 		thins := h.thins(ns)
 		if !due && !thins && len(ns.withoutRecord()) == 0 {
 			continue
 		}
-		n, err := h.update(ctx, ns, due)
+		if late() {
+			h.Unreached++
+			if writable {
+				ns.keepDumps(nil, h.Limits.Now)
+			}
+			continue
+		}
+		var n int
+		slow, err := within(ctx, limit, func(ctx context.Context) (err error) {
+			n, err = h.update(ctx, ns, due)
+			return err
+		})
+		if slow {
+			shuffle(all[i+1:])
+		}
 		if err == nil {
 			if !thins {
 				turns.succeeded(ns, n)
@@ -76,8 +104,7 @@ func (h *Histories) Update(ctx context.Context, inv *Inventory) (failed int, err
 			continue
 		}
 		turns.failed(n, all[i+1:])
-		if ctx.Err() != nil || errors.Is(err, storage.ErrCredentials) ||
-			errors.Is(err, storage.ErrUnavailable) && h.Bucket.Ping(ctx) != nil {
+		if h.endsRun(ctx, err) {
 			return failed, err
 		}
 		if errors.Is(err, storage.ErrDenied) { // perhaps only for one object
@@ -87,12 +114,16 @@ func (h *Histories) Update(ctx context.Context, inv *Inventory) (failed int, err
 		klog.FromContext(ctx).Error(err, "[coredump] Failed to update the history of crashes; the next run tries again", "namespace", ns.Namespace)
 		failed++
 		if writable && !errors.Is(err, storage.ErrRefused) && (errors.Is(err, storage.ErrChanged) || errors.Is(err, storage.ErrUnavailable)) {
-			for _, d := range ns.withoutRecord() {
-				d.keep = true
-			}
+			ns.keepDumps(nil, h.Limits.Now)
 		}
 	}
 	return failed, denied
+}
+
+// endsRun reports whether an error concerns all namespaces.
+func (h *Histories) endsRun(ctx context.Context, err error) bool {
+	down := errors.Is(err, storage.ErrUnavailable) && h.Bucket.Ping(ctx) != nil
+	return down || ctx.Err() != nil || errors.Is(err, storage.ErrCredentials)
 }
 
 // firstCrash returns the time of the oldest crash record, or the zero time. Nodes have recorded all
@@ -122,61 +153,4 @@ func (h *Histories) writable(ctx context.Context, all []*namespace) bool {
 		written = all[n-1].last().LastModified
 	}
 	return h.Limits.Now.Sub(written) < RemovalDelay
-}
-
-// update returns the number of crashes that it has added. It always saves the history if it is due.
-func (h *Histories) update(ctx context.Context, ns *namespace, due bool) (added int, err error) {
-	counted, err := history.Read(ctx, h.Bucket, ns.Namespace, ns.Owner, ns.last())
-	if err != nil {
-		return 0, err
-	}
-	if h.thins(ns) {
-		counted.ForgetUnknownSeries()
-		ns.markSurplus(counted, h.Policy.maxRecords(ns.Namespace))
-	}
-	for i := range ns.Records {
-		r := &ns.Records[i]
-		r.counted = counted.Contains(r.ID())
-	}
-	if h.DryRun {
-		return 0, nil
-	}
-	added, err = counted.Add(ctx, storage.NewCrashes(h.Bucket), ns.objects(h.freeIDs(ctx, ns)), h.known)
-	if err != nil || added == 0 && !due {
-		return added, err
-	}
-	limits := h.Limits
-	limits.Thinned = h.Policy.maxRecords(ns.Namespace) > 0
-	limits.Stored = ns.stored()
-	limits.Complete = ns.complete(counted, h.Limits.Now)
-	return added, counted.Save(ctx, h.Bucket, h.Cluster.UID, limits)
-}
-
-// thins reports whether RuleMaxRecordsPerGroup can select records of a namespace.
-func (h *Histories) thins(ns *namespace) bool {
-	most := h.Policy.maxRecords(ns.Namespace)
-	return most > 0 && len(ns.Records) > most && !h.Policy.AgesUnknown
-}
-
-// freeIDs returns the number of crash records that can be added to the history of a namespace. The
-// history must contain the IDs of all stored crashes that it counts. Readers count the other
-// records themselves, and later runs add them when older ones have been removed.
-func (h *Histories) freeIDs(ctx context.Context, ns *namespace) int {
-	free := h.Limits.MaxCrashes - len(ns.dumps)
-	if h.Limits.MaxCrashes == 0 || len(ns.Records) <= free {
-		return len(ns.Records)
-	}
-	klog.FromContext(ctx).Info("[coredump] The namespace has more crash records than fit into its history; the newest ones are added when older ones have been removed",
-		"namespace", ns.Namespace, "records", len(ns.Records))
-	for i := range ns.Records {
-		if ns.Records[i].counted {
-			free--
-		}
-	}
-	return free
-}
-
-// known reports whether it is known what became of the core, or no longer expected.
-func (h *Histories) known(l storage.ListedCrash) bool {
-	return l.Record.Status.Core.State != v1alpha1.CorePending || h.Limits.Now.Sub(l.Object.LastModified) > historyInterval
 }

@@ -18,6 +18,11 @@ type Inventory struct {
 	// Crashes contains the crash records and the histories.
 	Crashes []*Crashes
 	byOwner map[storage.CrashKey]*Crashes // without an ID
+	// Large is true if Crashes lacks the records, because they are too many or their list is too
+	// slow. Sweep handles them, and Policy.Plan does not.
+	Large bool
+	// listed is the number of objects with crash records that Scan has added.
+	listed int
 	// Uploads contains the unfinished uploads of dumps, modules and crash records.
 	Uploads []storage.Upload
 	// Unrelated counts all other objects, except those of gc and of nodes. gc does not remove them.
@@ -35,30 +40,25 @@ func (c *Count) add(bytes int64) {
 	c.Bytes += bytes
 }
 
-// Scan lists the dumps, modules and crash records of a bucket. It does not read them.
-func Scan(ctx context.Context, b storage.Bucket) (*Inventory, error) {
-	inv := &Inventory{byOwner: map[storage.CrashKey]*Crashes{}}
-	for obj, err := range b.List(ctx, "", "") {
-		if err != nil {
-			return nil, err
-		}
-		if k, ok := history.ParseKey(obj.Key); ok {
-			c := inv.crashes(k.Namespace, k.NamespaceUID)
-			c.History = append(c.History, obj)
-			continue
-		}
-		if strings.HasPrefix(obj.Key, StatePrefix) || strings.HasPrefix(obj.Key, storage.NodePrefix) {
-			continue
-		}
-		if k, object, ok := parseKey(obj.Key); ok {
-			inv.dump(k).add(object, obj)
-		} else if k, core, ok := storage.ParseCrashKey(obj.Key); ok {
-			inv.addCrash(k, core, obj)
-		} else {
-			inv.Unrelated.add(obj.Size)
-		}
+func (c Count) plus(other Count) Count { return Count{c.N + other.N, c.Bytes + other.Bytes} }
+
+// add adds an object. The keys of a directory must come in sorted order.
+func (inv *Inventory) add(obj storage.Object) {
+	if k, ok := history.ParseKey(obj.Key); ok {
+		c := inv.crashes(k.Namespace, k.NamespaceUID)
+		c.History = append(c.History, obj)
+		return
 	}
-	return inv, nil
+	if strings.HasPrefix(obj.Key, StatePrefix) || strings.HasPrefix(obj.Key, storage.NodePrefix) {
+		return
+	}
+	if k, object, ok := parseKey(obj.Key); ok {
+		inv.dump(k).add(object, obj)
+	} else if k, core, ok := storage.ParseCrashKey(obj.Key); ok {
+		inv.addCrash(k, core, obj)
+	} else {
+		inv.Unrelated.add(obj.Size)
+	}
 }
 
 // dump returns the dump with the key, and creates it if necessary. Keys must come in sorted order,

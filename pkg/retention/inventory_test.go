@@ -57,7 +57,7 @@ func (c crashLoops) List(context.Context, string, string) iter.Seq2[storage.Obje
 // The removal of a million dumps and a million crash records needs less than 400 MiB. The CronJob
 // in artifacts allows 512 MiB.
 func TestInventoryNeedsLittleMemory(t *testing.T) {
-	const n = 100_000
+	const n = maxListed / 2 // the most records with two objects that Scan keeps
 	policy := Policy{Limits: Limits{MaxAge: 1, MaxBytes: 1 << 30}, MaxTotalBytes: 1 << 40, MaxCrashAge: 1}
 	for name, c := range map[string]struct {
 		bucket storage.Bucket

@@ -47,7 +47,7 @@ func (h *Histories) namespaces(inv *Inventory) (all []*namespace, records int) {
 		}
 	}
 	for _, ns := range byName {
-		if len(ns.Records)+len(ns.dumps)+len(ns.History) > 0 {
+		if hasDir := inv.byOwner[ns.CrashKey] != nil; hasDir || len(ns.dumps) > 0 {
 			all = append(all, ns)
 		}
 	}
@@ -68,6 +68,17 @@ func (ns *namespace) withoutRecord() (dumps []*Dump) {
 	return dumps
 }
 
+// keepDumps keeps the dumps without a record in this run, unless the history has been stuck for
+// days. counted is nil if it is unknown which of them the history contains.
+func (ns *namespace) keepDumps(counted *history.History, now time.Time) {
+	if len(ns.History) > 0 && now.Sub(ns.last().LastModified) >= RemovalDelay {
+		return
+	}
+	for _, d := range ns.withoutRecord() {
+		d.keep = counted == nil || !counted.Contains(d.ID)
+	}
+}
+
 // interval returns the time between updates of the history. With many records it is shorter, so
 // that those of the fastest crash loop since the last update fit into one page of a list.
 func (ns *namespace) interval() time.Duration {
@@ -75,6 +86,11 @@ func (ns *namespace) interval() time.Duration {
 		return historyInterval / 2
 	}
 	return historyInterval
+}
+
+// due reports whether the interval has passed.
+func (ns *namespace) due(now time.Time) bool {
+	return now.Sub(ns.last().LastModified).Abs() >= ns.interval()
 }
 
 // hasLateRecord reports whether a crash record has been stored since the history, so long after its
@@ -92,22 +108,28 @@ func (ns *namespace) complete(counted *history.History, listed time.Time) time.T
 	if len(ns.Records) < manyRecords {
 		return time.Time{}
 	}
-	i := slices.IndexFunc(ns.Records, func(r CrashRecord) bool { return !counted.Contains(r.ID()) })
-	if i >= 0 {
-		if t := (storage.Key{ID: ns.Records[i].ID()}).Time().Add(history.Overlap); t.Before(listed) {
+	missing := ns.unlisted
+	if i := slices.IndexFunc(ns.Records, func(r CrashRecord) bool { return !counted.Contains(r.ID()) }); i >= 0 {
+		missing = ns.Records[i].ID()
+	}
+	if missing != "" {
+		if t := (storage.Key{ID: missing}).Time().Add(history.Overlap); t.Before(listed) {
 			return t
 		}
 	}
 	return listed
 }
 
-// stored returns a function that reports whether the bucket contains the crash or its dump.
+// stored returns a function that reports whether the bucket can contain the crash or its dump.
 func (ns *namespace) stored() func(id string) bool {
 	dumps := map[string]bool{}
 	for _, d := range ns.dumps {
 		dumps[d.ID] = true
 	}
-	return func(id string) bool { return dumps[id] || ns.contains(id) }
+	return func(id string) bool {
+		unknown := ns.unlisted != "" && id >= ns.unlisted
+		return unknown || dumps[id] || ns.contains(id)
+	}
 }
 
 // objects yields the object of each crash that history.History.Add requires: of all dumps, and
@@ -116,6 +138,9 @@ func (ns *namespace) objects(most int) iter.Seq[storage.Object] {
 	return func(yield func(storage.Object) bool) {
 		dumps := map[string]bool{}
 		for _, d := range ns.dumps {
+			if d.removed {
+				continue
+			}
 			dumps[d.ID] = true
 			if !yield(storage.Object{Key: d.Record(), LastModified: d.Stored}) {
 				return

@@ -99,7 +99,12 @@ func (p Policy) Plan(inv *Inventory, cluster *Cluster, now time.Time) *Plan {
 	}
 	pl.leftovers(incomplete, inv.Uploads)
 	pl.dumps(complete)
-	pl.crashes(inv)
+	if !inv.Large {
+		ids := inv.dumpIDs()
+		for _, c := range inv.Crashes {
+			pl.crashes(c, ids)
+		}
+	}
 	slices.SortFunc(pl.plan.Actions, byKey)
 	return pl.plan
 }

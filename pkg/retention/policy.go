@@ -19,7 +19,8 @@
 //
 // Crash records are small and outlive the dumps. thinning.go limits their number in each group.
 // crashes.go lists them, crashplan.go selects them, and crashremoval.go removes them. Before that,
-// histories.go adds them to the history of their namespace, which remembers them much longer.
+// histories.go adds them to the history of their namespace, which remembers them much longer. If
+// there are too many for the memory, sweep.go does all that for one namespace at a time.
 //
 // Objects that do not belong to a dump, a module or a crash record are never removed.
 //
@@ -165,7 +166,8 @@ func Rules() []Rule {
 	}
 }
 
-// Reason describes why a rule selects a dump or a module. For crash records, k has only a namespace.
+// Reason describes why a rule selects a dump or a module. For crash records, k has only a
+// namespace.
 func (p Policy) Reason(r Rule, k Key) string {
 	l := p.limits(k)
 	switch r {

@@ -28,6 +28,10 @@ type State struct {
 	MissingNamespaces map[string]time.Time `json:"missingNamespaces,omitempty"`
 	// Postponed is the result of the last Plan.Postpone.
 	Postponed PostponedRemovals `json:"heldRemovals,omitempty"`
+	// PostponedSweep is the same for the plan of a Sweep.
+	PostponedSweep PostponedRemovals `json:"heldRecordRemovals,omitempty"`
+	// NextSweep is Sweep.Next.
+	NextSweep string `json:"nextRecords,omitempty"`
 
 	bucket storage.Bucket
 	key    string
@@ -53,6 +57,7 @@ func LoadState(ctx context.Context, b storage.Bucket, clusterUID string) (*State
 			"key", s.key)
 		s.MissingNamespaces = nil
 		s.Postponed = nil
+		s.PostponedSweep = nil
 	}
 	return s, nil
 }

@@ -263,8 +263,8 @@ func interruptThinning(t *testing.T, request int64, killed bool) bool {
 func TestThinnedRecordsDoNotCountForPostponing(t *testing.T) {
 	for old, want := range map[int]int{20: 0, 40: 40} {
 		p := CrashPlan{Kept: Count{N: 30}, Actions: []CrashAction{
-			{RuleMaxRecordsPerGroup, Crashes{Records: make([]CrashRecord, 1000)}},
-			{RuleMaxCrashAge, Crashes{Records: make([]CrashRecord, old)}},
+			{Rule: RuleMaxRecordsPerGroup, Crashes: Crashes{Records: make([]CrashRecord, 1000)}},
+			{Rule: RuleMaxCrashAge, Crashes: Crashes{Records: make([]CrashRecord, old)}},
 		}}
 		p.postpone(50, &delays{now: now})
 		if got := CountCrashes(p.Postponed).N; got != want {

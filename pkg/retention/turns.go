@@ -47,5 +47,9 @@ func (t *turns) failed(read int, waiting []*namespace) {
 		t.crashes -= read
 	}
 	t.failedBefore = true
+	shuffle(waiting)
+}
+
+func shuffle(waiting []*namespace) {
 	rand.Shuffle(len(waiting), func(i, j int) { waiting[i], waiting[j] = waiting[j], waiting[i] })
 }

@@ -19,15 +19,24 @@ import (
 func (r *run) updateHistories(
 	ctx context.Context, bucket storage.Bucket, policy retention.Policy, cluster *retention.Cluster, now time.Time,
 ) error {
-	if cluster == nil {
-		return nil
-	}
-	h := retention.Histories{Bucket: bucket, Cluster: cluster, Policy: policy, Limits: history.Limits{MaxCrashes: history.MaxCrashes}, DryRun: r.dryRun}
+	h := &r.histories
+	*h = retention.Histories{Bucket: bucket, Cluster: cluster, Policy: policy, Limits: history.Limits{MaxCrashes: history.MaxCrashes}, DryRun: r.dryRun}
 	if !r.policy.AgesUnknown {
 		h.Limits.Now = now
 		h.Limits.MaxAge = r.policy.MaxCrashAge
 	}
+	if cluster == nil {
+		return nil
+	}
 	failed, err := h.Update(ctx, r.inventory)
+	return r.reportHistories(ctx, failed, err)
+}
+
+// reportHistories handles the result of an update. It returns an error if the run must end.
+func (r *run) reportHistories(ctx context.Context, failed int, err error) error {
+	if n := r.histories.Unreached; n > 0 {
+		klog.FromContext(ctx).Info("[coredump] Left the crash records of some namespaces to the next run, because of --timeout", "namespaces", n)
+	}
 	if failed > 0 {
 		r.skipped = append(r.skipped, retention.RuleInHistory)
 	}

@@ -94,6 +94,8 @@ func (r *run) register(registry metrics.KubeRegistry) {
 	gauge("kept_crash_record_bytes", float64(r.plan.Crashes.Kept.Bytes), "Size of the objects in coredump_gc_kept_crash_records.")
 	gauge("held_crash_records", float64(retention.CountCrashes(r.plan.Crashes.Postponed).N),
 		"Number of crash records that the last run selected, but kept for now because they exceed --max-delete-percent.")
+	gauge("unreached_namespaces", float64(r.histories.Unreached),
+		"Number of namespaces with crash records that the last run left to the next one because of --timeout.")
 	gauge("foreign_bytes", float64(r.inventory.Unrelated.Bytes),
 		"Bytes of objects in the bucket that do not belong to dumps, stored programs or crash records. gc does not remove them.")
 	if r.code == exitDone {

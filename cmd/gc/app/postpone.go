@@ -13,46 +13,49 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// postpone delays removals if they exceed the limit or are distrusted, and logs them. state is nil
-// if the cluster is unknown.
-func (r *run) postpone(ctx context.Context, bucket storage.Bucket, state *retention.State) {
+// loadState returns the state for a run that does not look for deleted namespaces.
+func loadState(ctx context.Context, bucket storage.Bucket) *retention.State {
+	state, err := retention.LoadState(ctx, bucket, "")
+	if err != nil {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to read the state of earlier runs; the delay of 3 days for postponed removals starts again")
+	}
+	return state
+}
+
+// postpone delays removals if they exceed the limit or are distrusted, and logs them. saved is the
+// field of state for the plan.
+func (r *run) postpone(ctx context.Context, plan *retention.Plan, state *retention.State, saved *retention.PostponedRemovals) {
 	if r.force {
 		return
 	}
-	if state == nil {
-		var err error
-		if state, err = retention.LoadState(ctx, bucket, ""); err != nil {
-			klog.FromContext(ctx).Error(err, "[coredump] Failed to read the state of earlier runs; the delay of 3 days for postponed removals starts again")
-		}
-	}
-	before := state.Postponed
+	before := *saved
 	if r.policy.AgesUnknown {
 		before = nil // the elapsed part of the delay is unknown
 	}
-	postponed := r.plan.Postpone(r.inventory, r.maxDeletePercent, before)
+	postponed := plan.Postpone(r.inventory, r.maxDeletePercent, before)
 	var err error
-	if postponed != nil || state.Postponed != nil {
-		state.Postponed = postponed
+	if postponed != nil || *saved != nil {
+		*saved = postponed
 		if err = r.save(ctx, state); err != nil {
 			klog.FromContext(ctx).Error(err, "[coredump] Failed to save the state for later runs; the next run may postpone the same removals for 3 days again")
 		}
 	}
-	if waitsForLimits(r.plan) {
+	if waitsForLimits(plan) {
 		klog.FromContext(ctx).Error(nil, "[coredump] Postponed removals, because the file for --config has become empty; restore its limits, or write 'namespaces: {}' into it",
-			"path", r.policyFile, "until", r.plan.PostponedUntil)
+			"path", r.policyFile, "until", plan.PostponedUntil)
 	}
 	// Early releases did not need this permission. Without it, the delay would never end.
-	if lacksPermission(err) && before == nil && !r.policy.AgesUnknown && exceedsPercent(r.plan) && !waitsForLimits(r.plan) {
-		r.plan.RemoveSome(r.inventory, r.maxDeletePercent)
+	if lacksPermission(err) && before == nil && !r.policy.AgesUnknown && exceedsPercent(plan) && !waitsForLimits(plan) {
+		plan.RemoveSome(r.inventory, r.maxDeletePercent)
 		klog.FromContext(ctx).Error(nil, "[coredump] Each run removes at most --max-delete-percent, because gc has no permission to write objects below _gc/ in the store; on Amazon S3, allow s3:PutObject",
 			"percent", r.maxDeletePercent)
 	}
-	n := sum(retention.CountByRule(r.plan.Postponed))
-	crashes := retention.CountCrashes(r.plan.Crashes.Postponed)
-	if exceedsPercent(r.plan) {
+	n := sum(retention.CountByRule(plan.Postponed))
+	crashes := retention.CountCrashes(plan.Crashes.Postponed)
+	if exceedsPercent(plan) {
 		klog.FromContext(ctx).Error(nil, "[coredump] Postponed removals, because the rules select more dumps or crash records than --max-delete-percent allows; check the rules, or use --force to remove them now",
 			"dumps", n.N, "bytes", n.Bytes, "crashRecords", crashes.N, "percent", r.maxDeletePercent,
-			"byRule", byRule(retention.CountByRule(r.plan.Postponed)), "until", r.plan.PostponedUntil)
+			"byRule", byRule(retention.CountByRule(plan.Postponed)), "until", plan.PostponedUntil)
 	}
 }
 

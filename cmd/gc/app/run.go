@@ -49,6 +49,7 @@ type run struct {
 	started   time.Time
 	inventory *retention.Inventory
 	plan      *retention.Plan
+	histories retention.Histories
 	result    retention.Result
 	skipped   []retention.Rule
 	code      int
@@ -94,14 +95,29 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 		plan.Distrust(trusted)
 	}
 	r.plan = plan
-	r.postpone(ctx, bucket, state)
+	if state == nil {
+		state = loadState(ctx, bucket)
+	}
+	return r.finish(ctx, bucket, state)
+}
+
+// finish postpones a part of the plan if necessary, and executes or prints the rest.
+func (r *run) finish(ctx context.Context, bucket storage.Bucket, state *retention.State) (err error) {
+	r.postpone(ctx, r.plan, state, &state.Postponed)
+	if r.inventory.Large {
+		err = r.sweep(ctx, bucket, state)
+	} else {
+		r.postpone(ctx, &retention.Plan{}, state, &state.PostponedSweep) // ends the delays of the last sweep
+		err = r.execute(ctx, bucket, r.plan)
+	}
+	if err != nil {
+		return err
+	}
 	if r.dryRun {
 		return printPlan(r.Out, r.plan)
 	}
-	if r.result, err = r.plan.Execute(ctx, bucket); err == nil {
-		journal.Clear(ctx, bucket)
-	}
-	return err
+	journal.Clear(ctx, bucket)
+	return nil
 }
 
 // skip logs rules that this run cannot apply.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 )
 
 // batch is the number of keys of crashes that are in memory at the same time.
-const batch = 10_000
+const batch = 1000
 
 // History contains the crashes of a namespace that have been counted. It is not safe for concurrent
 // use.
@@ -100,6 +101,20 @@ func changed(err error) error {
 func (h *History) Contains(id string) bool {
 	_, isOther := h.others[id]
 	return isOther || h.groups.Contains(id)
+}
+
+// CountFrom returns the number of IDs that do not sort before first.
+func (h *History) CountFrom(first string) (n int) {
+	for _, g := range h.groups.Groups() {
+		i, _ := slices.BinarySearch(g.Crashes, first)
+		n += len(g.Crashes) - i
+	}
+	for id := range h.others {
+		if id >= first {
+			n++
+		}
+	}
+	return n
 }
 
 // Add counts the crashes that the history does not contain. all contains an object for each crash:

@@ -1,0 +1,145 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+
+	"k8s.io/klog/v2"
+
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/readahead"
+)
+
+// maxListed is the number of objects with crash records above which an inventory is Large.
+const maxListed = 100_000
+
+const (
+	unknownDir     = storage.UnknownNamespace + "/"
+	unknownCrashes = unknownDir + storage.CrashesPrefix
+)
+
+var errManyRecords = errors.New("too many crash records to keep their keys in memory")
+
+// keyRange contains the keys with a prefix between two others. Each field can be empty.
+type keyRange struct{ prefix, after, before string }
+
+// withoutRecords contains all keys of the layout except those of crash records. Each range begins
+// one character after its prefix, because the driver must otherwise list the whole prefix on MinIO.
+// The character "`" follows "_".
+var withoutRecords = []keyRange{
+	{before: storage.CrashesPrefix},
+	{prefix: "_", after: "_d", before: unknownCrashes},
+	{prefix: unknownDir, after: unknownDir + "`"},
+	{prefix: "_", after: "_v"},
+	{after: "`"},
+}
+
+// Scan lists the dumps, modules and crash records of a bucket. It does not read them. Its time and
+// memory for crash records are limited; see Inventory.Large.
+func Scan(ctx context.Context, b storage.Bucket) (*Inventory, error) {
+	inv := &Inventory{byOwner: map[storage.CrashKey]*Crashes{}}
+	slow, err := within(ctx, timeLeft(ctx)/6, func(ctx context.Context) error { return inv.scan(ctx, b, keyRange{}) })
+	// Drivers report that a request hangs with ErrUnavailable.
+	stuck := errors.Is(err, storage.ErrUnavailable) && b.Ping(ctx) == nil
+	if slow || stuck || errors.Is(err, errManyRecords) {
+		klog.FromContext(ctx).Info("[coredump] The bucket is large or slow; removing dumps first, and then crash records by namespace", "reason", err)
+		err = inv.scanLarge(ctx, b)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return inv, nil
+}
+
+func (inv *Inventory) scan(ctx context.Context, b storage.Bucket, keys keyRange) error {
+	for obj, err := range b.List(ctx, keys.prefix, keys.after) {
+		if beyond := keys.before != "" && obj.Key >= keys.before; err != nil || beyond {
+			return err
+		}
+		if inv.add(obj); inv.listed > maxListed {
+			return errManyRecords
+		}
+	}
+	return ctx.Err()
+}
+
+// scanLarge replaces the result of an incomplete scan by a Large inventory.
+func (inv *Inventory) scanLarge(ctx context.Context, b storage.Bucket) error {
+	*inv = Inventory{Large: true, Crashes: inv.Crashes, byOwner: inv.byOwner}
+	for _, c := range inv.Crashes {
+		c.Records = slices.Clone(c.Records[:min(1, len(c.Records))]) // for firstCrash
+		c.History = nil
+	}
+	for _, keys := range withoutRecords {
+		if err := inv.scan(ctx, b, keys); err != nil {
+			return err
+		}
+	}
+	if _, err := within(ctx, timeLeft(ctx)/12, func(ctx context.Context) error { return inv.scanOwners(ctx, b) }); err != nil {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to list all namespaces with crash records; the next run tries again")
+	}
+	return ctx.Err()
+}
+
+// scanOwners adds the directories with crash records.
+func (inv *Inventory) scanOwners(ctx context.Context, b storage.Bucket) error {
+	namespaces := func(ctx context.Context) iter.Seq2[string, error] {
+		return func(yield func(string, error) bool) {
+			if yield(storage.UnknownNamespace, nil) {
+				b.ListDirs(ctx, storage.CrashesPrefix, "")(yield)
+			}
+		}
+	}
+	owners := func(ctx context.Context, namespace string) (keys []storage.CrashKey, _ error) {
+		dir := storage.CrashesPrefix + namespace + "/"
+		if namespace == storage.UnknownNamespace {
+			dir = unknownCrashes
+		}
+		for owner, err := range b.ListDirs(ctx, dir, "") {
+			if err != nil {
+				return nil, err
+			}
+			keys = append(keys, storage.CrashKey{Namespace: namespace, Owner: owner})
+		}
+		return keys, nil
+	}
+	for keys, err := range readahead.Map(ctx, namespaces, owners, readahead.Options{Concurrent: 16}) {
+		if err != nil {
+			return err
+		}
+		for _, k := range keys {
+			inv.crashes(k.Namespace, k.Owner)
+		}
+	}
+	return nil
+}
+
+// list replaces c.Records by the oldest records: at most the given number, and those that it can
+// list in a third of the time of ctx.
+func (c *Crashes) list(ctx context.Context, b storage.Bucket, most int) error {
+	c.Records = nil
+	c.unlisted = ""
+	late := countdown(timeLeft(ctx) / 3)
+	last := ""
+	for obj, err := range b.List(ctx, c.Dir(), "") {
+		if err != nil {
+			return err
+		}
+		k, core, ok := storage.ParseCrashKey(obj.Key)
+		if !ok {
+			continue
+		}
+		if enough := len(c.Records) >= most || late(); enough && last != "" && k.ID != last {
+			c.unlisted = k.ID
+			break
+		}
+		c.add(k, core, obj)
+		last = k.ID
+	}
+	return ctx.Err()
+}
