@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// keptFor is the time for which gc keeps all records. No decision depends on the number of older
-	// ones, so that it is the same with and without --max-records-per-group.
+	// keptFor is the time for which gc keeps all records. No decision depends on the number of
+	// older ones, so that it is the same with and without --max-records-per-group.
 	keptFor = 3 * time.Hour
 	// shortestRate is the shortest time from which a rate of crashes is computed.
 	shortestRate = time.Hour

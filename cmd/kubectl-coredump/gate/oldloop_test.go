@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// oldLoop returns a rollout whose first pod has crashed in steps for five hours. Each record spans
+// oldLoop returns a rollout in which a pod has crashed in steps for five hours. Each record spans
 // half an hour, and the last one was written at an age, together with its last crash.
 func oldLoop(step, age time.Duration) *history {
 	h := newHistory(deployment).version("v1", 60*day, 1).version("v2", 6*hour, 2).runs("v2", 3, 6*hour).installed(41 * day)

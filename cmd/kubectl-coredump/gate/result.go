@@ -64,8 +64,8 @@ type Crash struct {
 	// Count is the number of their crashes since Result.Since. It is 0 for a crash loop that has no
 	// known crash in that time.
 	Count int64 `json:"count"`
-	// CountIsMinimum is true if there can be more: repeats wait on a node, or their times are unknown.
-	// Pods is then a minimum too.
+	// CountIsMinimum is true if there can be more: repeats wait on a node, or their times are
+	// unknown. Pods is then a minimum too.
 	CountIsMinimum bool `json:"countIsMinimum,omitempty"`
 	// FirstTime is the time of the first crash in any version, and FirstVersion that version, if it
 	// is another one.

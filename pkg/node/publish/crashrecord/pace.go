@@ -16,8 +16,8 @@ const (
 	// outagePause is the shortest pause while the previous record waits for the store. More records
 	// would only use up maxWaiting.
 	outagePause = 10 * time.Minute
-	// sharedFor is the time after a crash in which other crashes of its container continue its loop.
-	// A container can alternate between stacks, and some of its crashes keep their core.
+	// sharedFor is the time after a crash in which other crashes of its container continue its
+	// loop. A container can alternate between stacks, and some of its crashes keep their core.
 	sharedFor = time.Hour
 )
 

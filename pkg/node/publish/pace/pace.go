@@ -5,7 +5,8 @@
 //
 // A loop has a budget of five records, and gains another one every 110 seconds. An hour therefore
 // contains at most 37 records, and with the default back-off of the kubelet no crash waits. After
-// its first hour, a loop is old: it pauses for a sixth of its age after each record, up to MaxDelay.
+// its first hour, a loop is old: it pauses for a sixth of its age after each record, up to
+// MaxDelay.
 //
 // The package reads no clock, so that a simulation can use it.
 package pace
