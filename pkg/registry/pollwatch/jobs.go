@@ -20,7 +20,7 @@ const (
 	// maxJobs is the number of jobs of a poller that run at the same time, without the slow ones.
 	maxJobs = 16
 	// slowJob is the time after which a job is slow. New watches then no longer wait for it.
-	slowJob = 20 * time.Second
+	slowJob = 45 * time.Second
 )
 
 // Partitioned is a Source for which each namespace can be slow or fail on its own. A poller of all
@@ -33,6 +33,7 @@ type Partitioned interface {
 // job lists the records of a namespace. It can take longer than a poll.
 type job struct {
 	version journal.Version  // of the view that it lists
+	created time.Time        // according to Config.Now
 	awaited chan struct{}    // closed when the job is done or slow
 	done    chan struct{}    // closed when the following fields are set
 	records []storage.Object // incomplete if err is set
@@ -54,7 +55,7 @@ func isClosed(c <-chan struct{}) bool {
 func (p *poller[T]) startJob(source Source[T], scope storage.Scope, version journal.Version) *job {
 	ctx, cancel := context.WithCancel(context.Background())
 	memory := p.config.Memory.Begin(p.key.scope.Namespace)
-	j := &job{version: version, awaited: make(chan struct{}), done: make(chan struct{}), stop: func() {
+	j := &job{version: version, created: p.config.Now(), awaited: make(chan struct{}), done: make(chan struct{}), stop: func() {
 		cancel()
 		memory.Release()
 	}}

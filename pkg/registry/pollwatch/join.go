@@ -55,8 +55,9 @@ func (p *poller[T]) joinAfter(ctx context.Context, w *watcher[T], need journal.F
 		err = p.poll(ctx)
 		fresh = true
 	}
-	if err == nil && !upToDate {
-		err = p.catchUp(ctx)
+	needsCurrent := from.resume || from.markInitialEnd // others get the rest as events
+	if err == nil && !upToDate && needsCurrent {
+		err = p.catchUp(ctx, requested)
 	}
 	if err := cmp.Or(p.endError(), err, p.reportSkipped(ctx, from)); err != nil {
 		return err

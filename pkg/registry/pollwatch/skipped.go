@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"k8s.io/apiserver/pkg/warning"
 	"k8s.io/klog/v2"
@@ -18,19 +19,27 @@ import (
 	"example.io/coredump/pkg/registry/listmeta"
 )
 
-// catchUp waits for the jobs that are not slow, and polls for their results. It does so twice,
-// because a running job can be older than the request. The caller must hold polling, which other
-// polls get meanwhile.
-func (p *poller[T]) catchUp(ctx context.Context) error {
+// catchUp waits for the jobs that are not slow, and polls for their results. It does so again if a
+// job was older than the request. The caller must hold polling, which other polls get meanwhile.
+func (p *poller[T]) catchUp(ctx context.Context, requested time.Time) error {
 	for range 2 {
-		if !slices.Contains(slices.Collect(maps.Values(p.behind)), nil) {
+		var jobs []*job
+		again := false
+		for namespace, err := range p.behind {
+			if j := p.jobs[namespace]; err == nil {
+				again = again || j == nil || j.created.Before(requested)
+				if j != nil {
+					jobs = append(jobs, j)
+				}
+			}
+		}
+		if len(jobs) == 0 && !again {
 			break
 		}
-		jobs := slices.Collect(maps.Values(p.jobs))
 		<-p.polling
 		await(ctx, jobs)
 		p.polling <- struct{}{}
-		if err := p.poll(ctx); err != nil {
+		if err := p.poll(ctx); err != nil || !again {
 			return err
 		}
 	}
