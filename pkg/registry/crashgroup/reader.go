@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// maxAhead is the number of namespaces that a list or a poll reads ahead, at the same time.
+	// maxAhead is the number of namespaces that a list reads ahead, at the same time.
 	// Most of the time, it waits for the bucket.
 	maxAhead = 16
 	// manyGroups is the number of groups of a large namespace. A page of a list first reads only as
@@ -78,7 +78,7 @@ func (r *Reader) ListUpTo(ctx context.Context, scope storage.Scope, after string
 			yield(listed{}, err)
 			return
 		}
-		for computed, err := range r.inScope(ctx, scope, last.Namespace, limit, false) {
+		for computed, err := range r.inScope(ctx, scope, last.Namespace, limit) {
 			var groups []listed
 			if err == nil {
 				groups, err = r.groups(ctx, computed, stacks)
@@ -101,28 +101,27 @@ func (r *Reader) ListUpTo(ctx context.Context, scope storage.Scope, after string
 
 // inScope yields the groups of each current namespace in scope, without those before first. limit
 // is the number of groups that the caller needs, or 0 for all.
-// poll is true for watches; see claimTimes.
 func (r *Reader) inScope(
-	ctx context.Context, scope storage.Scope, first string, limit int, poll bool,
+	ctx context.Context, scope storage.Scope, first string, limit int,
 ) iter.Seq2[*computed, error] {
 	ahead := readahead.Options{Concurrent: maxAhead}
 	if limit > 0 {
 		ahead.First = limit/manyGroups + 2
 	}
 	list := func(ctx context.Context) iter.Seq2[namespaceID, error] { return r.namespaces(ctx, scope, first) }
-	times := sync.OnceValues(func() (claimTimes, error) { return r.claimTimes(ctx, poll) })
+	times := sync.OnceValues(func() (claimTimes, error) { return r.claimTimes(ctx, false) })
 	return readahead.Map(ctx, list, func(ctx context.Context, ns namespaceID) (*computed, error) {
 		t, err := times()
 		if err != nil {
 			return nil, err
 		}
-		return r.computeOrSkip(ctx, scope, ns, t, poll)
+		return r.computeOrSkip(ctx, scope, ns, t)
 	}, ahead)
 }
 
 // computeOrSkip is compute, but skips a namespace that must not hide the others: one with a damaged
 // history, and in a partial list one that is too large or too slow.
-func (r *Reader) computeOrSkip(ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes, poll bool) (*computed, error) {
+func (r *Reader) computeOrSkip(ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes) (*computed, error) {
 	partial := scope.Omit != nil && scope.Omit.Partial
 	limited := ctx
 	if partial {
@@ -130,7 +129,7 @@ func (r *Reader) computeOrSkip(ctx context.Context, scope storage.Scope, ns name
 		limited, cancel = context.WithTimeout(ctx, storage.SlowNamespace)
 		defer cancel()
 	}
-	c, err := r.compute(limited, scope, ns, t, poll)
+	c, err := r.compute(limited, scope, ns, t, false)
 	if err == nil || scope.Namespace != "" || ctx.Err() != nil {
 		return c, err
 	}
