@@ -71,7 +71,7 @@ type Hub[T any] struct {
 	config  Config[T]
 	limiter *inflight.Limiter
 	lists   lists
-	refused *lru.Cache[pollerKey, refusal]
+	refused *lru.Cache[digest, refusal]
 
 	mu      sync.Mutex
 	pollers map[pollerKey]*poller[T]
@@ -92,7 +92,7 @@ func NewHub[T any](c Config[T]) *Hub[T] {
 		config:  c,
 		limiter: inflight.NewLimiter(inflight.Limits{PerUser: maxPerUser}),
 		lists:   newLists(c.Memory),
-		refused: lru.New[pollerKey, refusal](maxRefusals),
+		refused: lru.New[digest, refusal](maxRefusals),
 		pollers: map[pollerKey]*poller[T]{},
 	}
 }
@@ -106,7 +106,7 @@ func (h *Hub[T]) Watch(ctx context.Context, req Request[T]) (watch.Interface, er
 	}
 	req.Status = withAdvice(req.Status)
 	key := pollerKey{req.Scope, req.View}
-	if r, _ := h.refused.Get(key); time.Now().Before(r.until) {
+	if r, _ := h.refused.Get(digestOf(key)); time.Now().Before(r.until) {
 		return nil, req.Status(budget.Refuse(r.err))
 	}
 	list := newListKey(ctx, req.Scope, from.version)
@@ -161,7 +161,7 @@ func (h *Hub[T]) release(p *poller[T]) {
 		return
 	}
 	if err := p.endError(); isTooLarge(err) {
-		h.refused.Add(p.key, refusal{err, time.Now().Add(journal.RefusalTime)}, 1)
+		h.refused.Add(digestOf(p.key), refusal{err, time.Now().Add(journal.RefusalTime)}, 1)
 	}
 	idle := 0
 	for _, other := range h.pollers {

@@ -104,7 +104,8 @@ func (s *listing) records(selected func(key string) bool) (records []record) {
 
 // since returns the records that were added, modified or replaced after a list. ok is false if
 // listed does not contain all records of the list, which have the fingerprint, or if others were
-// deleted: it is unknown which of them the user could see. It ignores the records that omit selects.
+// deleted: it is unknown which of them the user could see. It ignores the records that omit
+// selects.
 func (s *listing) since(listed []storage.Object, fingerprint listmeta.Fingerprint, omit func(key string) bool) (d difference, ok bool) {
 	list := listing{states: map[string]*recordState{}}
 	list.apply(difference{added: listed})

@@ -27,8 +27,12 @@ const (
 
 // listKey identifies a list. It contains the user, because clients can choose the resource version,
 // which must not affect the watches of others.
-// It is a hash, because clients also choose the length of selectors.
-type listKey [sha256.Size]byte
+type listKey = digest
+
+// digest replaces a key of a cache, because clients choose the length of the selectors in it.
+type digest [sha256.Size]byte
+
+func digestOf(values ...any) digest { return sha256.Sum256(fmt.Appendf(nil, "%#v", values)) }
 
 func newListKey(ctx context.Context, scope storage.Scope, version string) listKey {
 	scope.NamespaceUID = "" // only watches have it
@@ -36,7 +40,7 @@ func newListKey(ctx context.Context, scope storage.Scope, version string) listKe
 	if u, ok := apirequest.UserFrom(ctx); ok {
 		user = u.GetName()
 	}
-	return sha256.Sum256(fmt.Appendf(nil, "%q %#v %q", user, scope, version))
+	return digestOf(user, scope, version)
 }
 
 // lists contains recent lists, up to the last page that this server has returned. The fingerprints
