@@ -28,8 +28,8 @@ also required. The server exits with 0 after SIGTERM or SIGINT, and with 1 after
 
 Lists always show the current state. With the parameter limit, the last page can be empty, and so
 can the first pages of podcrashes in a large bucket. With resourceVersion=0, the server ignores
-limit, unless the list exceeds 128 MiB. Concurrent lists share these 128 MiB, which hold 6,000 to
-100,000 dumps. An archive holds at most 10,000 dumps, 200,000 files and 16 MiB of records.
+limit, unless the list does not fit into its memory (--memory-limit). With 512Mi, a list can have
+116 MiB of JSON. An archive holds at most 10,000 dumps, 200,000 files and 16 MiB of records.
 
 Watches read the journals that nodes write below _node/changes/. New crashes arrive within two
 intervals (--watch-interval), or later if a namespace with about 100,000 crashes has new ones all
@@ -44,6 +44,7 @@ itself. A DELETED object may contain only the fields that follow from its name. 
   -  an old version, or that of a list with other selectors
   -  a deletion that only another replica has seen, or that of the namespace
   -  very many changes at once
+  -  the recovery of a namespace that a watch of all crashgroups has skipped
   -  a list from another replica, if it had several pages or crashgroups have changed since
 
 The log names the user, object, format and bytes of each download. So does the audit log

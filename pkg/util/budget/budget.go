@@ -6,8 +6,8 @@
 // to stored data holds a Reservation.
 //
 // A tenant can reserve three quarters of the memory that the other tenants leave, and the last
-// eighth is only for tenants that use little. Caches use the memory that is not reserved, and shrink
-// when reservations grow.
+// eighth is only for tenants that use little. Caches use the memory that is not reserved, and
+// shrink when reservations grow.
 package budget
 
 import (
