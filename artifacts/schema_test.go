@@ -47,6 +47,9 @@ var (
 		"nodehandler.env.GOMEMLIMIT":             {memoryLimit, memory},
 		"apiserver.env.GOMEMLIMIT":               {memoryLimit, memory},
 		"gc.env.GOMEMLIMIT":                      {memoryLimit, memory},
+
+		"retention.maxRecordsPerGroup":              {gcFlag("--max-records-per-group"), counts},
+		"retention.namespaces.a.maxRecordsPerGroup": {gcField("maxRecordsPerGroup"), counts},
 	}
 )
 
