@@ -5,10 +5,7 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"example.io/coredump/test/scale"
 )
@@ -22,9 +19,6 @@ type clusterPart struct {
 	chartValues []string
 	measure     func(*model, context.Context) error
 }
-
-// recoveryRuns is the number of runs in which gc must thin out the bucket of release 5eb836a2.
-const recoveryRuns = 48
 
 func clusterBenchmarks() []benchmark {
 	thinning := []string{scale.Thinning}
@@ -81,7 +75,7 @@ func (m *model) supported(ctx context.Context) error {
 		}
 	})
 	nodes := m.bucket.MonthOfNodes(ctx)
-	took, requests := m.runGC(ctx)
+	took, requests := m.runGC(ctx, 1)
 	m.report("_gc_s", took.Seconds())
 	m.report("_dollars_per_month", nodes+requests.MonthOfGC())
 	return m.countAgain(ctx, scale.Big)
@@ -94,53 +88,6 @@ func (m *model) overloaded(ctx context.Context) error {
 	}
 	small := m.size.Namespaces[1]
 	m.underLoad(ctx, true, func() { m.besideLargeRequests(ctx, small) })
-	m.s3.SetDelay(0) // the time of gc has no limit here
-	m.runGC(ctx)
+	m.runGC(ctx, gcSpeed)
 	return m.countAgain(ctx, small.Name)
 }
-
-// recovery runs gc until no namespace has many records. The runs follow each other at once, and the
-// store has no delay.
-func (m *model) recovery(ctx context.Context) error {
-	// gc keeps the records of three hours. One more hour allows for the time of the runs.
-	const perPod = int(4 * time.Hour / scale.BackOff)
-	large := func(n scale.Namespace) bool { return m.bucket.Records(n.Name) > perPod*n.Workloads*n.Replicas }
-	m.s3.SetDelay(0)
-	runs := 0
-	for ; runs <= recoveryRuns && slices.ContainsFunc(m.size.Namespaces, large) && ctx.Err() == nil; runs++ {
-		m.runGC(ctx)
-	}
-	m.report("_runs", float64(runs))
-	return m.countAgain(ctx, "")
-}
-
-// runGC stops the API server, runs gc, and checks that it has removed the old dumps.
-func (m *model) runGC(ctx context.Context) (time.Duration, scale.Requests) {
-	m.killServer()
-	m.s3.Take()
-	start := time.Now()
-	out, err := m.system.GC(ctx)
-	took := time.Since(start)
-	requests, _ := m.s3.Take()
-	progress("%7.2fs gc %+v; %d records are left, %d of them in %s", took.Seconds(), requests, m.bucket.Records(""),
-		m.bucket.Records(scale.Big), scale.Big)
-	if err != nil {
-		m.check("gc", fmt.Errorf("%w: %s", err, tail(out)))
-	}
-	m.check("dumps after gc", m.bucket.CheckDumps(ctx))
-	m.report("_rss_gc_mib", float64(m.gc.peak.Load()))
-	return took, requests
-}
-
-// countAgain checks the groups after gc.
-func (m *model) countAgain(ctx context.Context, namespace string) error {
-	if err := m.restart(ctx); err != nil {
-		return err
-	}
-	_, err := m.groups(ctx, scale.Namespace{Name: namespace})
-	m.check("groups after gc", err)
-	return nil
-}
-
-// tail returns the end of the output of a program.
-func tail(out string) string { return strings.TrimSpace(out[max(0, len(out)-700):]) }

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -28,6 +29,7 @@ type model struct {
 	bucket        *scale.Bucket
 	s3            *scale.Server
 	apiserver, gc limited
+	gcTimeout     time.Duration
 	values        values
 
 	mu     sync.Mutex
@@ -79,6 +81,11 @@ func (m *model) build(ctx context.Context, b *bench) error {
 	config, err3 := m.Config(m.Admin)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
+	}
+	for _, flag := range gc.Flags {
+		if value, ok := strings.CutPrefix(flag, "--timeout="); ok {
+			m.gcTimeout, _ = time.ParseDuration(value) // gc rejects an invalid one
+		}
 	}
 	m.system.Bin = m.Dir
 	err := errors.Join(m.apiserver.install(m.Dir, filepath.Join(b.bin, "apiserver"), server),
