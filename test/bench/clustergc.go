@@ -19,7 +19,7 @@ import (
 const recoveryRuns = 48
 
 // gcSpeed is the factor by which runs of gc above the supported size are shortened. gc divides its
-// timeout among the namespaces, so without a delay it would achieve more in a run than it really does.
+// timeout among the namespaces, so without a delay it would achieve more in a run than in reality.
 const gcSpeed = 10
 
 // recovery runs gc until no namespace has many records. The runs follow each other at once.

@@ -34,7 +34,7 @@ type Namespace struct {
 	Workloads, Replicas int
 	// Age limits the time since the first crash. Interval is the time between the crashes of a pod.
 	Age, Interval time.Duration
-	// Seed determines the times at which the pods wrote their last records, whatever their Age.
+	// Seed determines the errors, and when the pods wrote their last records, whatever their Age.
 	Seed uint64
 	// Dumps adds DumpWorkload.
 	Dumps bool

@@ -55,7 +55,7 @@ func (l *loops) crash(r record) *v1alpha1.PodCrash {
 	pod := r.pod()
 	workload := pod / l.Replicas
 	random := rand.NewPCG(uint64(r), uint64(l.number))
-	c := examples()[(l.number+workload)%len(examples())].DeepCopy()
+	c := examples()[(int(l.Seed)+workload)%len(examples())].DeepCopy()
 	c.Namespace = l.Name
 	c.Name = l.podName(pod) + ".app." + l.id(r)
 	c.Labels = podLabels(Workload(workload), revision(workload))

@@ -17,6 +17,8 @@ type Requests struct {
 	Lists, Reads, Writes int
 	// Keys is the number of keys that the lists have returned.
 	Keys int
+	// Neighbors is the number of Reads for computed records, except for those of Workload(0).
+	Neighbors int
 }
 
 func (r *Requests) add(other Requests) {
@@ -24,6 +26,7 @@ func (r *Requests) add(other Requests) {
 	r.Reads += other.Reads
 	r.Writes += other.Writes
 	r.Keys += other.Keys
+	r.Neighbors += other.Neighbors
 }
 
 // MonthOfGC returns the price in dollars of a Month in which each run of gc sends the requests.

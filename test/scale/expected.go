@@ -46,19 +46,8 @@ func (b *Bucket) CheckDumps(ctx context.Context) error {
 	return nil
 }
 
-// Names returns the names of the stored crashes of the Workloads in a namespace, the oldest first.
-func (b *Bucket) Names(namespace string) (names []string) {
-	b.visit(namespace, func(l *loops, r record) { names = append(names, l.podName(r.pod())+".app."+l.id(r)) })
-	return names
-}
-
-// Records returns the number of Names. An empty namespace stands for all.
+// Records returns the number of stored records of loops. An empty namespace stands for all.
 func (b *Bucket) Records(namespace string) (n int) {
-	b.visit(namespace, func(*loops, record) { n++ })
-	return n
-}
-
-func (b *Bucket) visit(namespace string, f func(*loops, record)) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	now := b.Now()
@@ -68,10 +57,11 @@ func (b *Bucket) visit(namespace string, f func(*loops, record)) {
 		}
 		for _, r := range l.records {
 			if !l.storedAt(r).After(now) {
-				f(l, r)
+				n++
 			}
 		}
 	}
+	return n
 }
 
 // Newest returns the ID of the newest crash with a record at a time, among the first workloads of a

@@ -33,7 +33,7 @@ type releasedHistory struct {
 type past struct {
 	// saved is the time of the object. It counts the records that were written until counted.
 	saved, counted time.Time
-	// firstID is the index in the schedule from which it contains IDs. It also has those of index 0.
+	// firstID is the index in the schedule from which it contains IDs, besides index 0.
 	firstID int
 }
 

@@ -105,6 +105,9 @@ func (s *Server) ServeHTTP(response http.ResponseWriter, r *http.Request) {
 
 func (s *Server) read(w http.ResponseWriter, r *http.Request, key string) error {
 	s.count(key, Requests{Reads: 1})
+	if l, record := s.bucket.find(key); l != nil && record.pod() >= l.Replicas {
+		s.count(key, Requests{Neighbors: 1})
+	}
 	obj, err := s.bucket.Stat(r.Context(), key)
 	if err != nil {
 		return err
