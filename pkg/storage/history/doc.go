@@ -24,6 +24,9 @@
 // node has not reported a late record, it is counted after the next run of gc, or within a day if
 // the namespace is no longer large. The object has one byte, and gc never removes it.
 //
+// Keys do not show the workload of a record, but the history does for those that it counts, and so
+// for their pods. Readers of one workload use that to skip the records of others; see Neighbors.
+//
 // Only one of two concurrent runs can write a number. Clusters that share a bucket have separate
 // histories, because the UIDs of their namespaces differ. The object _gc/history/<cluster UID>.json
 // shows since when all crashes of a cluster are counted.
