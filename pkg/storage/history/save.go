@@ -62,7 +62,7 @@ func (h *History) Save(ctx context.Context, b storage.Bucket, clusterUID string,
 		o.Irregular = h.irregular.UTC()
 	}
 	for id := range h.others {
-		if limits.Stored(id) {
+		if limits.Stored == nil || limits.Stored(id) {
 			o.Others = append(o.Others, id)
 		}
 	}
