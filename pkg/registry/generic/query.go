@@ -6,6 +6,7 @@ package generic
 import (
 	"context"
 	"slices"
+	"strings"
 
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	"k8s.io/apimachinery/pkg/fields"
@@ -78,7 +79,7 @@ func (q Query) InPod() Query {
 // values also match.
 func (q Query) Field(name string) string {
 	value, _ := q.fields.RequiresExactMatch(name)
-	return value
+	return strings.Clone(value) // keys of caches must not keep the whole query in memory
 }
 
 // Matches reports whether an object with these labels and fields matches the selectors.
