@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -116,4 +117,30 @@ func TestOnlyPartialListsSkipANamespace(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReadsOfOneNamespaceDoNotDelayAnother(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, s *simulation) {
+		own := s.record("shop", "web-0", 1, pending)
+		var others []storage.Key
+		for i := range 100 {
+			others = append(others, s.record("bank", "web-0", i, pending))
+		}
+		crashes := storage.NewCrashes(hangingBank{s.bucket.Bucket})
+		read := func(ctx context.Context, k storage.Key) error {
+			record := storage.CrashKey{Namespace: k.Namespace, Owner: k.Namespace + "-1", ID: k.ID, PodHash: storage.HashPod(k.Pod)}
+			_, err := crashes.Read(ctx, storage.Object{Key: record.Record()})
+			return err
+		}
+		for _, k := range others {
+			go func() { _ = read(t.Context(), k) }()
+		}
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := read(ctx, own); err != nil {
+			t.Errorf("while 100 reads of another namespace hang: got %v, want the record", err)
+		}
+	})
 }

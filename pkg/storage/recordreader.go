@@ -6,13 +6,9 @@ package storage
 import (
 	"context"
 	"errors"
-	"sync"
 
 	"example.io/coredump/pkg/storage/recordcache"
 )
-
-// recordReads is the number of records that all lists together read at the same time.
-const recordReads = 64
 
 // records reads the records of one type through a cache. It is safe for concurrent use.
 type records[T any] struct {
@@ -24,14 +20,6 @@ type records[T any] struct {
 	// program returns the path of the program that crashed.
 	program func(*T) string
 }
-
-// reads are the current reads of records of all types.
-type reads struct {
-	pending sync.Map      // a channel for each recordcache.Key, which is closed at the end
-	slots   chan struct{} // semaphore
-}
-
-func newReads() *reads { return &reads{slots: make(chan struct{}, recordReads)} }
 
 // cached returns a record from the cache, or nil.
 func (r *records[T]) cached(obj Object) *T {
@@ -104,12 +92,11 @@ func (r *records[T]) read(ctx context.Context, obj Object) (*T, error) {
 	if obj.Size > MaxRecordSize {
 		return nil, &Error{Op: "read", Key: obj.Key, Err: errRecordTooLarge(obj.Size)}
 	}
-	select {
-	case r.reads.slots <- struct{}{}:
-		defer func() { <-r.reads.slots }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	end, err := r.reads.begin(ctx, obj.Key)
+	if err != nil {
+		return nil, err
 	}
+	defer end()
 	data, err := ReadObject(ctx, r.bucket, obj.Key, obj.ETag, MaxRecordSize+1)
 	if err != nil {
 		return nil, err
