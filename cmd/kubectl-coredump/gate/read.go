@@ -55,6 +55,11 @@ func read(ctx context.Context, s *cluster.Session, workload string) (*check, err
 	if err != nil {
 		return nil, err
 	}
+	// The server refuses the groups of an oversized namespace quickly, but would search its crashes
+	// for minutes. Otherwise, it keeps the result for the second request.
+	if _, err := s.WorkloadGroups(ctx, s.Namespace, w.Name); err != nil {
+		return nil, err
+	}
 	c := &check{workload: w, now: s.ServerTime()}
 	current := metav1.ListOptions{LabelSelector: w.RevisionLabel + "=" + w.Current.Revision}
 	switch pods, err := s.Core.CoreV1().Pods(s.Namespace).List(ctx, current); {
