@@ -112,7 +112,7 @@ func (r *Reader) groups(ctx context.Context, c *computed, stacks bool) ([]listed
 		return nil, err
 	}
 	all := make([]listed, len(groups))
-	total := int64(0)
+	total := int64(len(c.workload)) // a client chooses its length
 	for i, g := range groups {
 		obj := c.objects[i]
 		g.ResourceVersion = obj.ResourceVersion()

@@ -13,6 +13,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apiserver/pkg/endpoints/request"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
@@ -29,6 +30,13 @@ type parametersKey struct{}
 // contain no stacks, unless they contain whole objects.
 func WithParameters(handler http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if info, ok := request.RequestInfoFrom(req.Context()); ok {
+			// Both are parts of the URL, which keys of caches must not keep in memory.
+			copied := *info
+			copied.Namespace = strings.Clone(info.Namespace)
+			copied.Name = strings.Clone(info.Name)
+			req = req.WithContext(request.WithRequestInfo(req.Context(), &copied))
+		}
 		query := req.URL.Query()
 		isTable := strings.HasPrefix(req.Header.Get("Accept"), "application/json;as=Table;")
 		if isTable {
