@@ -60,7 +60,8 @@ func (c loopCommand) check(b *scale.Bucket, n scale.Namespace, out string) error
 }
 
 // The last run of gc was an hour ago, so each pod has records that no history counts. The clock of
-// the bucket stands still.
+// the bucket stands still. The bucket begins with few records, so it is
+// TestFastForwardLeavesWhatHourlyRunsLeave in package scale that fails if gc keeps old ones.
 func TestRequestsGrowNeitherWithTheAgeOfALoopNorWithItsNeighbors(t *testing.T) {
 	t.Parallel()
 	model := &scale.Cluster{}
