@@ -12,7 +12,7 @@
 //	access                       which dumps and crashes a user can see
 //	listmeta                     resource versions and continue tokens
 //	pollwatch                    watches for a bucket that cannot report changes
-//	inflight                     limits for concurrent requests
+//	inflight                     limits for concurrent requests, and for their memory
 //	apistatus                    errors as Status errors
 //	httprange                    HTTP ranges and conditions
 //

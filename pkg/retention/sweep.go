@@ -38,8 +38,8 @@ type Sweep struct {
 	selected int
 }
 
-// Run begins directories for two thirds of the time of ctx, and limits each one to a quarter.
-// Its results are like those of Histories.Update.
+// Run handles one directory after another, each for at most a quarter of the time of ctx. After two
+// thirds of that time, it begins no further one. Its results are like those of Histories.Update.
 func (s *Sweep) Run(ctx context.Context, inv *Inventory) (failed int, denied error) {
 	all := s.prepare(inv)
 	late := countdown(timeLeft(ctx) / 3 * 2)

@@ -51,7 +51,7 @@ func (c *Crashes) markSurplus(saved *history.History, newest int) {
 	}
 }
 
-// awaitsRepeat reports whether only the record itself prevents that a repeated upload counts again.
+// awaitsRepeat reports whether a record must stay, so that a repeated upload is not counted twice.
 // A thinned history forgets the IDs of removed records by the time of the crash. That is too early
 // after a late upload, and if the clock of the node was wrong.
 func (p *planner) awaitsRepeat(r *CrashRecord) bool {

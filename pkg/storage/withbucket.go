@@ -12,7 +12,7 @@ func (d *Dumps) WithBucket(b Bucket) *Dumps {
 	return &other
 }
 
-// WithBucket is like that of Dumps.
+// WithBucket returns a copy of c that sends its requests to b; see Dumps.WithBucket.
 func (c *Crashes) WithBucket(b Bucket) *Crashes {
 	other := *c
 	other.records = new(*c.records)

@@ -5,7 +5,7 @@ package history
 
 import "example.io/coredump/pkg/storage"
 
-// WithBucket is like that of storage.Dumps.
+// WithBucket returns a copy of r that sends its requests to b; see storage.Dumps.WithBucket.
 func (r *Reader) WithBucket(b storage.Bucket) *Reader {
 	other := *r
 	other.bucket = b

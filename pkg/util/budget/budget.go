@@ -48,7 +48,7 @@ func newBudget(limit int64, parent *Budget) *Budget {
 	return &Budget{limit: limit, parent: parent, tenants: map[string]int64{}, freed: make(chan struct{})}
 }
 
-// Lasting returns the two thirds of b that work without an end, such as watches, can use. The rest
+// Lasting returns the two thirds of b that are available to long work, such as watches. The rest
 // always becomes free again. b must be a result of New.
 func (b *Budget) Lasting() *Budget {
 	if b == nil {

@@ -24,7 +24,8 @@ const (
 	// history.LateAfter.
 	MaxDelay = 30 * time.Minute
 	// EndsAfter is the time without a crash after which a loop has ended. The kubelet waits for up
-	// to 5 minutes, and resets its back-off when a container has run for 10 minutes.
+	// to 5 minutes, and resets its back-off when a container has run for 10 minutes. Change it
+	// together with activeFor in package crashgroup and loopEnds in package gate.
 	EndsAfter = 16 * time.Minute
 
 	// transit is the part of a delay that a record needs to reach a watch.
