@@ -22,7 +22,7 @@ const (
 // for the program, and the heap for downloads, connections and garbage.
 func (o *options) memory(heap int64) (newHeap, budget int64, _ error) {
 	budgetOf := func(heap int64) int64 { return max(heap/10*7, minBudget) }
-	container, err := bytesize.Parse(o.memoryLimit)
+	container, err := bytesize.ParseOptionalLimit(o.memoryLimit)
 	if err != nil {
 		return 0, 0, fmt.Errorf("--memory-limit %.80q: %w, or 0 if it is unknown", o.memoryLimit, err)
 	}
