@@ -39,6 +39,7 @@ type factorKey struct{}
 // WithMemory reserves the memory that each get and list needs, or responds with status 429.
 // Downloads and watches have their own limits.
 func WithMemory(handler http.Handler, b *budget.Budget, codecs runtime.NegotiatedSerializer) http.Handler {
+	handler = withURLMemory(handler, b, codecs)
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		ctx := req.Context()
 		if info, ok := request.RequestInfoFrom(ctx); ok && info.IsResourceRequest && info.Subresource == "" && info.Verb != "watch" {
