@@ -11,6 +11,8 @@ import (
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"example.io/coredump/pkg/storage"
 )
 
 // mayEndEarly reports whether the list may be incomplete although the response is not truncated.
@@ -24,9 +26,16 @@ func mayEndEarly(in *s3.ListObjectsV2Input, out *s3.ListObjectsV2Output) bool {
 	if len(start) <= 1 || in.ContinuationToken != nil || aws.ToBool(out.IsTruncated) {
 		return false
 	}
+	if crashesOfNamespace.MatchString(*in.Prefix) {
+		return false
+	}
 	resp, ok := awsmiddleware.GetRawResponse(out.ResultMetadata).(*smithyhttp.Response)
 	return ok && (resp.Header.Get("Server") == "MinIO" || minioID.MatchString(resp.Header.Get("X-Amz-Id-2")))
 }
+
+// crashesOfNamespace matches a prefix below which no name begins with another one: all UIDs have
+// the same length, and so have all IDs. Lists there often skip old keys, and must not start again.
+var crashesOfNamespace = regexp.MustCompile(`(^|/)` + storage.CrashesPrefix + `[^/]+/([^/]+/)?$`)
 
 // minioID matches the ID of a server in the responses of MinIO, a SHA-256. Proxies such as nginx
 // and Envoy replace the header Server, but not this one. The IDs of Amazon S3 are in base64.
