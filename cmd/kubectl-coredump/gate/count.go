@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// keptFor is the time for which gc keeps all records. No decision depends on the number of
-	// older ones, so that it is the same with and without --max-records-per-group.
+	// keptFor is the time for which gc keeps all records. The numbers of older crashes come
+	// from the groups, because --max-records-per-group removes their records.
 	keptFor = 3 * time.Hour
 	// shortestRate is the shortest time from which a rate of crashes is computed.
 	shortestRate = time.Hour
@@ -28,10 +28,11 @@ func (c *check) canLackRecords(since time.Time) bool { return c.now.Sub(since) >
 // count sets the numbers of the crashes of the rollout in a group, with its records of the version.
 func (c *check) count(found *Crash, g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, started time.Time) {
 	from := c.from(started)
-	var recorded, total int64
+	var recorded, before, total int64
 	for _, pc := range records {
 		least, most := crashesSince(pc, from)
 		recorded += pc.Count()
+		before += pc.Count() - most
 		found.Count += least
 		found.CountIsMinimum = found.CountIsMinimum || least < most || c.lags(pc)
 	}
@@ -55,7 +56,7 @@ func (c *check) count(found *Crash, g *v1alpha1.CrashGroup, records []*v1alpha1.
 		_, most := c.crashesOfDays(g, day)
 		found.Count = max(found.Count, min(least, total), 1)
 		found.CountIsMinimum = found.CountIsMinimum || recorded < total
-		found.rated = min(most, total)
+		found.rated = min(most, total-before) // exact unless records are missing
 	default: // the group was read after the records
 		found.Count = 1
 		found.CountIsMinimum = true

@@ -78,3 +78,11 @@ func TestRateOfAnOldLoopDoesNotDependOnSince(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordedCrashesBeforeALongSinceAreNotWorse(t *testing.T) {
+	h := newHistory(deployment).version("v1", 60*day, 1).version("v2", 30*day, 2).runs("v2", 3, 30*day).installed(41 * day)
+	h.crash("v2", every(day, 29*day, day)...)
+	h.crash("v2", every(time.Second, 250*minute+30*time.Second, 250*minute)...) // on the same day
+	h.crash("v2", hour)
+	h.cluster(t).Expect(0, []string{"no new crash"}, "gate", "deployment/web", "--fail-if-worse", "--since=4h")
+}
