@@ -12,7 +12,7 @@ const MaxText = 512
 // their beginning, other texts their end. Without it, JSON would replace the bytes that are not
 // UTF-8.
 func (r *Report) MakePrintable() {
-	paths := []*string{&r.Crash.Executable}
+	paths := []*string{&r.Crash.Executable, &r.DotNet}
 	if r.First != nil {
 		paths = append(paths, &r.First.MappedFile)
 	}
@@ -25,7 +25,7 @@ func (r *Report) MakePrintable() {
 	for i := range r.Crash.Modules {
 		paths = append(paths, &r.Crash.Modules[i].Path)
 	}
-	for _, stacks := range [][]Stack{r.Stacks, r.Goroutines, {{Frames: r.Earlier}}} {
+	for _, stacks := range [][]Stack{r.Stacks, r.Goroutines, {{Frames: r.Earlier}, {Frames: r.Receiver}}} {
 		for _, s := range stacks {
 			for i := range s.Frames {
 				paths = append(paths, &s.Frames[i].File, &s.Frames[i].Module)

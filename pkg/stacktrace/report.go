@@ -73,6 +73,11 @@ type Report struct {
 	// Earlier contains the innermost frames of the crashing thread as release 21d51f4 found them,
 	// or is nil if they are the same. That release read no separate debug files.
 	Earlier []Frame `json:"earlier,omitempty"`
+	// Receiver is the stack of the thread that received the last signal, if a signal handler in the
+	// crashing thread sent it to the whole process. Release 5eb836a2 blamed that stack.
+	Receiver []Frame `json:"receiver,omitempty"`
+	// DotNet is the path of the executable if it contains the runtime of .NET, and else "".
+	DotNet string `json:"dotNet,omitempty"`
 	// Goroutines are the stacks of the goroutines that do not run, if the program is written in Go.
 	// The most frequent stack comes first.
 	Goroutines []Stack `json:"goroutines,omitempty"`

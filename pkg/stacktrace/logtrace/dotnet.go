@@ -56,5 +56,5 @@ func (d *dotNetTrace) read(line string) bool {
 }
 
 func (d *dotNetTrace) result() (Trace, bool) {
-	return Trace{stacktrace.DotNet, d.err, d.frames}, len(d.frames) > 0
+	return Trace{Language: stacktrace.DotNet, Error: d.err, Frames: d.frames}, len(d.frames) > 0
 }

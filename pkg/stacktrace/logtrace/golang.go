@@ -114,5 +114,5 @@ func (g *goTrace) read(line string) bool {
 
 // A program that has recovered from a panic can print the same lines with runtime/debug.Stack.
 func (g *goTrace) result() (Trace, bool) {
-	return Trace{stacktrace.Go, g.err, g.frames}, len(g.frames) > 0 && g.frames[0].Function != "runtime/debug.Stack"
+	return Trace{Language: stacktrace.Go, Error: g.err, Frames: g.frames}, len(g.frames) > 0 && g.frames[0].Function != "runtime/debug.Stack"
 }

@@ -75,4 +75,6 @@ func (j *javaTrace) read(line string) bool {
 	return j.ended
 }
 
-func (j *javaTrace) result() (Trace, bool) { return Trace{stacktrace.Java, j.err, j.frames}, true }
+func (j *javaTrace) result() (Trace, bool) {
+	return Trace{Language: stacktrace.Java, Error: j.err, Frames: j.frames}, true
+}

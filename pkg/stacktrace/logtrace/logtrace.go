@@ -44,8 +44,13 @@ type Trace struct {
 	// out of range". If the error wraps another one, Error and Frames describe the latter.
 	Error string
 	// Frames are at most 200 calls, the innermost one first. They are empty if the runtime names
-	// none. A frame can lack its function or its file.
+	// none. A frame can lack its function or its file. It lacks both if its line has an unknown
+	// format.
 	Frames []stacktrace.Frame
+	// Earlier is the trace that release 5eb836a2 found in the same log, if that was another one.
+	// Missed is true if that release found none.
+	Earlier *Trace `json:",omitempty"`
+	Missed  bool   `json:",omitempty"`
 }
 
 // parser reads one trace.

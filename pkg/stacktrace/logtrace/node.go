@@ -95,5 +95,5 @@ func (n *nodeTrace) result() (Trace, bool) {
 		frames = slices.Clone(n.thrown)
 		frames.add(n.frames...)
 	}
-	return Trace{stacktrace.JavaScript, cmp.Or(n.err, "uncaught exception"), frames}, n.fatal
+	return Trace{Language: stacktrace.JavaScript, Error: cmp.Or(n.err, "uncaught exception"), Frames: frames}, n.fatal
 }

@@ -149,5 +149,5 @@ func (s *stack) addCallers(wrapper stack) {
 }
 
 func (p *pythonTrace) result() (Trace, bool) {
-	return Trace{stacktrace.Python, p.err, p.frames}, p.fatal
+	return Trace{Language: stacktrace.Python, Error: p.err, Frames: p.frames}, p.fatal
 }

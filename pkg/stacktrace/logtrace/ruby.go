@@ -52,4 +52,6 @@ func (r *rubyTrace) add(m []string) {
 	r.fatal = r.fatal || m[3] == "<main>"
 }
 
-func (r *rubyTrace) result() (Trace, bool) { return Trace{stacktrace.Ruby, r.err, r.frames}, r.fatal }
+func (r *rubyTrace) result() (Trace, bool) {
+	return Trace{Language: stacktrace.Ruby, Error: r.err, Frames: r.frames}, r.fatal
+}

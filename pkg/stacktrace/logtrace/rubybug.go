@@ -46,5 +46,5 @@ func (r *rubyBugTrace) read(line string) bool {
 }
 
 func (r *rubyBugTrace) result() (Trace, bool) {
-	return Trace{stacktrace.Ruby, r.err, r.frames.reversed()}, len(r.frames) > 0
+	return Trace{Language: stacktrace.Ruby, Error: r.err, Frames: r.frames.reversed()}, len(r.frames) > 0
 }

@@ -123,5 +123,5 @@ func isRustSymbol(text string) bool {
 }
 
 func (r *rustTrace) result() (Trace, bool) {
-	return Trace{stacktrace.Rust, "Rust panic", r.frames}, r.fatal
+	return Trace{Language: stacktrace.Rust, Error: "Rust panic", Frames: r.frames}, r.fatal
 }
