@@ -22,9 +22,9 @@ type Expected struct {
 
 // Error describes the texts that name an error.
 type Error struct {
-	// Says must match one of the lines.
+	// Says must match the sentence of the crash.
 	Says *regexp.Regexp `json:"says"`
-	// Not must not match the first line. It can be nil.
+	// Not must not match it. It can be nil.
 	Not *regexp.Regexp `json:"not"`
 }
 
@@ -51,6 +51,8 @@ type Cause struct {
 	Error string `json:"error"`
 	// Function matches the right function. It is nil if that function has no name.
 	Function *regexp.Regexp `json:"function"`
+	// Not matches functions that must not be blamed. It can be nil.
+	Not *regexp.Regexp `json:"not"`
 }
 
 // Load returns the content of expected.yaml.

@@ -1,7 +1,7 @@
 # What a reader needs to learn about each crash. All labels are model-labelled. They come from the
 # scenario and from its stack, and were written before the rules that they test.
 #
-# An error is named if the text matches "says", and the sentence of the crash does not match "not".
+# An error is named if the first line about the crash matches "says", and does not match "not".
 errors:
   bad pointer: {says: '(?i)SIGSEGV|null pointer|invalid memory access|address not mapped', not: '(?i)sent by|SIGABRT|stack overflow'}
   abort: {says: '(?i)SIGABRT|^abort', not: '(?i)SIGSEGV|memory access'}
@@ -22,7 +22,11 @@ errors:
 
 # Each scenario is a script in scenarios, which crashes its program in the way that $CAUSE names.
 # "function" is a pattern for the right function. It is absent if that function has no name in the
-# program. Each cause is one group: it shares it with no other cause, and all its crashes are in it.
+# program. "not" is a pattern for functions that must not be blamed.
+#
+# The name of a scenario begins with its program, up to the first hyphen. Causes of a program with
+# the same name are the same bug. Each cause is one group: it shares it with no other bug of the
+# program, and all its crashes are in it.
 scenarios:
 - name: python-numpy
   causes:

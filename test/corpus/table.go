@@ -5,24 +5,19 @@ package corpus
 
 import (
 	"fmt"
-	"os"
-	"slices"
 	"strings"
-	"testing"
 	"text/tabwriter"
-
-	"example.io/coredump/test/required"
 )
 
 // Row contains the grades of a cause.
 type Row struct {
 	Scenario, Cause        string
 	Error, Function, Group string
-	// Sentence is the first line about the first crash.
+	// Sentence is the first line about the crash with the worst grade.
 	Sentence string
 }
 
-// Table contains the rows in the order of expected.yaml.
+// Table contains the rows of causes.
 type Table []Row
 
 // String formats the rows and their totals.
@@ -30,57 +25,47 @@ func (t Table) String() string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "SCENARIO\tCAUSE\tERROR\tFUNCTION\tGROUP\tSENTENCE")
-	scenarios := map[string]bool{}
-	failed := map[string]bool{}
 	for _, r := range t {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%.120s\n", r.Scenario, r.Cause, r.Error, r.Function, r.Group, r.Sentence)
-		scenarios[r.Scenario] = true
-		if r.Error == wrong || r.Function == wrong {
-			failed[r.Scenario] = true
-		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", r.Scenario, r.Cause, r.Error, r.Function, r.Group, r.Sentence)
 	}
 	_ = w.Flush() // a Builder returns no errors
-	rows := b.String()
-	return fmt.Sprintf("%s\nError and function are right in %d of %d scenarios (model-labelled). Of %d causes, %d are merged and %d split.\n",
-		rows, len(scenarios)-len(failed), len(scenarios), len(t), strings.Count(rows, merged), strings.Count(rows, split))
+	return b.String() + "\n" + t.totals()
 }
 
-// Updating reports whether the files in testdata are to be rewritten.
-func Updating() bool { return os.Getenv("E2E_UPDATE") != "" }
-
-// Check fails the test for each fault that the table in the file does not have. If Updating, it
-// writes the file instead.
-func (t Table) Check(test testing.TB, path string) {
-	test.Helper()
-	if Updating() {
-		required.NoError(test, os.WriteFile(path, []byte(t.String()), 0o644))
-		return
-	}
-	reached, err := os.ReadFile(path)
-	required.NoError(test, err)
-	for _, fault := range t.newFaults(string(reached)) {
-		test.Errorf("worse than in %s: %s", path, fault)
-	}
-}
-
-// newFaults describes the faults that a formatted table does not have.
-func (t Table) newFaults(reached string) (faults []string) {
-	columns := []string{"error", "function", "group"}
-	known := map[[2]string][]string{}
-	for line := range strings.Lines(reached) {
-		if fields := strings.Fields(line); len(fields) >= 2+len(columns) {
-			known[[2]string(fields)] = fields[2:]
-		}
-	}
+// totals counts each scenario with its worst cause.
+func (t Table) totals() string {
+	worst := map[string]string{}
+	causes := map[string]int{}
 	for _, r := range t {
-		before := known[[2]string{r.Scenario, r.Cause}]
-		for i, grades := range []string{r.Error, r.Function, r.Group} {
-			for g := range strings.SplitSeq(grades, ",") {
-				if g != right && g != unnamed && (before == nil || !slices.Contains(strings.Split(before[i], ","), g)) {
-					faults = append(faults, fmt.Sprintf("the %s of %s/%s is %s: %s", columns[i], r.Scenario, r.Cause, g, r.Sentence))
-				}
+		for _, g := range []string{r.Error, r.Function} {
+			if isWorse(g, worst[r.Scenario]) {
+				worst[r.Scenario] = g
 			}
 		}
+		causes[r.Function]++
+		for _, fault := range []string{merged, split} {
+			causes[fault] += strings.Count(r.Group, fault)
+		}
 	}
-	return faults
+	scenarios := map[string]int{}
+	for _, g := range worst {
+		scenarios[g]++
+	}
+	return fmt.Sprintf("The first line names the error and the function in %d of %d scenarios (model-labelled).\n"+
+		"In %d more it is right, but a cause expects no function. %d have no record.\n"+
+		"Of %d causes, %d blame a wrong function, %d name the right one only as a caller, %d are merged and %d split.\n",
+		scenarios[right], len(worst), scenarios[unnamed], scenarios[missing],
+		len(t), causes[wrong], causes[caller], causes[merged], causes[split])
+}
+
+// parseTable returns the rows of a formatted table.
+func parseTable(text string) (t Table) {
+	rows, _, _ := strings.Cut(text, "\n\n")
+	_, rows, _ = strings.Cut(rows, "\n")
+	for line := range strings.Lines(rows) {
+		if f := strings.Fields(line); len(f) >= 5 {
+			t = append(t, Row{Scenario: f[0], Cause: f[1], Error: f[2], Function: f[3], Group: f[4], Sentence: strings.Join(f[5:], " ")})
+		}
+	}
+	return t
 }

@@ -37,9 +37,11 @@ const (
 	corpusRuns = "2"
 	// corpusPods is the number of pods that run at the same time.
 	corpusPods = 6
-	// infoLines is the number of lines of "kubectl coredump info" that are graded.
+	// infoLines is the number of lines of "kubectl coredump info" that are logged.
 	infoLines = 5
 )
+
+var errNoRecord = errors.New("the pod has no record")
 
 // make e2e runs the small scenarios. make corpus sets CORPUS to a pattern for the names of others.
 // CORPUS_RUNS is the number of crashes of each cause. Their stacks are in _output/corpus.jsonl.
@@ -87,7 +89,11 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 			}
 			if err != nil {
 				log, _ := api.GetLogs(pod.Name, &corev1.PodLogOptions{TailLines: new(int64(10))}).DoRaw(t.Context())
-				t.Errorf("get the crash of %v: %v\n%s", pod.Labels, err, log)
+				t.Logf("get the crash of %v: %v\n%s", pod.Labels, err, log)
+				results[i].Crash.Labels = pod.Labels
+				if !errors.Is(err, errNoRecord) { // that is a grade
+					t.Fail()
+				}
 			} else {
 				t.Logf("%v\n%s", pod.Labels, strings.Join(results[i].Lines, "\n"))
 			}
@@ -103,19 +109,19 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 			t.Errorf("%v has %d crashes, want no further one for the end of its container", pod.Labels, len(crashes))
 		}
 	}
-	results = slices.DeleteFunc(results, func(r corpus.Result) bool { return r.Lines == nil }) // of failed runs
 	table := expected.Grade(results)
 	fmt.Print(table)
+	results = slices.DeleteFunc(results, corpus.Result.Missing)
 	required.NoError(t, corpus.WriteStacks(filepath.Join(f.repo, "_output", "corpus.jsonl"), results))
+	if corpus.Updating() && t.Failed() {
+		t.Fatal("a run with errors does not rewrite test/corpus/testdata")
+	}
 	testdata := filepath.Join(f.repo, "test", "corpus", "testdata")
-	if corpus.Updating() {
-		if !all || pattern != "" {
-			t.Skip("only a complete run of make corpus rewrites test/corpus/testdata")
-		}
+	table.Check(t, filepath.Join(testdata, "info.txt"))
+	if corpus.Updating() && all && pattern == "" && !t.Failed() {
 		cores := slices.DeleteFunc(results, func(r corpus.Result) bool { return r.Crash.Spec.Process.Exit != nil })
 		required.NoError(t, corpus.WriteStacks(filepath.Join(testdata, "latest.jsonl"), cores))
 	}
-	table.Check(t, filepath.Join(testdata, "info.txt"))
 }
 
 // loadCorpus loads corpusImage. It takes a recent, stripped etcd from the control plane.
@@ -135,7 +141,7 @@ func (f *fixture) loadCorpus(t *testing.T) {
 }
 
 // scenarioPod returns a pod that crashes once. Its name must not contain the cause, because the
-// graded lines can contain the name.
+// graded line can contain the name.
 func scenarioPod(namespace, name string, s corpus.Scenario, cause corpus.Cause) *corev1.Pod {
 	pod := crashing(namespace, name, "sh", "/in/"+s.Name+".sh")
 	pod.Labels = map[string]string{corpus.ScenarioLabel: s.Name, corpus.CauseLabel: cause.Name}
@@ -169,14 +175,21 @@ func (f *fixture) awaitInfo(ctx context.Context, config string, pod *corev1.Pod)
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	var crashes []v1alpha1.PodCrash
+	var unrecorded bool // in the last answer
 	err := cluster.Poll(ctx, func(ctx context.Context) (err error) {
 		crashes, err = f.crashes(ctx, config, pod.Namespace, pod.Name)
+		if err == nil {
+			unrecorded = len(crashes) == 0
+		}
 		pending := slices.ContainsFunc(crashes, func(c v1alpha1.PodCrash) bool { return c.Status.Core.State == v1alpha1.CorePending })
 		if err == nil && (len(crashes) == 0 || pending) {
 			err = errNoDump
 		}
 		return err
 	})
+	if unrecorded {
+		return corpus.Result{}, errNoRecord
+	}
 	if err != nil {
 		return corpus.Result{}, err
 	}
