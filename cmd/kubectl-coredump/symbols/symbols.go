@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"sync"
 
 	"github.com/spf13/pflag"
@@ -19,6 +18,10 @@ import (
 	"example.io/coredump/pkg/plugin/debuginfod"
 	"example.io/coredump/pkg/stacktrace"
 )
+
+// PathHelp describes the flag --symbol-path.
+const PathHelp = "executable, library or debug file, or a directory that contains such files at any depth; " +
+	"files are found by their build IDs; can be repeated"
 
 // Flags are the flags that select debug information.
 type Flags struct {
@@ -33,8 +36,7 @@ func (f *Flags) Add(set *pflag.FlagSet) {
 	set.BoolVar(&f.all, "symbols", false, "find missing functions and lines in /usr/lib/debug and on the servers in $DEBUGINFOD_URLS. "+
 		"By default, the servers are only used if the crashed function has no name; --symbols=false never uses them. "+
 		"DEBUGINFOD_TIMEOUT, DEBUGINFOD_HEADERS_FILE and DEBUGINFOD_CACHE_PATH work as for debuginfod-find")
-	set.StringSliceVar(&f.paths, "symbol-path", nil,
-		"executable, library, debug file, or directory of debug files (with .build-id); repeat it for several builds; implies --symbols")
+	set.StringSliceVar(&f.paths, "symbol-path", nil, PathHelp+"; implies --symbols")
 }
 
 // Resolver adds symbols to stacks. It is safe for concurrent use. A nil Resolver adds none.
@@ -64,16 +66,8 @@ func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
 	if !requested && (f.set.Changed("symbols") || len(finder.Servers) == 0 || output != "" && output != "wide") {
 		return nil, nil
 	}
-	for _, path := range f.paths {
-		st, err := os.Stat(path)
-		if err != nil {
-			return nil, cli.Usagef("--symbol-path: %v", err)
-		}
-		if st.IsDir() {
-			finder.Directories = append(finder.Directories, path)
-		} else {
-			finder.Executables = append(finder.Executables, path)
-		}
+	if err := finder.AddPaths(f.paths); err != nil {
+		return nil, cli.Usagef("--symbol-path: %v", err)
 	}
 	return &Resolver{
 		finder: finder, all: requested, warnings: warnings, modules: map[string]*module{}, opened: map[string]io.Closer{},
@@ -102,7 +96,7 @@ func (r *Resolver) module(ctx context.Context, path, buildID string) *module {
 	case err == nil:
 		r.opened[buildID] = closer
 		r.modules[buildID] = &module{file, map[uint64][]stacktrace.Frame{}}
-		if slices.Contains(r.finder.Executables, file.Path) { // files from servers must not name local ones
+		if r.finder.Added(buildID, file.Path) { // files from servers must not name local ones
 			file.DebugFile = r.openLocal
 		}
 	case ctx.Err() == nil:

@@ -15,6 +15,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -44,6 +45,10 @@ type Finder struct {
 	HeadersFile string
 
 	slow sync.Map // the URLs of servers that exceeded Timeout
+
+	trees     []string // the directories of AddPaths
+	indexOnce sync.Once
+	index     map[string][]localFile // by build ID
 }
 
 // FromEnvironment returns a Finder for /usr/lib/debug and the servers in DEBUGINFOD_URLS. Without a
@@ -105,5 +110,13 @@ func (f *Finder) local(buildID string) []string {
 	for _, dir := range f.Directories {
 		paths = append(paths, filepath.Join(dir, ".build-id", buildID[:2], buildID[2:]+".debug"))
 	}
-	return append(paths, f.Executables...)
+	for _, file := range f.added(buildID) {
+		paths = append(paths, file.path)
+	}
+	for _, path := range f.Executables { // so that the error names their build IDs
+		if !slices.Contains(paths, path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
