@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )
@@ -30,4 +31,20 @@ func TestSymbolsAreFoundAnywhereBelowADirectory(t *testing.T) {
 	for _, path := range []string{dir, link} {
 		c.Expect(0, []string{"null pointer in parse (http.c:2)"}, "info", "checkout", "--symbol-path="+path)
 	}
+}
+
+func TestLibrariesWithoutSymbolsShareOneWarning(t *testing.T) {
+	t.Setenv("DEBUGINFOD_URLS", "")
+	c := clustertest.New(t, Command)
+	program := stacktest.Build(t, 1)
+	s := c.CrashStripped("checkout", "v1", time.Hour, program, "parse").Status.Summary
+	for _, id := range []string{"aaaa", "bbbb", "cccc", "dddd", "eeee"} {
+		s.Modules = append(s.Modules, v1alpha1.CrashModule{Path: "/lib/" + id + ".so", BuildID: id})
+		s.Frames = append(s.Frames, v1alpha1.CrashFrame{Module: "/lib/" + id + ".so"})
+	}
+	c.Expect(0, []string{"in parse (http.c:2)"}, "info", "checkout", "--symbol-path="+program)
+	if want := "warning: no symbols for /lib/aaaa.so, /lib/bbbb.so, /lib/cccc.so and 2 more\n"; c.Err.String() != want {
+		t.Errorf("the warnings are %q, want %q", &c.Err, want)
+	}
+	c.Expect(0, []string{"no symbols for /app/server, ", "/bin/sh has build ID"}, "info", "checkout", "--symbol-path=/bin/sh")
 }

@@ -56,6 +56,7 @@ func (l *lister) listGroups(ctx context.Context) error {
 		})
 		resolver.Groups(ctx, l.Session, groups)
 		fatal = l.printGroups(groups)
+		resolver.Warn()
 		return l.reportGaps(), fatal
 	})
 }

@@ -30,6 +30,7 @@ func (r *Resolver) Crash(ctx context.Context, c *v1alpha1.PodCrash) (found bool)
 	for i := range s.Stacks {
 		stacks = append(stacks, &s.Stacks[i].Frames)
 	}
+	var failed []failure
 	for _, m := range s.Modules {
 		incomplete := func(stack *[]v1alpha1.CrashFrame) bool {
 			return slices.ContainsFunc(*stack, func(f v1alpha1.CrashFrame) bool { return f.Module == m.Path && f.File == "" })
@@ -37,16 +38,37 @@ func (r *Resolver) Crash(ctx context.Context, c *v1alpha1.PodCrash) (found bool)
 		if m.BuildID == "" || !slices.ContainsFunc(stacks, incomplete) {
 			continue
 		}
-		if file := r.module(ctx, m.Path, m.BuildID); file != nil {
+		if file := r.module(ctx, m.BuildID); file != nil {
 			file.addFunctions(stacks, m)
 			s.Group = &group
 			found = true
+		} else if reason := r.reasons[m.BuildID]; reason != nil {
+			failed = append(failed, failure{m.Path, reason})
 		}
+	}
+	for _, f := range failed {
+		if !lacksLineIn(crash.SummaryCause(s), f.name) {
+			f.reason = nil
+		}
+		r.fail(f)
 	}
 	if found {
 		s.Text = crash.Text(c.Spec.Process.SignalName, s)
 	}
 	return found
+}
+
+// lacksLineIn reports whether the function with the bug is in a module, and has no line.
+func lacksLineIn(cause []v1alpha1.CrashFrame, module string) bool {
+	own := crash.WithoutLibraryCall(cause)
+	return len(own) > 0 && own[0].Module == module && own[0].File == ""
+}
+
+// unreadable adds a crash or a group to the next warning.
+func (r *Resolver) unreadable(name string, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.fail(failure{name, fmt.Errorf("read the crash: %s", cli.Message(err))})
 }
 
 // Crashes calls Crash for all crashes.
@@ -70,7 +92,7 @@ func (r *Resolver) Group(ctx context.Context, s *cluster.Session, g *v1alpha1.Cr
 		c, err = s.Crash(ctx, g.Namespace, g.Status.NewestDump)
 	}
 	if err != nil {
-		fmt.Fprintf(r.warnings, "warning: no symbols for group/%s: read its newest crash: %s\n", cli.Line(g.Name), cli.Message(err))
+		r.unreadable(cluster.GroupPrefix+g.Name, err)
 		return nil
 	}
 	if !r.Crash(ctx, c) {

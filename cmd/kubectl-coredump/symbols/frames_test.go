@@ -43,6 +43,7 @@ func TestSymbolsComeFromTheExecutable(t *testing.T) {
 	}
 	defer r.Close()
 	r.Crash(t.Context(), c)
+	r.Warn()
 	if want := "null pointer in total (program.c:1), called from main (program.c:3)"; c.Status.Summary.Text != want || warnings.Len() > 0 {
 		t.Errorf("%q, want %q\n%s\n%+v", c.Status.Summary.Text, want, &warnings, c.Status.Summary.Frames)
 	}
@@ -54,6 +55,7 @@ func TestSymbolsComeFromTheExecutable(t *testing.T) {
 	}
 	c.Status.Summary.Frames = append(c.Status.Summary.Frames, v1alpha1.CrashFrame{Address: "0x7f0000000000", Module: "/lib/libc.so.6"})
 	r.Crash(t.Context(), c)
+	r.Warn()
 	if !strings.Contains(warnings.String(), "no symbols for /lib/libc.so.6") {
 		t.Errorf("warnings = %q, want one about the missing symbols of libc.so.6", &warnings)
 	}

@@ -7,7 +7,6 @@ package symbols
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"sync"
@@ -46,9 +45,12 @@ type Resolver struct {
 	all      bool
 	warnings io.Writer
 
-	mu      sync.Mutex
-	modules map[string]*module   // by build ID; nil if there is no debug information
-	opened  map[string]io.Closer // by build ID or path
+	mu        sync.Mutex
+	modules   map[string]*module   // by build ID; nil if there is no debug information
+	opened    map[string]io.Closer // by build ID or path
+	reasons   map[string]error     // by build ID, for the modules that are nil
+	failures  []failure            // for the next warning
+	explained map[string]bool      // by the name of each failure: whether it had a reason
 }
 
 // module is a file with debug information, and the frames that were found at its addresses.
@@ -59,7 +61,6 @@ type module struct {
 
 // Open returns a Resolver, or nil without flags and DEBUGINFOD_URLS. The caller closes it.
 // output is the format in which the command prints API objects, or "": only a flag changes these.
-// The Resolver writes a warning for each module without debug information.
 func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
 	finder := debuginfod.FromEnvironment()
 	requested := f.all || len(f.paths) > 0
@@ -71,14 +72,16 @@ func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
 	}
 	return &Resolver{
 		finder: finder, all: requested, warnings: warnings, modules: map[string]*module{}, opened: map[string]io.Closer{},
+		reasons: map[string]error{}, explained: map[string]bool{},
 	}, nil
 }
 
-// Close closes the files with debug information.
+// Close calls Warn, and closes the files with debug information.
 func (r *Resolver) Close() {
 	if r == nil {
 		return
 	}
+	r.Warn()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range r.opened {
@@ -87,7 +90,7 @@ func (r *Resolver) Close() {
 }
 
 // module returns the debug information of a build ID, or nil. The caller holds mu.
-func (r *Resolver) module(ctx context.Context, path, buildID string) *module {
+func (r *Resolver) module(ctx context.Context, buildID string) *module {
 	if m, searched := r.modules[buildID]; searched {
 		return m
 	}
@@ -100,7 +103,7 @@ func (r *Resolver) module(ctx context.Context, path, buildID string) *module {
 			file.DebugFile = r.openLocal
 		}
 	case ctx.Err() == nil:
-		fmt.Fprintf(r.warnings, "warning: no symbols for %s: %s\n", cli.Line(path), cli.Line(err.Error()))
+		r.reasons[buildID] = err
 		r.modules[buildID] = nil
 	}
 	return r.modules[buildID]

@@ -45,6 +45,7 @@ func (d *data) Groups(ctx context.Context) (pages.Groups, error) {
 	groups, err := s.FindGroups(ctx, d.scope, d.target)
 	if err == nil {
 		d.symbols.Groups(ctx, d.Session, groups)
+		d.symbols.Warn()
 	}
 	return pages.Groups{Items: groups, Warnings: gaps.Warnings()}, err
 }
@@ -75,6 +76,7 @@ func (d *data) Group(ctx context.Context, namespace, name string) (*v1alpha1.Cra
 	g, err := d.FindGroup(ctx, namespace, d.WithGroup(ctx, namespace, cluster.Target{}, name))
 	if err == nil {
 		d.symbols.Group(ctx, d.Session, g)
+		d.symbols.Warn()
 	}
 	return g, err
 }
@@ -106,6 +108,7 @@ func (d *data) Rollback(ctx context.Context, g *v1alpha1.CrashGroup) *pages.Roll
 func (d *data) Crashes(ctx context.Context, g *v1alpha1.CrashGroup) ([]v1alpha1.PodCrash, error) {
 	crashes, err := d.GroupCrashes(ctx, g)
 	d.symbols.Crashes(ctx, crashes)
+	d.symbols.Warn()
 	return crashes, err
 }
 
@@ -114,6 +117,7 @@ func (d *data) Crash(ctx context.Context, namespace, name string) (*v1alpha1.Pod
 	c, err := d.Session.Crash(ctx, namespace, name)
 	if err == nil {
 		d.symbols.Crash(ctx, c)
+		d.symbols.Warn()
 	}
 	return c, err
 }
