@@ -6,11 +6,13 @@ package app
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )
@@ -47,4 +49,17 @@ func TestLibrariesWithoutSymbolsShareOneWarning(t *testing.T) {
 		t.Errorf("the warnings are %q, want %q", &c.Err, want)
 	}
 	c.Expect(0, []string{"no symbols for /app/server, ", "/bin/sh has build ID"}, "info", "checkout", "--symbol-path=/bin/sh")
+}
+
+func TestInfoSaysHowToGetAMissingName(t *testing.T) {
+	t.Setenv("DEBUGINFOD_URLS", "")
+	c := clustertest.New(t, Command)
+	program := stacktest.Build(t, 1)
+	group := "group/" + crashgroup.Name(c.CrashStripped("checkout", "v1", time.Hour, program, "parse"))
+	for _, name := range []string{"checkout", group} {
+		c.Expect(0, []string{"\nsymbols: server is stripped", "--symbol-path", "DEBUGINFOD_URLS", "strip -g"}, "info", name)
+		if c.Expect(0, nil, "info", name, "--symbol-path="+program); strings.Contains(c.Out.String(), "symbols:") {
+			t.Errorf("info %s: want no hint if the function has a name:\n%s", name, &c.Out)
+		}
+	}
 }

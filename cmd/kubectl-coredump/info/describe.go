@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/table"
@@ -51,6 +52,9 @@ func describe(w io.Writer, a *cli.App, r cluster.Record, words lastwords.Words, 
 	for _, line := range words.Lines {
 		fmt.Fprintln(w, words.Label()+": "+cli.Line(line))
 	}
+	if s := r.Status.Summary; s != nil {
+		d.symbolsHint(crash.SummaryCause(s))
+	}
 	if r.Dump == nil {
 		fmt.Fprintln(w, "core: "+cli.Line(coreText(r.Status.Core)))
 	} else {
@@ -82,6 +86,11 @@ func (d describer) sentences(signal string, s *v1alpha1.CrashSummary) {
 			fmt.Fprintln(d.w, cli.Line(text))
 		}
 	}
+}
+
+// symbolsHint writes how to get the name of the function with the bug, if it has none.
+func (d describer) symbolsHint(cause []v1alpha1.CrashFrame) {
+	fmt.Fprint(d.w, cli.Enclose("symbols: ", cli.Line(symbols.Hint(cause)), "\n"))
 }
 
 // browser writes the command that shows a crash or a group in the browser.

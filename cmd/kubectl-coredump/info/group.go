@@ -48,7 +48,9 @@ func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resol
 func (d describer) group(g *v1alpha1.CrashGroup, now time.Time) {
 	s := &g.Status
 	ago := func(t metav1.Time) string { return duration.Words(now.Sub(t.Time)) + " ago" }
-	fmt.Fprintf(d.w, "%s\n%s\n\n", cli.Line(g.Name), cli.Line(s.Text))
+	fmt.Fprintf(d.w, "%s\n%s\n", cli.Line(g.Name), cli.Line(s.Text))
+	d.symbolsHint(s.Frames)
+	fmt.Fprintln(d.w)
 	beginning, present := crashgroup.Describe(g, now)
 	d.field("Workload", g.Spec.Workload)
 	d.field("State", crashgroup.Assess(g, now).Activity())
