@@ -29,7 +29,7 @@ func TestCommandsWithStacksFindSymbols(t *testing.T) {
 	}))
 	defer server.Close()
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
-	for _, args := range [][]string{{"info", "checkout"}, {"info", group}, {"list", "--group"}, {"report", "checkout"}, {"report", group}} {
+	for _, args := range [][]string{{"info", "checkout"}, {"info", group}, {"list"}, {"list", "--group"}, {"report", "checkout"}, {"report", group}} {
 		named := func(args ...string) bool {
 			code := c.Run(args...)
 			return code == 0 && strings.Contains(c.Out.String(), "http.c:2")
@@ -50,5 +50,4 @@ func TestCommandsWithStacksFindSymbols(t *testing.T) {
 	if c.Expect(0, nil, "info", group, "-o", "json"); strings.Contains(c.Out.String(), "http.c") {
 		t.Errorf("the environment must not change objects:\n%s", &c.Out)
 	}
-	c.Expect(2, []string{"require --group"}, "list", "--symbols")
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -32,7 +33,7 @@ func (l *lister) listCrashes(ctx context.Context) error {
 	if cut {
 		defer l.noteMore(len(records))
 	}
-	return l.print(records)
+	return l.print(ctx, records)
 }
 
 // list returns the crashes that match the arguments. cut is true if these are only the newest ones,
@@ -53,6 +54,30 @@ func (l *lister) list(ctx context.Context) (records []cluster.Record, cut bool, 
 		return l.list(ctx)
 	}
 	return records, cut, err
+}
+
+// addSymbols adds missing functions to crashes. In a table, equal stacks need only one request.
+func (l *lister) addSymbols(ctx context.Context, records []cluster.Record) {
+	if l.resolver == nil {
+		return
+	}
+	named := map[string]*v1alpha1.CrashSummary{} // nil for a stack without symbols
+	for _, r := range records {
+		s := r.Status.Summary
+		if s == nil {
+			continue
+		}
+		key := stackOf(r.PodCrash) + s.BuildID
+		switch same, searched := named[key]; {
+		case searched && same == nil:
+		case searched && l.isTable():
+			s.Frames = same.Frames
+		case l.resolver.Listed(ctx, l.Session, r.PodCrash):
+			named[key] = s
+		default:
+			named[key] = nil
+		}
+	}
 }
 
 // isTable reports whether the output is for people, not for programs.

@@ -31,11 +31,6 @@ func newestFirst(a, b v1alpha1.CrashGroup) int {
 // listGroups executes the command list with --group. With --watch, it prints a group again when it
 // changes. It polls, because the state of a group also depends on the time and on its pods.
 func (l *lister) listGroups(ctx context.Context) error {
-	resolver, err := l.symbols.Open(l.App.ErrOut, l.output.SymbolsFormat())
-	if err != nil {
-		return err
-	}
-	defer resolver.Close()
 	printed := map[string]string{}
 	return l.repeat(ctx, func() (listErr, fatal error) {
 		groups, err := l.FindGroups(ctx, l.namespace, l.target)
@@ -54,9 +49,9 @@ func (l *lister) listGroups(ctx context.Context) error {
 		slices.SortFunc(groups, func(a, b v1alpha1.CrashGroup) int {
 			return cmp.Or(groupOrder[l.sortBy](a, b), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 		})
-		resolver.Groups(ctx, l.Session, groups)
+		l.resolver.Groups(ctx, l.Session, groups)
 		fatal = l.printGroups(groups)
-		resolver.Warn()
+		l.resolver.Warn()
 		return l.reportGaps(), fatal
 	})
 }

@@ -43,6 +43,7 @@ type lister struct {
 	firstWithoutDump time.Time
 	onlyDumps        bool // not crashes without a dump
 	table            *tableWriter
+	resolver         *symbols.Resolver
 	gaps             *cluster.Gaps
 	noted            map[string]bool // see noteOnce
 }
@@ -103,11 +104,8 @@ func (o *options) validate(cmd *cobra.Command, _ []string) error {
 	if o.group {
 		keys = cli.SortedKeys(groupOrder)
 	}
-	switch {
-	case o.watch && o.output.Objects() && o.output.Format != "custom-columns":
+	if o.watch && o.output.Objects() && o.output.Format != "custom-columns" {
 		return cli.Usagef("--watch does not support --output=%s; use name or custom-columns", o.output.Format)
-	case !o.group && (cmd.Flags().Changed("symbols") || cmd.Flags().Changed("symbol-path")):
-		return cli.Usagef("--symbols and --symbol-path require --group")
 	}
 	return cli.CheckFlag(cmd, "sort-by", keys)
 }
@@ -135,6 +133,10 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) (e
 	if err := l.RequirePermissions(ctx, l.namespace, cluster.ListPermission); err != nil {
 		return err
 	}
+	if l.resolver, err = l.symbols.Open(l.App.ErrOut, l.output.SymbolsFormat()); err != nil {
+		return err
+	}
+	defer l.resolver.Close()
 	l.WithoutStacks = !l.output.Objects() || l.output.Facts && !l.group // short groups lack the counts of nodes
 	l.onlyDumps = l.output.OnlyDumps()
 	l.target.WithoutHistory = l.output.OnlyDumps()

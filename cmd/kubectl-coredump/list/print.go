@@ -4,6 +4,7 @@
 package list
 
 import (
+	"context"
 	"fmt"
 	"io"
 
@@ -20,12 +21,14 @@ import (
 )
 
 // print prints crashes in the format of --output.
-func (l *lister) print(records []cluster.Record) error {
+func (l *lister) print(ctx context.Context, records []cluster.Record) error {
 	stored := len(records)
 	records = mergeRepeats(records)
 	if len(records) < stored && l.inTerminal() {
 		l.gaps.Counted = true
 	}
+	l.addSymbols(ctx, records)
+	defer l.resolver.Warn()
 	cluster.SortRecords(records, l.sortBy)
 	dumps := &v1alpha1.CoreDumpList{Items: []v1alpha1.CoreDump{}}
 	crashes := &v1alpha1.PodCrashList{}

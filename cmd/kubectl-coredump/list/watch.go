@@ -45,7 +45,7 @@ func (l *lister) watchCrashes(ctx context.Context) error {
 		if watchErr != nil {
 			return nil, refusal(watchErr)
 		}
-		return nil, w.printEvents(events, matches)
+		return nil, w.printEvents(ctx, events, matches)
 	})
 }
 
@@ -63,12 +63,12 @@ func (w *watcher) printList(ctx context.Context) (listErr, fatal error) {
 		w.firstWithoutDump = duration.Later(w.firstWithoutDump, w.cutoff.oldest.Add(-cluster.RecordSpan))
 		defer w.noteMore(len(records))
 	}
-	fatal = w.printNew(records...)
+	fatal = w.printNew(ctx, records...)
 	return w.reportGaps(), fatal
 }
 
 // printEvents prints crashes until a watch ends.
-func (w *watcher) printEvents(events watch.Interface, matches func(cluster.Record) bool) error {
+func (w *watcher) printEvents(ctx context.Context, events watch.Interface, matches func(cluster.Record) bool) error {
 	for event := range events.ResultChan() {
 		if event.Type == watch.Error {
 			return refusal(apierrors.FromObject(event.Object))
@@ -81,15 +81,15 @@ func (w *watcher) printEvents(events watch.Interface, matches func(cluster.Recor
 		if unlisted && event.Type == watch.Modified && r.Status.Core.State != v1alpha1.CoreStored {
 			continue // gc has removed a part of an old crash
 		}
-		if err := w.printNew(r); err != nil {
+		if err := w.printNew(ctx, r); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *watcher) printNew(records ...cluster.Record) error {
-	return w.print(slices.DeleteFunc(records, func(r cluster.Record) bool { return w.tooOld(r) || !w.printed.add(r) }))
+func (w *watcher) printNew(ctx context.Context, records ...cluster.Record) error {
+	return w.print(ctx, slices.DeleteFunc(records, func(r cluster.Record) bool { return w.tooOld(r) || !w.printed.add(r) }))
 }
 
 // refusal returns the error of a watch if the next one would fail too, and otherwise nil.

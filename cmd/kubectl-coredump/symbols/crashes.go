@@ -78,13 +78,41 @@ func (r *Resolver) Crashes(ctx context.Context, all []v1alpha1.PodCrash) {
 	}
 }
 
+// wants reports whether symbols are to be searched for the stack from the function with the bug on.
+func (r *Resolver) wants(cause []v1alpha1.CrashFrame) bool {
+	lacksLine := func(f v1alpha1.CrashFrame) bool { return f.File == "" && f.Module != "" }
+	if r == nil || !slices.ContainsFunc(cause, lacksLine) {
+		return false
+	}
+	return r.all || !crash.NamesBug(cause)
+}
+
+// Listed is like Crash, for a crash that can come from a list without stacks. If that needs symbols,
+// Listed reads the whole crash.
+func (r *Resolver) Listed(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) (found bool) {
+	short := c.Status.Summary
+	if short == nil || len(short.Modules) > 0 {
+		return r.Crash(ctx, c)
+	}
+	if !r.wants(crash.SummaryCause(short)) {
+		return false
+	}
+	whole, err := s.Crash(ctx, c.Namespace, c.Name)
+	if err != nil {
+		r.unreadable(c.Name, err)
+		return false
+	}
+	if found = r.Crash(ctx, whole); found {
+		*short = *crash.WithoutStacks(whole.Status.Summary)
+	}
+	return found
+}
+
 // Group replaces the text and the stack of a group by those of its newest crash with symbols, and
 // returns that crash. It returns nil if it changes nothing. The stack of the group itself is not
 // sufficient, because it lacks the addresses of the modules.
 func (r *Resolver) Group(ctx context.Context, s *cluster.Session, g *v1alpha1.CrashGroup) *v1alpha1.PodCrash {
-	lacksLine := func(f v1alpha1.CrashFrame) bool { return f.File == "" }
-	frames := g.Status.Frames
-	if r == nil || !slices.ContainsFunc(frames, lacksLine) || !r.all && crash.NamesBug(frames) {
+	if !r.wants(g.Status.Frames) {
 		return nil
 	}
 	c, err := s.Crash(ctx, g.Namespace, cmp.Or(g.Status.NewestCrash, g.Status.NewestDump))
