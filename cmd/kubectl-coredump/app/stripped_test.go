@@ -6,6 +6,7 @@ package app
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -62,4 +63,25 @@ func TestInfoSaysHowToGetAMissingName(t *testing.T) {
 			t.Errorf("info %s: want no hint if the function has a name:\n%s", name, &c.Out)
 		}
 	}
+}
+
+func TestKnownBugOfAStrippedProgramIsNotNewInTheNextBuild(t *testing.T) {
+	t.Setenv("DEBUGINFOD_URLS", "")
+	c := clustertest.New(t, Command)
+	c.RollOut(3)
+	v1 := stacktest.Build(t, 1)
+	v2 := stacktest.Build(t, 64)
+	paths := "--symbol-path=" + v1 + "," + v2
+	old := crashgroup.Name(c.CrashStripped("checkout-v1-a", "v1", 20*24*time.Hour, v1, "parse"))
+	known := crashgroup.Name(c.CrashStripped("checkout-v2-a", "v2", time.Minute, v2, "parse"))
+	other := crashgroup.Name(c.CrashStripped("checkout-v2-b", "v2", time.Minute, v2, "render"))
+	for _, since := range []string{"--since=30d", "--since=1h"} {
+		c.Expect(0, nil, "list", "--group", since, paths)
+		for name, history := range map[string]string{known: "for 20 days", other: "new"} {
+			if !regexp.MustCompile(name + ".* " + history).MatchString(c.Out.String()) {
+				t.Errorf("list %s: want the history %q for %s:\n%s", since, history, name, &c.Out)
+			}
+		}
+	}
+	c.Expect(0, []string{"First seen 20 days ago", old}, "info", "group/"+known, paths)
 }

@@ -56,6 +56,9 @@ func (s *Session) FindGroups(ctx context.Context, namespace string, t Target) ([
 	if err != nil {
 		return nil, err
 	}
+	if s.JoinGroups != nil {
+		s.JoinGroups(ctx, groups)
+	}
 	s.UpdateClaims(ctx, namespace, groups) // needs all groups of a workload
 	groups = slices.DeleteFunc(groups, func(g v1alpha1.CrashGroup) bool {
 		return t.Group != "" && g.Name != t.Group || t.Workload != "" && g.Spec.Workload != t.Workload ||

@@ -6,9 +6,9 @@ package gate
 import (
 	"slices"
 
+	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/crashgroup"
 )
 
 // joinBuilds lets the groups of the current version inherit the past of other groups that have the
@@ -22,26 +22,15 @@ func (c *check) joinBuilds(addSymbols func(*v1alpha1.CrashGroup) *v1alpha1.PodCr
 		return
 	}
 	c.stripped = map[string]bool{}
-	bySignature := map[string][]int{} // indexes of groups
+	keys := make([]v1alpha1.CrashGroupKey, len(c.groups))
 	for i := range c.groups {
 		g := &c.groups[i]
 		c.stripped[g.Name] = !crash.NamesBug(g.Status.Frames)
-		bySignature[g.Spec.Signature] = append(bySignature[g.Spec.Signature], i)
-		if example := addSymbols(g); example != nil && crash.NamesBug(g.Status.Frames) {
-			crash.SetGroup(example)
-			if signature := crash.GroupSignature(example); signature != g.Spec.Signature {
-				bySignature[signature] = append(bySignature[signature], i)
-			}
-		}
+		keys[i] = symbols.KeyOf(g, addSymbols(g))
 	}
-	before := slices.Clone(c.groups)
-	for _, same := range bySignature {
-		for _, i := range same {
-			for _, j := range same {
-				if i != j && isCurrent(before[i]) {
-					c.groups[i] = *crashgroup.Inherit(&c.groups[i], &before[j])
-				}
-			}
+	for i, joined := range symbols.JoinBuilds(c.groups, keys) {
+		if isCurrent(c.groups[i]) {
+			c.groups[i] = joined
 		}
 	}
 }

@@ -31,6 +31,7 @@ func newestFirst(a, b v1alpha1.CrashGroup) int {
 // listGroups executes the command list with --group. With --watch, it prints a group again when it
 // changes. It polls, because the state of a group also depends on the time and on its pods.
 func (l *lister) listGroups(ctx context.Context) error {
+	l.resolver.Connect(l.Session)
 	printed := map[string]string{}
 	return l.repeat(ctx, func() (listErr, fatal error) {
 		groups, err := l.FindGroups(ctx, l.namespace, l.target)

@@ -70,6 +70,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return err
 	}
 	defer resolver.Close()
+	resolver.Connect(s)
 	t, err := s.Resolve(ctx, s.Namespace, o.filter, args...)
 	if err != nil {
 		return err

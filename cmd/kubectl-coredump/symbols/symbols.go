@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/debuginfod"
 	"example.io/coredump/pkg/stacktrace"
 )
@@ -46,11 +47,12 @@ type Resolver struct {
 	warnings io.Writer
 
 	mu        sync.Mutex
-	modules   map[string]*module   // by build ID; nil if there is no debug information
-	opened    map[string]io.Closer // by build ID or path
-	reasons   map[string]error     // by build ID, for the modules that are nil
-	failures  []failure            // for the next warning
-	explained map[string]bool      // by the name of each failure: whether it had a reason
+	modules   map[string]*module                // by build ID; nil if there is no debug information
+	opened    map[string]io.Closer              // by build ID or path
+	reasons   map[string]error                  // by build ID, for the modules that are nil
+	failures  []failure                         // for the next warning
+	explained map[string]bool                   // by the name of each failure: whether it had a reason
+	keys      map[string]v1alpha1.CrashGroupKey // by namespace and name of the group
 }
 
 // module is a file with debug information, and the frames that were found at its addresses.
@@ -72,7 +74,7 @@ func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
 	}
 	return &Resolver{
 		finder: finder, all: requested, warnings: warnings, modules: map[string]*module{}, opened: map[string]io.Closer{},
-		reasons: map[string]error{}, explained: map[string]bool{},
+		reasons: map[string]error{}, explained: map[string]bool{}, keys: map[string]v1alpha1.CrashGroupKey{},
 	}, nil
 }
 

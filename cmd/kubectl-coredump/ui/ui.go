@@ -64,6 +64,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return err
 	}
 	defer resolver.Close()
+	resolver.Connect(s)
 	namespace := s.Namespace
 	if o.allNamespaces {
 		namespace = ""
