@@ -19,6 +19,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/cmd/kubectl-coredump/download"
+	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/stacktrace"
 )
@@ -30,10 +31,11 @@ type options struct {
 	debugger     string
 	debuggerArgs []string
 	// To debug on this machine.
-	executable string
-	sysroot    string
-	download   bool
-	dir        string
+	executable  string
+	sysroot     string
+	symbolPaths []string
+	download    bool
+	dir         string
 	// To debug in the cluster.
 	image            string // contains the debugger
 	program          string // path of the executable in the crashed image
@@ -56,9 +58,10 @@ const long = `debug opens a core dump in a debugger, on your machine or in the c
 the debugger.
 
 By default, the debugger runs on your machine and reads only the parts of the core that it needs. It
-uses the executable and the libraries with the build IDs of the crash. debug searches for them at
-their paths on your machine, also below --sysroot, on the servers in DEBUGINFOD_URLS, and in the
-cluster, if the node handler has stored them.
+uses the executable and the libraries with the build IDs of the crash. debug searches for them in
+--symbol-path, at their paths on your machine, also below --sysroot, on the servers in
+DEBUGINFOD_URLS, and in the cluster, if the node handler has stored them. The debug information of
+stripped files comes from --symbol-path or from these servers.
 --executable specifies the executable; debug warns if its build ID differs.
 
 The session continues after an interruption of the network or of the servers, and leaves nothing on
@@ -125,6 +128,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringVar(&o.debugger, "debugger", "gdb", "gdb, lldb or delve")
 	f.StringVar(&o.executable, "executable", "", "path of the crashed executable on your machine")
 	f.StringVar(&o.sysroot, "sysroot", "", "directory on your machine with the files of the crashed container")
+	f.StringSliceVar(&o.symbolPaths, "symbol-path", nil, symbols.PathHelp)
 	f.BoolVar(&o.download, "download", false, "download the whole core before the debugger starts")
 	f.StringVar(&o.dir, "dir", ".", "download the core to this directory; implies --download")
 	f.StringVar(&o.image, "debugger-image", os.Getenv("COREDUMP_DEBUGGER_IMAGE"),
@@ -150,6 +154,9 @@ func Command(a *cli.App) *cobra.Command {
 func (o *options) validate(cmd *cobra.Command, _ []string) (err error) {
 	if o.executable != "" && o.image != "" {
 		return cli.Usagef("specify --executable to debug on your machine, or --debugger-image to debug in the cluster, not both")
+	}
+	if len(o.symbolPaths) > 0 && o.image != "" {
+		return cli.Usagef("specify --symbol-path to debug on your machine, or --debugger-image to debug in the cluster, not both")
 	}
 	if o.wait <= 0 {
 		return cli.Usagef("--wait must be more than 0s")

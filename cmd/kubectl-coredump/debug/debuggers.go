@@ -61,7 +61,7 @@ func searchOptions(debugger, dir string) []string {
 	case "gdb":
 		return []string{"-iex", "set solib-search-path " + dir, "-iex", "set debug-file-directory " + dir + ":/usr/lib/debug"}
 	case "lldb":
-		return []string{"-O", "settings set target.exec-search-paths " + dir}
+		return []string{"-O", "settings set target.exec-search-paths " + dir, "-O", "settings append target.debug-file-search-paths " + dir}
 	}
 	return nil
 }

@@ -51,6 +51,9 @@ func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.Cor
 		return err
 	}
 	defer files.Close()
+	if err := files.AddSymbolPaths(o.symbolPaths); err != nil {
+		return cli.Usagef("--symbol-path: %v", err)
+	}
 	files.Executable = o.executable
 	files.Sysroot = o.sysroot
 	if !o.download {

@@ -57,6 +57,9 @@ func (d *Downloader) NewProgramFiles(dump *v1alpha1.CoreDump) (*ProgramFiles, er
 	return p, nil
 }
 
+// AddSymbolPaths adds files and directories in which Collect searches first.
+func (p *ProgramFiles) AddSymbolPaths(paths []string) error { return p.finder.AddPaths(paths) }
+
 // Collect adds links for the modules of a process, and returns the opened files.
 func (p *ProgramFiles) Collect(ctx context.Context, info corefile.CrashInfo) (found []stacktrace.File) {
 	paths := make([]string, len(info.Modules))
@@ -104,7 +107,8 @@ func (p *ProgramFiles) find(ctx context.Context, m corefile.Module, meter *fetch
 		}
 		return "", nil
 	}
-	for _, path := range []string{inSysroot, m.Path, p.Executable} {
+	added, _ := p.finder.AddedFiles(m.BuildID)
+	for _, path := range []string{added, inSysroot, m.Path, p.Executable} {
 		if BuildID(path) == m.BuildID {
 			return filepath.Abs(path) // a relative path could be an option of the debugger
 		}
@@ -116,8 +120,8 @@ func (p *ProgramFiles) find(ctx context.Context, m corefile.Module, meter *fetch
 }
 
 // link links a file under the names by which debuggers search for it: its path, its name, and the
-// name that the linker wrote to the programs (DT_SONAME). It also links debug information from a
-// server.
+// name that the linker wrote to the programs (DT_SONAME). It also links separate debug
+// information.
 func (p *ProgramFiles) link(ctx context.Context, m corefile.Module, file *os.File) {
 	target, err := filepath.Abs(file.Name())
 	if err != nil {
@@ -134,7 +138,7 @@ func (p *ProgramFiles) link(ctx context.Context, m corefile.Module, file *os.Fil
 	if names, err := f.DynString(elf.DT_SONAME); err == nil && len(names) > 0 {
 		_ = os.Symlink(target, filepath.Join(p.Links, filepath.Base(names[0])))
 	}
-	if len(p.finder.Servers) == 0 || len(m.BuildID) < 3 || f.Section(".debug_info") != nil {
+	if len(m.BuildID) < 3 || f.Section(".debug_info") != nil {
 		return
 	}
 	if shared := debuginfod.SharedID(p.linkDebugInfo(ctx, m.BuildID)); shared != "" {
@@ -142,11 +146,14 @@ func (p *ProgramFiles) link(ctx context.Context, m corefile.Module, file *os.Fil
 	}
 }
 
-// linkDebugInfo links the debug information of a build ID from a server, and returns its path, or
-// "" if no server has it.
+// linkDebugInfo links the debug information of a build ID from the symbol paths or a server, and
+// returns its path, or "" if there is none.
 func (p *ProgramFiles) linkDebugInfo(ctx context.Context, buildID string) string {
-	path, err := p.finder.Path(ctx, buildID, "debuginfo")
-	if err != nil {
+	_, path := p.finder.AddedFiles(buildID)
+	if path == "" && len(p.finder.Servers) > 0 {
+		path, _ = p.finder.Path(ctx, buildID, "debuginfo")
+	}
+	if path == "" {
 		return ""
 	}
 	dir := filepath.Join(p.Links, ".build-id", buildID[:2])

@@ -46,6 +46,20 @@ func (f *Finder) Added(buildID, path string) bool {
 	return slices.ContainsFunc(f.added(buildID), func(file localFile) bool { return file.path == path })
 }
 
+// AddedFiles returns the paths of the best files of AddPaths with the code and with the symbols of a
+// build ID. They can be equal, or "".
+func (f *Finder) AddedFiles(buildID string) (executable, debugInfo string) {
+	for _, file := range slices.Backward(f.added(buildID)) {
+		if file.hasCode {
+			executable = file.path
+		}
+		if file.hasLines || file.hasNames {
+			debugInfo = file.path
+		}
+	}
+	return executable, debugInfo
+}
+
 // added returns the files of AddPaths that have a build ID. Those with lines come first.
 func (f *Finder) added(buildID string) []localFile {
 	f.indexOnce.Do(func() {

@@ -1,0 +1,44 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package debug
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/cmd/kubectl-coredump/download"
+	"example.io/coredump/pkg/stacktrace/stacktest"
+	"example.io/coredump/test/required"
+)
+
+// The program exists only below the directory. The library is stripped, and has its debug file there.
+func TestDebugFindsFilesAndSymbolsByBuildID(t *testing.T) {
+	required.Programs(t, "lldb")
+	t.Setenv("DEBUGINFOD_URLS", "")
+	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
+	program, library, core := stacktest.CrashInLibrary(t)
+	c := clustertest.New(t, Command)
+	c.Exec = cli.New().Exec
+	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
+	dir := t.TempDir()
+	place := func(file, kind string) string {
+		parent := filepath.Join(dir, "buildid", download.BuildID(file))
+		required.NoError(t, os.MkdirAll(parent, 0o700))
+		return filepath.Join(parent, kind)
+	}
+	required.NoError(t, os.Rename(program, place(program, "executable")))
+	stacktest.Run(t, "objcopy", "--only-keep-debug", library, place(library, "debuginfo"))
+	stacktest.Run(t, "strip", library)
+	stack := []string{"total.c:1", "server.c:1"}
+	open(c, stack, "--symbol-path="+dir, "--", "-batch", "-ex", "bt")
+	open(c, stack, "--symbol-path="+dir, "--debugger=lldb", "--", "--batch", "-o", "bt")
+	c.Expect(2, []string{"--symbol-path: ", "no such file"}, "debug", "checkout", "--symbol-path=missing")
+	c.Expect(2, []string{"not both"}, "debug", "checkout", "--symbol-path="+dir, "--debugger-image=gdb")
+	t.Setenv("DEBUGINFOD_URLS", "file://"+dir)
+	open(c, stack, "--debugger=lldb", "--", "--batch", "-o", "bt")
+}
