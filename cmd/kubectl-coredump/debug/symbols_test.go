@@ -42,3 +42,17 @@ func TestDebugFindsFilesAndSymbolsByBuildID(t *testing.T) {
 	t.Setenv("DEBUGINFOD_URLS", "file://"+dir)
 	open(c, stack, "--debugger=lldb", "--", "--batch", "-o", "bt")
 }
+
+func TestDebugFindsTheLibraryOfMuslBehindItsLink(t *testing.T) {
+	t.Setenv("DEBUGINFOD_URLS", "")
+	program := filepath.Join(t.TempDir(), "server")
+	source := "#include <string.h>\nint main(int n, char **args) { return strlen(args[n]); }"
+	required.NoError(t, os.WriteFile(program+".c", []byte(source), 0o600))
+	stacktest.Run(t, "musl-gcc", "-Wl,--build-id", "-o", program, program+".c")
+	core, _ := stacktest.Crash(t, program)
+	c := clustertest.New(t, Command)
+	c.Exec = cli.New().Exec
+	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
+	open(c, []string{"strlen ("}, "--", "-batch", "-ex", "bt")
+	open(c, []string{"strlen ("}, "--dir="+c.Dir, "--", "-batch", "-ex", "bt")
+}

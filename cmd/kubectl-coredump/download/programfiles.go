@@ -23,6 +23,10 @@ import (
 // the concurrent downloads of a user.
 const parallelSearches = 4
 
+// muslLoaders contains the names by which programs load musl. Its Makefile installs them as links to
+// libc.so (LDSO_PATHNAME). A core names the file, but a debugger searches for the link.
+var muslLoaders = map[elf.Machine]string{elf.EM_X86_64: "ld-musl-x86_64.so.1", elf.EM_AARCH64: "ld-musl-aarch64.so.1"}
+
 // ProgramFiles finds the executable and the libraries of a crashed process: on this machine, on
 // debuginfod servers, and on the API server.
 type ProgramFiles struct {
@@ -137,6 +141,9 @@ func (p *ProgramFiles) link(ctx context.Context, m corefile.Module, file *os.Fil
 	}
 	if names, err := f.DynString(elf.DT_SONAME); err == nil && len(names) > 0 {
 		_ = os.Symlink(target, filepath.Join(p.Links, filepath.Base(names[0])))
+	}
+	if name := muslLoaders[f.Machine]; name != "" && filepath.Base(m.Path) == "libc.so" {
+		_ = os.Symlink(target, filepath.Join(p.Links, name))
 	}
 	if len(m.BuildID) < 3 || f.Section(".debug_info") != nil {
 		return
