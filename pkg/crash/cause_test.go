@@ -9,6 +9,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -129,7 +131,7 @@ func TestCallsDescribesFunctionsWithLines(t *testing.T) {
 func TestSignatureSurvivesNewVersions(t *testing.T) {
 	sign := func(executable, build string, functions ...string) string {
 		info := corefile.CrashInfo{Signal: 6, Executable: executable}
-		return signature(info, build, stack(functions...))
+		return signature.OfStack(info, build, frames.Current.Classify(stack(functions...)))
 	}
 	was := sign("/app/server-1.2", "aa", "raise", "abort", "__assert_fail", "check.part.0", "main")
 	for name, c := range map[string]struct {
@@ -150,9 +152,9 @@ func TestSignatureSurvivesNewVersions(t *testing.T) {
 func TestStrippedProgramsHaveSignaturesForEachPanic(t *testing.T) {
 	info := corefile.CrashInfo{Signal: 6, Executable: "/app/server"}
 	panicked := parse(t, "@libc raise@libc abort@libc"+strings.Repeat(" @server", 15))
-	was := signature(info, "aa", panicked)
+	was := signature.OfStack(info, "aa", frames.Current.Classify(panicked))
 	panicked[15].Offset = "0x2"
-	if signature(info, "aa", panicked) == was {
+	if signature.OfStack(info, "aa", frames.Current.Classify(panicked)) == was {
 		t.Error("different bugs have the same signature")
 	}
 }

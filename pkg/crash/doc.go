@@ -2,33 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package crash says what happened in a crash. Summary converts the crash information of the core
-// and the stack traces into the summary of a CoreDump. Other functions describe it for users.
+// and the stack traces into the summary of a CoreDump. SetExit describes a container that ended
+// without a core, with the trace from its log. Other functions explain stored records.
 //
-// Most of them begin with Cause, which finds the function that caused the crash. What it must know
-// about programming languages is in language.go.
+// The packages below it do the work. Each one imports only those before it in this list:
 //
-// SetExit describes a container that ended without a core, with the trace from its log.
-//
-// There are three hashes, each for another question:
-//
-//   - CrashSummary.Signature: did the program crash in the same functions?
-//   - SetGroup and GroupSignature: is it the same bug, also in another version of the program?
-//   - Location: is it certainly the same crash, so that no further dump is needed?
-//
-// The group of a crash is the function with the bug. Its callers change more often, so they are not
-// part of it. Merging two bugs is worse than splitting one, so there are exceptions:
-//
-//   - A helper such as get, or a function of a dependency, also has its caller.
-//   - An abort in a reporter has the reporters and their caller, which is the cause. A reporter is
-//     a short function without an epilogue in its unwind information, or has a name such as
-//     serverPanic.
-//   - A fault in the crash report of a panic or a failed assertion has the group of that error.
-//   - A function in a library of the distribution is the cause if the library has source lines or
-//     its own directory, or if main or an unnamed function calls it.
-//   - A stack overflow has the functions of the recursion, in any order.
-//   - A signal from outside has no function if the runtime moves tasks between threads, as in Go.
-//   - Without names, a missing page of a mapped file has that file and the build of the program.
-//   - An abort in a thread with a function such as watchdog also has three functions of the main
-//     thread.
-//   - A trace from a log has its error instead of the signal. If memory ran out, it has no function.
+//   - frames gives roles to each frame, from tables. All knowledge of names and paths is there.
+//   - cause finds the kind of the error and the function that caused it, from the roles.
+//   - hang finds the threads that explain why a process did not continue.
+//   - signature computes the hashes of groups and locations, for each version of the rule.
+//   - text contains the wording.
 package crash

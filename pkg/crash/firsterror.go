@@ -6,29 +6,32 @@ package crash
 import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash/cause"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/util/safetext"
 )
 
-// addFirstError adds the kind, the code and the address of the first error to a summary. frames is
+// addFirstError adds the kind, the code and the address of the first error to a summary. stack is
 // the whole stack of the crashing thread, and first is nil if the process was not traced.
-func addFirstError(s *v1alpha1.CrashSummary, info corefile.CrashInfo, first *stacktrace.FirstError, frames []v1alpha1.CrashFrame) {
+func addFirstError(s *v1alpha1.CrashSummary, info corefile.CrashInfo, first *stacktrace.FirstError, stack frames.Stack) {
 	if info.Signal == 0 {
 		return
 	}
 	if first != nil {
 		info = info.With(first.Siginfo)
-		s.MappedFile = safetext.Tail(first.MappedFile, maxPath)
+		s.MappedFile = safetext.Tail(first.MappedFile, frames.MaxPath)
 	}
-	_, frames = firstSignal("", frames)
-	if info.Fault && (faultInAbort(frames) || first != nil && first.Instruction == stacktrace.Halt && info.PID == 1) {
+	_, stack = cause.FirstSignal("", stack)
+	if info.Fault && (cause.FaultInAbort(stack) || first != nil && first.Instruction == stacktrace.Halt && info.PID == 1) {
 		info = info.With(corefile.Siginfo{Signal: corefile.SIGABRT, Code: corefile.SITkill, Address: uint64(info.PID)})
 	}
 	s.Code = info.Meaning
 	if info.HasAddress {
-		s.Address = address(info.Address)
+		s.Address = frames.Address(info.Address)
 	}
-	s.ErrorKind = KindOf(signalName(info.Signal), &v1alpha1.CrashSummary{Code: s.Code, Address: s.Address, Frames: frames})
+	s.ErrorKind = cause.Crash{CrashSummary: s, Rule: frames.Current, Stack: stack}.Kind(text.SignalName(info.Signal))
 	if first != nil && s.ErrorKind != v1alpha1.ErrorHeapFull {
 		s.ErrorKind = tracedKind(info, first, s.ErrorKind)
 	}

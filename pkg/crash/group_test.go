@@ -72,7 +72,7 @@ func TestGroupSignatureIdentifiesBug(t *testing.T) {
 			t.Errorf("%s: names the bug: %t", name, name == "handlers in JavaScript")
 		}
 		if got := GroupSignature(a) == GroupSignature(b); got != c.same {
-			t.Errorf("%s: the same group: %t; %q and %q", name, got, faulty(a), faulty(b))
+			t.Errorf("%s: the same group: %t; %q and %q", name, got, c.a, c.b)
 		}
 	}
 }
@@ -88,7 +88,7 @@ func TestStackOverflowHasOneGroup(t *testing.T) {
 		c.Status.Summary.Frames[2].Omitted = 50000
 	}
 	if GroupSignature(list) != GroupSignature(item) {
-		t.Errorf("groups of %q and %q", faulty(list), faulty(item))
+		t.Errorf("groups of %q and %q", CrashedIn(list.Status.Summary), CrashedIn(item.Status.Summary))
 	}
 }
 

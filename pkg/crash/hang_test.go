@@ -11,6 +11,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash/hang"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -72,7 +74,7 @@ func TestHangNamesThreadsAndFunctions(t *testing.T) {
 		{"", snapshot, stacktrace.Report{Stacks: []stacktrace.Stack{waiting("poll", idle, 1)}}},
 	} {
 		c.report.Crash = c.info
-		if got := findHang(c.info, &c.report).text; got != c.want {
+		if _, got := text.Hang(&c.report, hang.Find(c.info, &c.report)); got != c.want {
 			t.Errorf("%q, must be %q", got, c.want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/signature"
 )
 
 func TestProgramCanLiveInALibrary(t *testing.T) {
@@ -36,7 +37,7 @@ func TestProgramCanLiveInALibrary(t *testing.T) {
 			record := &v1alpha1.PodCrash{}
 			record.Spec.Process.SignalName = "SIGSEGV"
 			record.Status.Summary = &v1alpha1.CrashSummary{Address: "0x8", Frames: frames}
-			groups[groupSignature(record)] = true
+			groups[signature.Key(record, nil).Signature] = true
 			if got := CrashedIn(record.Status.Summary); strings.HasPrefix(got, function) != c.own {
 				t.Errorf("%s: blames %s; the library is the program: %t", name, got, c.own)
 			}

@@ -11,8 +11,9 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/firstrule"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/test/required"
 )
 
@@ -41,8 +42,7 @@ func releasedCrashes(t *testing.T) (all []releasedCrash) {
 func releasedSignatures(c *v1alpha1.PodCrash) (all []string) {
 	c = c.DeepCopy()
 	for step := range 3 {
-		crash.SetGroup(c)
-		all = append(all, firstrule.Signature(c), crash.GroupSignature(c))
+		all = append(all, firstrule.Signature(c), signature.Group(frames.Second, c))
 		for i := range c.Status.Summary.Frames {
 			f := &c.Status.Summary.Frames[i]
 			f.File = ""

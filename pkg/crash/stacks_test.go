@@ -14,8 +14,8 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-// frames returns n frames with names and paths of the given length.
-func frames(n, length int) []stacktrace.Frame {
+// longStack returns n frames with names and paths of the given length.
+func longStack(n, length int) []stacktrace.Frame {
 	all := make([]stacktrace.Frame, n)
 	for i := range all {
 		all[i] = stacktrace.Frame{
@@ -27,9 +27,9 @@ func frames(n, length int) []stacktrace.Frame {
 }
 
 func report(crashed int, others ...int) *stacktrace.Report {
-	r := &stacktrace.Report{Fault: true, Stacks: []stacktrace.Stack{{Count: 1, IDs: []int64{9}, Frames: frames(crashed, 1)}}}
+	r := &stacktrace.Report{Fault: true, Stacks: []stacktrace.Stack{{Count: 1, IDs: []int64{9}, Frames: longStack(crashed, 1)}}}
 	for i, n := range others {
-		r.Stacks = append(r.Stacks, stacktrace.Stack{Count: 20, IDs: []int64{int64(i)}, Frames: frames(n, 1)})
+		r.Stacks = append(r.Stacks, stacktrace.Stack{Count: 20, IDs: []int64{int64(i)}, Frames: longStack(n, 1)})
 	}
 	return r
 }
@@ -100,7 +100,7 @@ func TestShortenedStackKeepsTheProgram(t *testing.T) {
 
 // Goroutines wait in many functions of the runtime, and some belong to the runtime.
 func TestStacksOfGoroutinesShowTheProgram(t *testing.T) {
-	idle := frames(v1alpha1.MaxStackFrames+2, 1)
+	idle := longStack(v1alpha1.MaxStackFrames+2, 1)
 	for i := range idle {
 		idle[i].Language = stacktrace.Go
 		idle[i].Function = "runtime.f" + fmt.Sprint(i)
@@ -116,9 +116,9 @@ func TestStacksOfGoroutinesShowTheProgram(t *testing.T) {
 }
 
 func TestStacksHaveLimitedSize(t *testing.T) {
-	r := &stacktrace.Report{Stacks: []stacktrace.Stack{{Count: 1, Frames: frames(300, 1000)}}}
+	r := &stacktrace.Report{Stacks: []stacktrace.Stack{{Count: 1, Frames: longStack(300, 1000)}}}
 	for range 100 {
-		r.Stacks = append(r.Stacks, stacktrace.Stack{Count: 1, Frames: frames(300, 1000)})
+		r.Stacks = append(r.Stacks, stacktrace.Stack{Count: 1, Frames: longStack(300, 1000)})
 	}
 	s := Summary(serverCrash(), r)
 	b, err := json.Marshal(s)
@@ -129,7 +129,7 @@ func TestStacksHaveLimitedSize(t *testing.T) {
 
 func TestStacksAsText(t *testing.T) {
 	r := report(1, 1)
-	r.Goroutines = []stacktrace.Stack{{Count: 2, IDs: []int64{7, 8}, State: "chan receive", Frames: frames(1, 1)}}
+	r.Goroutines = []stacktrace.Stack{{Count: 2, IDs: []int64{7, 8}, State: "chan receive", Frames: longStack(1, 1)}}
 	want := `Crashing thread 9:
 #0  f0x at /src/y:1
 

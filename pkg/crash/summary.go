@@ -5,20 +5,19 @@ package crash
 
 import (
 	"debug/elf"
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash/cause"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/hang"
+	"example.io/coredump/pkg/crash/signature"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/util/safetext"
 )
-
-// maxPath limits a path in a summary, in bytes. Longer paths lose their beginning, because the end
-// is more useful.
-const maxPath = 256
 
 // maxProblem limits the description of a problem, in bytes.
 const maxProblem = 160
@@ -35,43 +34,42 @@ func Summary(info corefile.CrashInfo, report *stacktrace.Report) *v1alpha1.Crash
 		Threads: int32(info.Threads), Thread: int32(info.Rank), TID: info.TID,
 	}
 	for _, m := range listedModules(info.Modules, report) {
-		s.Modules = append(s.Modules, v1alpha1.CrashModule{Path: safetext.Tail(m.Path, maxPath), BuildID: m.BuildID, Start: address(m.Start)})
+		s.Modules = append(s.Modules, v1alpha1.CrashModule{Path: safetext.Tail(m.Path, frames.MaxPath), BuildID: m.BuildID, Start: frames.Address(m.Start)})
 	}
 	if report != nil {
-		problems := gaps(info, report)
+		problems := text.Gaps(info, report)
 		for _, problem := range problems[:min(len(problems), v1alpha1.MaxProblems)] {
 			s.Problems = append(s.Problems, safetext.Line(problem, maxProblem))
 		}
 	}
-	var frames []v1alpha1.CrashFrame // also those that are omitted in the summary
+	var stack frames.Stack // also the frames that are omitted in the summary
 	if report != nil && len(report.Stacks) > 0 {
-		frames = Frames(report.Stacks[0].Frames)
-		addFirstError(s, info, report.First, frames)
+		stack = frames.Traced(report.Stacks[0].Frames)
+		addFirstError(s, info, report.First, stack)
 		if ids := report.Stacks[0].IDs; report.First != nil && len(ids) > 0 && ids[0] != info.TID { // see originFirst in package tracer
 			s.TID = ids[0]
 			s.Thread = 0
 		}
-		h := findHang(info, report)
-		s.Hang = h.text
-		s.HangTitle = h.title
-		s.HangRole = h.role(report, &report.Stacks[0])
+		h := hang.Find(info, report)
+		s.HangTitle, s.Hang = text.Hang(report, h)
+		s.HangRole = h.Role(report, &report.Stacks[0])
 		if w := report.Stacks[0].Wait; w.For != "" || info.Signal == 0 {
-			s.Activity = activity(report, &report.Stacks[0])
+			s.Activity = text.Activity(report, &report.Stacks[0])
 		}
-		addStacks(s, report, h, len(frames)-len(Cause(frames, endedItself(s))))
-		frames = crashed(frames, s.Stacks)
+		addStacks(s, report, h, len(stack)-len(cause.Find(stack, cause.EndedItself(s)).Cause()))
+		stack = cause.Crash{CrashSummary: s, Rule: frames.Current, Stack: stack}.Crashed()
 	} else {
 		for _, p := range info.Frames[:min(len(info.Frames), v1alpha1.MaxFrames)] {
 			s.Frames = append(s.Frames, frame(p))
 		}
-		frames = s.Frames
-		addFirstError(s, info, nil, frames)
+		stack = frames.Current.Classify(s.Frames)
+		addFirstError(s, info, nil, stack)
 		for _, t := range info.Others[:min(len(info.Others), v1alpha1.MaxOtherThreads)] {
 			s.Others = append(s.Others, v1alpha1.ThreadPlace{TID: t.TID, CrashFrame: frame(t.Location)})
 		}
 	}
-	s.Text = text(info, s)
-	s.Signature = signature(info, s.BuildID, frames)
+	s.Text = text.Stored(info, s)
+	s.Signature = signature.OfStack(info, s.BuildID, stack)
 	return s
 }
 
@@ -109,23 +107,13 @@ func executableID(info corefile.CrashInfo) string {
 }
 
 func frame(p corefile.Location) v1alpha1.CrashFrame {
-	f := v1alpha1.CrashFrame{Address: address(p.Address)}
+	f := v1alpha1.CrashFrame{Address: frames.Address(p.Address)}
 	if p.Module != "" {
-		f.Module = safetext.Tail(p.Module, maxPath)
-		f.Offset = address(p.Offset)
+		f.Module = safetext.Tail(p.Module, frames.MaxPath)
+		f.Offset = frames.Address(p.Offset)
 		f.BuildID = p.BuildID
 	}
 	return f
-}
-
-func address(a uint64) string { return "0x" + strconv.FormatUint(a, 16) }
-
-// signalName returns the name of a signal, or its number if it has no name.
-func signalName(signal int32) string {
-	if name := corefile.SignalName(int(signal)); name != "" {
-		return name
-	}
-	return fmt.Sprintf("signal %d", signal)
 }
 
 // architecture returns the name of the architecture in Go and Kubernetes, or else in the ELF

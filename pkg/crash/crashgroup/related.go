@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -25,7 +26,7 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 	for i, g := range counted {
 		groups[i] = new(g.CrashGroup)
 		index[g.Name] = []int{i}
-		if alias := crash.Alias(groups[i]); alias != "" {
+		if alias := signature.Alias(groups[i]); alias != "" {
 			shared := name(g.Spec.Workload, alias)
 			index[shared] = append(index[shared], i)
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/pattern"
+	"example.io/coredump/pkg/crash/firstrule/pattern"
 	"example.io/coredump/pkg/stacktrace"
 )
 

@@ -1,0 +1,83 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cause
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+)
+
+// Released programs store these values, and their records have no other field with the same fact.
+// So they are a part of the format of records, and cannot be reworded.
+const (
+	// SentByKill, SentByTkill, ByKernel and NoPage are values of CrashSummary.Code for cores.
+	SentByKill  = sentBy + "kill"
+	SentByTkill = sentBy + "tkill"
+	ByKernel    = "raised by the kernel"
+	NoPage      = "nonexistent physical address"
+	sentBy      = "sent by "
+	// OutOfMemory is the code of a container that the kernel has killed for lack of memory.
+	OutOfMemory = "out of memory"
+	// ExitCode begins the code of a container of which only the exit code is known.
+	ExitCode = "exit code "
+	// Snapshot begins CrashSummary.Text if the process continued.
+	Snapshot = "Snapshot of a running process"
+	// NullPointer is a part of CrashGroupStatus.Reason after a fault in the first page.
+	NullPointer = "null pointer"
+)
+
+var (
+	// overflowError matches the errors in logs that an endless recursion can cause.
+	overflowError = regexp.MustCompile(`stack overflow$|(StackOverflow|Recursion|SystemStack|Range)Error$`)
+	// heapError matches the errors in logs that any function can get which allocates memory.
+	heapError = regexp.MustCompile(`out of memory$|Memory(Error|Exception)$`)
+)
+
+// IsHeapError reports whether the error of an exit says that memory ran out.
+func IsHeapError(s *v1alpha1.CrashSummary) bool { return heapError.MatchString(s.Code) }
+
+// IsSnapshot reports whether the process continued.
+func IsSnapshot(s *v1alpha1.CrashSummary) bool { return strings.HasPrefix(s.Text, Snapshot) }
+
+// WasSent reports whether a process has sent the signal.
+func WasSent(s *v1alpha1.CrashSummary) bool { return strings.HasPrefix(s.Code, sentBy) }
+
+// NullOffset returns the fault address if it is that of a null pointer, or of one of its fields.
+func NullOffset(s *v1alpha1.CrashSummary) (offset uint64, ok bool) {
+	offset, err := strconv.ParseUint(s.Address, 0, 64)
+	return offset, err == nil && offset < firstPage
+}
+
+// EndedItself reports whether the signal was sent by a process, as after abort(3), and not by the
+// kernel after a fault.
+func EndedItself(s *v1alpha1.CrashSummary) bool {
+	if s.Code == "" || WasSent(s) {
+		return s.Address == ""
+	}
+	return IsExit(s)
+}
+
+// ExitKind returns the kind of an error that comes from an exit or a log.
+func ExitKind(err string) v1alpha1.ErrorKind {
+	switch {
+	case err == OutOfMemory:
+		return v1alpha1.ErrorOutOfMemory
+	case strings.HasPrefix(err, ExitCode):
+		return v1alpha1.ErrorExit
+	}
+	return v1alpha1.ErrorUncaught
+}
+
+// IsExit reports whether a summary comes from an exit or a log. If an API server has dropped
+// the kind, the missing architecture shows that there was no core.
+func IsExit(s *v1alpha1.CrashSummary) bool {
+	if s == nil || s.Code == "" {
+		return false
+	}
+	withoutCore := s.Architecture == "" && strings.HasPrefix(s.Text, s.Code)
+	return s.ErrorKind == ExitKind(s.Code) || withoutCore
+}

@@ -1,0 +1,39 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package frames
+
+// byFile matches the path of a source file in any language, which records can lack. A row for a new
+// language must therefore match only its own files, not those of its extensions in C.
+var byFile = &table{rows: []row{
+	{Toolchain, 2, Current, "library/core/src/option.rs", `^/rustc/|^library/(std|core|alloc|panic_)|/rustlib/src/`},
+	{Toolchain, 2, Current, "/usr/include/stdio.h", `^/usr/include/|^/usr/lib/(gcc|llvm)|/lib/gcc/`},
+	{Toolchain | Header, 2, Current, "/opt/include/c++/12/vector", `/include/c\+\+/`},
+	{Toolchain, 2, Current, "../sysdeps/raise.c", `/glibc[^/]*/|^\.\.?/(.*/)?(sysdeps|csu)/|/\.\./(sysdeps|csu)/`},
+	{Toolchain, 2, Current, "/opt/zig/lib/std/debug.zig", `^/usr/lib/[^/]*zig|/zig[^/]*/(lib/)?std/`},
+	{Toolchain, 2, Current, "/go/src/runtime/cgo/gcc_amd64.S", `/runtime/cgo/`},
+	{Toolchain, 2, Current, "/usr/lib/python3.12/os.py", `^<frozen |/lib/python[\d.]+t?/[^-]*$`},
+	{Toolchain, 2, Current, "/usr/lib/ruby/3.1.0/set.rb", `^<internal:|/lib/ruby/\d[^/]*/.*\.rb$`},
+	{Toolchain, 2, Current, "node:net", `^node:`},
+	{Dependency, 2, Current, "/app/node_modules/pg/index.js",
+		`(^|/)(vendor|node_modules|(site|dist)-packages|registry/src|git/checkouts)/`},
+	{Dependency, 2, Current, "deps/lua/lvm.c", `(^|/)(third[-_]?party|3rd[-_]?party|external|_?deps|subprojects)/`},
+	{Dependency, 2, Current, "go.uber.org/zap@v1.27.0/logger.go", `@v\d`},
+	{Dependency, 2, Current, "/bundle/gems/json-2.9.1/lib/json.rb", `/gems/.*\.rb$`},
+	{Asyncio, 2, Current, "/usr/lib/python3.12/asyncio/runners.py", `/asyncio/(base_events|runners)\.py$`},
+}}
+
+// byModule matches the path of an executable or a library.
+var byModule = &table{rows: []row{
+	{RuntimeLibrary, 2, Current, "/lib/libc.so.6",
+		`/(lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|c\+\+|c\+\+abi|unwind)|ld-(linux|musl))[-.][^/]*$`},
+	{RuntimeLibrary, 2, Current, "/lib/libasan.so.8", `/lib([atl]san|ubsan|clang_rt|(je|tc|mi)malloc\w*)[-.][^/]*$`},
+	{RuntimeLibrary, 2, Current, "[vdso]", `/lib-dynload/|^\[vdso\]$`},
+	{Installed, 2, Current, "/usr/lib/shop/libshop.so", `^(/usr)?/lib(32|64|x32)?/.*\.so\b`},
+	{Shared, 2, Current, "/lib/libz.so.1",
+		`^(/usr)?/lib(32|64|x32)?/([^/]+-linux-[^/]+/)?(glibc-hwcaps/[^/]+/)?[^/]+$`},
+	{Interpreter, 2, Current, "/usr/bin/python3.12",
+		`(^|/)(lib|mod_)?(ash|awk|bash|beam|busybox|dash|gawk|guile|java|julia|jvm|ksh|lua|mawk|mono|` +
+			`node|octave|perl|php|pypy|python|R|ruby|sh|tcl|zsh)(([-_.\d]|jit|sh)[^/]*)?$`},
+	{UnreadRuntime, 2, Current, "/usr/bin/ruby3.1", `(^|/)(libcoreclr\.so[^/]*|(lib)?ruby([-.\d][^/]*)?)$`},
+}}

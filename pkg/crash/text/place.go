@@ -1,0 +1,117 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package text
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/cause"
+	"example.io/coredump/pkg/crash/frames"
+)
+
+// maxNamedCaller is the number of calls after which a caller says too little about a function
+// without a name.
+const maxNamedCaller = 4
+
+// callArrow is between a caller and the function that it calls.
+const callArrow = " > "
+
+// Place describes the function that caused the crash, and its callers, with n functions in total.
+// It returns "" if no function has a name.
+func Place(c cause.Crash, n int) string {
+	isFunction := func(f frames.Frame) bool { return f.Is(frames.Named) && !f.Is(frames.Signal) }
+	if frames.LacksStack(c.Frames) || !slices.ContainsFunc(c.Stack, isFunction) {
+		return ""
+	}
+	before, blamed := c.Split()
+	place := Calls(blamed.Plain(), n)
+	if place == "" {
+		place = formatUnnamed(blamed)
+		switch i := len(before) - 1; {
+		case place == "" || i < 0 || before[i].Omitted > 0 || !saysWhere(before[i]):
+		case strings.Contains(place, callArrow):
+			place += callArrow + formatCall(before[i].CrashFrame)
+		default:
+			place = formatCall(before[i].CrashFrame) + ", called from " + place
+		}
+	}
+	if own := cause.IndexOwn(blamed); own >= 0 && blamed[own:].Contains(frames.Signal) {
+		place += ", in a signal handler"
+	}
+	return place
+}
+
+// formatUnnamed describes a first frame without a name. If a near caller has one, the result begins
+// with that, as in "ha_panic > haproxy+0x1c6e6f". It is "" if there are no frames.
+func formatUnnamed(stack frames.Stack) string {
+	if len(stack) == 0 {
+		return ""
+	}
+	place := formatCall(stack[0].CrashFrame)
+	if stack[0].Module != "" {
+		place = path.Base(stack[0].Module) + "+" + stack[0].Offset
+	}
+	for i := 1; i < len(stack) && i <= maxNamedCaller && stack[i-1].Omitted == 0 && !stack[i].Is(frames.Signal); i++ {
+		switch {
+		case !saysWhere(stack[i]):
+		case i == 1:
+			return formatCall(stack[i].CrashFrame) + callArrow + place
+		default:
+			return formatCall(stack[i].CrashFrame) + callArrow + "..." + callArrow + place
+		}
+	}
+	return place
+}
+
+// saysWhere reports whether a function has a name that is not on the stacks of most programs, as
+// abort and _start are.
+func saysWhere(f frames.Frame) bool {
+	return f.Is(frames.Named) && !f.Is(frames.Signal|frames.Linked|frames.Standard)
+}
+
+// CrashedIn describes the function that caused the crash, for tables. If the program is stripped,
+// it returns a location such as "server+0x1f2c", after a near caller that has a name. It returns ""
+// if that is unknown, too. For a snapshot, it returns the hang, or else the function of the program
+// in the first thread.
+func CrashedIn(s *v1alpha1.CrashSummary) string {
+	if s == nil {
+		return ""
+	}
+	blamed := cause.Of(s).Cause()
+	switch {
+	case !cause.IsSnapshot(s):
+		return cmp.Or(CausedIn(blamed), ExitDetails(s.Text, s.Frames))
+	case cause.IndexOwn(blamed) < 0:
+		return cmp.Or(HangTitle(s), "Snapshot")
+	}
+	return cmp.Or(HangTitle(s), "Snapshot in "+CausedIn(blamed))
+}
+
+// CausedIn is like CrashedIn, for the frames from the cause on.
+func CausedIn(blamed frames.Stack) string {
+	first := blamed[:min(len(blamed), 2)].Plain()
+	switch {
+	case len(first) == 0 || frames.LacksStack(first):
+		return ""
+	case cause.IsLibraryCall(blamed):
+		return Calls(first, 2)
+	case blamed[0].Is(frames.Named):
+		return Calls(first, 1)
+	case blamed[0].Module != "" || blamed.Contains(frames.Named):
+		return formatUnnamed(blamed)
+	}
+	return ""
+}
+
+// ExitDetails returns the details in the text of an exit without a stack, or "".
+func ExitDetails(text string, stack []v1alpha1.CrashFrame) string {
+	if !frames.LacksStack(stack) {
+		return ""
+	}
+	return strings.TrimPrefix(strings.TrimPrefix(text, strings.Trim(stack[0].Function, "<>")), ": ")
+}
