@@ -9,7 +9,7 @@
 //     package languagetest. hack/install-deps.sh installs the runtimes for the tests.
 //   - Add it to the list in pkg/stacktrace/tracer/tracer.go.
 //   - Add its name to Language in pkg/stacktrace/report.go.
-//   - Add it to the table and the patterns in pkg/crash/language.go. They determine the groups of
+//   - Add it to language.go and the tables in pkg/crash/frames. They determine the groups of
 //     crashes, so they cannot change later.
 //   - In test/e2e, add a program to languages_test.go, and its stack to stacks_test.go.
 //   - Add it to the table in docs/languages.md.

@@ -14,7 +14,7 @@
 //
 //   - Write a parser like that in dotnet.go, and add it to runtimes in this file.
 //   - Add its name to Language in pkg/stacktrace/report.go.
-//   - Add it to the table and the patterns in pkg/crash/language.go. They determine the groups of
+//   - Add it to language.go and the tables in pkg/crash/frames. They determine the groups of
 //     crashes, so they cannot change later.
 //   - Add a fatal and a handled error to logtrace_test.go. The logs of real programs are in
 //     pkg/node/pod/podcontext/testdata.
