@@ -7,8 +7,8 @@
 //
 // In testdata, a file NAME.jsonl contains the stacks that a version stored, and NAME.txt the table
 // that package crash reaches with them. info.txt is the table for the output of "kubectl coredump
-// info". The tests fail if a grade becomes worse. E2E_UPDATE=1 stores new and better results, but no
-// worse ones. To accept one, change its grade in the table, in a commit that gives the reason.
+// info". The tests fail if a grade becomes worse. E2E_UPDATE=1 stores new and better results, but
+// no worse ones. To accept one, change its grade in the table, in a commit that gives the reason.
 //
 // Only the first line about a crash is graded. A scenario counts if that line names the error and
 // blames the right function for each cause. It counts separately if a cause expects no function.

@@ -15,7 +15,8 @@ import (
 // The grades in a table.
 const (
 	right = "right"
-	// unnamed is the grade for a function that has no name in the program. It never counts as right.
+	// unnamed is the grade for a function that has no name in the program. It never counts as
+	// right.
 	unnamed = "-"
 	// caller is the grade for the right function, if it only follows the one that is blamed.
 	caller = "CALLER"

@@ -54,7 +54,8 @@ type Session struct {
 	Core      kubernetes.Interface
 	// WithoutStacks is true if lists do not need the stack traces, which are most of their size.
 	WithoutStacks bool
-	// JoinGroups lets the groups of FindGroups inherit from each other before their claims. It can be nil.
+	// JoinGroups lets the groups of FindGroups inherit from each other before their claims. It can
+	// be nil.
 	JoinGroups func(context.Context, []v1alpha1.CrashGroup)
 }
 

@@ -16,7 +16,8 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// The program exists only below the directory. The library is stripped, and has its debug file there.
+// The program exists only below the directory. The library is stripped, and has its debug file
+// there.
 func TestDebugFindsFilesAndSymbolsByBuildID(t *testing.T) {
 	required.Programs(t, "lldb")
 	t.Setenv("DEBUGINFOD_URLS", "")

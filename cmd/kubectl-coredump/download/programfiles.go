@@ -23,8 +23,8 @@ import (
 // the concurrent downloads of a user.
 const parallelSearches = 4
 
-// muslLoaders contains the names by which programs load musl. Its Makefile installs them as links to
-// libc.so (LDSO_PATHNAME). A core names the file, but a debugger searches for the link.
+// muslLoaders contains the names by which programs load musl. Its Makefile installs them as links
+// to libc.so (LDSO_PATHNAME). A core names the file, but a debugger searches for the link.
 var muslLoaders = map[elf.Machine]string{elf.EM_X86_64: "ld-musl-x86_64.so.1", elf.EM_AARCH64: "ld-musl-aarch64.so.1"}
 
 // ProgramFiles finds the executable and the libraries of a crashed process: on this machine, on

@@ -26,7 +26,8 @@ func KeyOf(g *v1alpha1.CrashGroup, example *v1alpha1.PodCrash) v1alpha1.CrashGro
 // JoinBuilds returns the groups of a workload, each with the past of the others that have the same
 // bug. Each build of a stripped program has its own groups. keys contains KeyOf for each group.
 func JoinBuilds(groups []v1alpha1.CrashGroup, keys []v1alpha1.CrashGroupKey) []v1alpha1.CrashGroup {
-	// belongsTo reports whether a node would have put the crashes of i into j, if it had the symbols.
+	// belongsTo reports whether a node would have put the crashes of i into j, if it had the
+	// symbols.
 	belongsTo := func(i, j int) bool {
 		stored := groups[j].Spec.Signature
 		return keys[i].Signature == stored || slices.Contains(keys[i].EarlierSignatures, stored)

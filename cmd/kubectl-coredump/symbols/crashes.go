@@ -87,8 +87,8 @@ func (r *Resolver) wants(cause []v1alpha1.CrashFrame) bool {
 	return r.all || !crash.NamesBug(cause)
 }
 
-// Listed is like Crash, for a crash that can come from a list without stacks. If that needs symbols,
-// Listed reads the whole crash.
+// Listed is like Crash, for a crash that can come from a list without stacks. If that needs
+// symbols, Listed reads the whole crash.
 func (r *Resolver) Listed(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) (found bool) {
 	short := c.Status.Summary
 	if short == nil || len(short.Modules) > 0 {

@@ -13,7 +13,8 @@ import (
 )
 
 // Hint says how to get the name of the function with the bug. It returns "" if the name is known,
-// or if the code is in no file. cause begins with that function. The result contains data of the pod.
+// or if the code is in no file. cause begins with that function. The result contains data of the
+// pod.
 func Hint(cause []v1alpha1.CrashFrame) string {
 	i := slices.IndexFunc(cause, func(f v1alpha1.CrashFrame) bool { return f.Function == "" })
 	if i < 0 || crash.NamesBug(cause) {

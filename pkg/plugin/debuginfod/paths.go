@@ -46,8 +46,8 @@ func (f *Finder) Added(buildID, path string) bool {
 	return slices.ContainsFunc(f.added(buildID), func(file localFile) bool { return file.path == path })
 }
 
-// AddedFiles returns the paths of the best files of AddPaths with the code and with the symbols of a
-// build ID. They can be equal, or "".
+// AddedFiles returns the paths of the best files of AddPaths with the code and with the symbols of
+// a build ID. They can be equal, or "".
 func (f *Finder) AddedFiles(buildID string) (executable, debugInfo string) {
 	for _, file := range slices.Backward(f.added(buildID)) {
 		if file.hasCode {
