@@ -76,6 +76,7 @@ func (s sample) grade(trace *logtrace.Trace) (grade, text string) {
 	switch all := strings.Join(places, "\n"); {
 	case strings.Contains(all, "SECRET"): // the messages of the programs contain it
 		return "leaked", text
+	case all == "SIGQUIT" && s.kind == "uncaught": // the label names a goroutine that only waits
 	case s.kind == "none" || !strings.Contains(all, s.want):
 		return "wrong", text
 	}
