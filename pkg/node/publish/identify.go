@@ -18,7 +18,7 @@ func (c *Crash) Identify(container identity.Container) {
 	if c.Trace != nil {
 		crash.SetRoles(c.Trace, pod.Names(admission.KeyHelpers), pod.Names(admission.KeyOwnLibraries))
 	}
-	if c.LogTrace != nil {
-		crash.SetRoles(&stacktrace.Report{Stacks: []stacktrace.Stack{{Frames: c.LogTrace.Frames}}}, pod.Names(admission.KeyHelpers), nil)
+	for t := c.LogTrace; t != nil; t = t.Earlier {
+		crash.SetRoles(&stacktrace.Report{Stacks: []stacktrace.Stack{{Frames: t.Frames}}}, pod.Names(admission.KeyHelpers), nil)
 	}
 }

@@ -12,10 +12,15 @@ import (
 // The format is that of Exception.ToString: the types from the outermost to the innermost error,
 // then the calls from the innermost one on.
 var (
-	dotNetBegin = newPattern("", `^(?:Unhandled [Ee]xception[.:]|Fatal error\.) `+className)
-	dotNetInner = newPattern(" ---> ", `^ ---> `+className)
-	dotNetCall  = newPattern("   at ", `^   at ([^\s([]+)(?:[^(]*[^\s(])?\(.*?\)(?:\+\S+)?(?: in (.+):line (\d+))?$`)
+	dotNetBegin   = newPattern("", `^(?:Unhandled [Ee]xception[.:]|Fatal error\.) `+className)
+	dotNetInner   = newPattern(" ---> ", `^ ---> `+className)
+	dotNetCall    = newPattern("   at ", `^   at ([^\s([]+)(?:[^(]*[^\s(])?\(.*?\)(?:\+\S+| \+ 0x[\da-f]+)?(?: in (.+):line (\d+))?$`)
+	dotNetAnyCall = newPattern("   at ", `^   at [^\s(:]+[.(!]`) // a class or a module, unlike a word of a message
 )
+
+// dotNetFatal is the error after "Fatal error." without a type. Since .NET 10, the type is on the
+// next line.
+const dotNetFatal = "fatal error of .NET"
 
 type dotNetTrace struct {
 	err    string
@@ -34,6 +39,9 @@ func beginDotNet(line string) parser {
 			return &dotNetTrace{err: m[1]}
 		}
 	}
+	if line == "Fatal error." || strings.HasPrefix(line, "Fatal error. Internal CLR error") {
+		return &dotNetTrace{err: dotNetFatal}
+	}
 	return nil
 }
 
@@ -47,10 +55,18 @@ func (d *dotNetTrace) read(line string) bool {
 		d.frames.add(frame(m[1], m[2], m[3]))
 		return true
 	}
+	if dotNetAnyCall.find(line) != nil {
+		d.frames.add(stacktrace.Frame{})
+		return true
+	}
 	m := dotNetInner.find(line)
-	if m == nil || len(d.frames) > 0 {
+	if m == nil && d.err == dotNetFatal && strings.HasPrefix(line, "System.") {
+		m = logged.find(line)
+	}
+	if m == nil || d.frames.known() {
 		return false
 	}
+	d.frames = nil
 	d.err = m[1]
 	return true
 }

@@ -20,15 +20,19 @@ var logged = newPattern(".", `^`+className+`(?::|$)`)
 // The format is that of Throwable.printStackTrace. The end of other threads than main does not end
 // the program.
 var (
-	javaMain  = newPattern(`Exception in thread "main" `, `Exception in thread "main" `+className+`(?::|$)`)
-	javaCause = newPattern("Caused by: ", `^Caused by: `+className+`(?::|$)`)
-	javaCall  = newPattern("\tat ", `^\tat (?:[\w.@-]*/){0,2}([^\s(]+)\((?:([\w$-]+\.\w+)(?::(\d+))?|[\w :]+)\)`)
-	javaMore  = newPattern(" more", `^\t\.\.\. (\d+) more$`)
+	javaMain    = newPattern(`Exception in thread "main" `, `Exception in thread "main" `+className+`(?::|$)`)
+	javaCause   = newPattern("Caused by: ", `^Caused by: `+className+`(?::|$)`)
+	javaCall    = newPattern("\tat ", `^\tat (?:[\w.@-]*/){0,2}([^\s(]+)\((?:([\pL\pM\pN_$ -]+\.\w+)(?::(\d+))?|[\w :]+)\)`)
+	javaAnyCall = newPattern("\tat ", `^\tat [^\s(:]+[.(]`) // a class, unlike a word of a message
+	javaMore    = newPattern(" more", `^\t\.\.\. (\d+) more$`)
 	// javaHeap matches what HotSpot prints with -XX:+ExitOnOutOfMemoryError or
 	// -XX:+CrashOnOutOfMemoryError, or if it has no memory to print the trace.
 	javaHeap = newPattern("OutOfMemoryError", `^(?:(?:Terminating|Aborting) due to (java\.lang\.OutOfMemoryError):`+
 		`|Exception: (java\.lang\.OutOfMemoryError) thrown from the UncaughtExceptionHandler in thread "main")`)
 )
+
+// javaInitializer has a cause, but no calls if the main class cannot be initialized.
+const javaInitializer = "java.lang.ExceptionInInitializerError"
 
 type javaTrace struct {
 	err    string
@@ -54,7 +58,8 @@ func (j *javaTrace) read(line string) bool {
 	if j.done {
 		return false
 	}
-	if m := javaCause.find(line); m != nil && len(j.frames) > 0 {
+	afterMessage := j.frames.known() || j.err == javaInitializer
+	if m := javaCause.find(line); m != nil && afterMessage {
 		*j = javaTrace{err: m[1], wrapper: j.frames}
 		return true
 	}
@@ -63,6 +68,10 @@ func (j *javaTrace) read(line string) bool {
 	}
 	if m := javaCall.find(line); m != nil {
 		j.frames.add(frame(m[1], m[2], m[3]))
+		return true
+	}
+	if javaAnyCall.find(line) != nil {
+		j.frames.add(stacktrace.Frame{})
 		return true
 	}
 	if m := javaMore.find(line); m != nil { // the outer calls, which the wrapper has too

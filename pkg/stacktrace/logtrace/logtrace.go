@@ -62,69 +62,61 @@ type parser interface {
 	result() (t Trace, fatal bool)
 }
 
-// runtimes return a parser if a line can be the first one of a trace, and else nil.
-var runtimes = [...]func(line string) parser{
-	beginGo, beginPython, beginNode, beginJava, beginRust, beginDotNet, beginRuby, beginRubyBug,
+// runtime describes the traces of a runtime.
+type runtime struct {
+	// begin returns a parser if a line can be the first one of a trace, and else nil.
+	begin func(line string) parser
+	// starts are the texts with which such a line can begin, and words are parts of its first word.
+	// They find it after other text; see prefixed.
+	starts, words []string
+}
+
+var runtimes = [...]runtime{
+	{begin: beginGo, starts: []string{"panic: ", "fatal error: ", "SIG"}},
+	{begin: beginPython, starts: []string{"  + Exception Group ", pythonBegin, `  File "`}},
+	{begin: beginBox, starts: []string{boxBegin}},
+	{begin: beginNode, words: []string{"node:", ".js:", ".mjs:", ".cjs:", ".ts:", "Error", "Exception"}},
+	{begin: beginJava, starts: []string{`Exception in thread "main"`, "Terminating due to ", "Aborting due to "}},
+	{begin: beginRust, starts: []string{"thread '"}},
+	{begin: beginDotNet, starts: []string{"Unhandled ", "Fatal error.", "Stack overflow.", "Process terminated."}},
+	{begin: beginRuby, words: []string{":in "}},
+	{begin: beginRubyBug, words: []string{": [BUG] "}},
 }
 
 // Finder finds the last fatal trace in the lines of a log. The zero value is ready for use.
 type Finder struct {
-	// open contains the traces that can continue, for stdout and stderr.
-	open [2][len(runtimes)]struct {
-		parser
-		gap int
-		// fatal saves further calls of result, which can copy the stack.
-		fatal bool
-	}
-	fatal parser
+	current search
+	earlier earlierSearch
 }
 
 // Add examines the next line of stdout (0) or stderr (1), without its time and line feed.
 func (f *Finder) Add(stream int, content []byte) {
-	line := visible(content)
-	for i, begin := range runtimes {
-		open := &f.open[stream][i]
-		if open.parser == nil || open.gap > maxGap || !open.read(line) {
-			p := begin(line)
-			if p == nil {
-				open.gap++
-				continue
-			}
-			open.parser = p
-			open.fatal = false
-		}
-		open.gap = 0
-		if !open.fatal {
-			_, open.fatal = open.result()
-		}
-		if open.fatal {
-			f.fatal = open.parser
-		}
-	}
+	line := visible(content, controlSequence)
+	f.current.add(stream, line, true)
+	f.earlier.add(stream, content, line)
 }
 
 // Trace returns the last fatal trace, or nil.
 func (f *Finder) Trace() *Trace {
-	if f.fatal == nil {
-		return nil
+	t := f.current.trace()
+	if t != nil {
+		f.earlier.compare(t)
 	}
-	t, _ := f.fatal.result()
-	for i := range t.Frames {
-		t.Frames[i].Language = t.Language
-	}
-	return &t
+	return t
 }
 
-var color = regexp.MustCompile(`\x1b\[[\d;]*m`)
+// controlSequence matches the control sequences, the commands such as links, and the other escape
+// sequences of a terminal; see ECMA-48, section 5.
+var controlSequence = regexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*\a?|[ -/]*[0-~])`)
 
-// visible returns a line without colors and the carriage return of a terminal, and without its
-// middle if it is long.
-func visible(line []byte) string {
+// visible returns a line without some escape sequences and the carriage return of a terminal, and
+// without its middle if it is long.
+func visible(line []byte, sequences *regexp.Regexp) string {
 	if len(line) > lineHead+lineTail {
 		line = append(line[:lineHead:lineHead], line[len(line)-lineTail:]...)
 	}
 	if bytes.IndexByte(line, '\x1b') >= 0 {
-		line = color.ReplaceAll(line, nil)
+		line = sequences.ReplaceAll(line, nil)
 	}
 	return string(bytes.TrimSuffix(line, []byte("\r")))
 }

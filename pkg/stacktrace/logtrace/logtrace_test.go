@@ -120,7 +120,12 @@ func TestDeepStackKeepsBothEnds(t *testing.T) {
 func FuzzTraceIsLimited(f *testing.F) {
 	for _, log := range logs {
 		f.Add(log)
+		f.Add(strings.ReplaceAll("\n"+log, "\n", "\n03:04:05 web | "))
 	}
+	for _, c := range unusual {
+		f.Add(c[0])
+	}
+	f.Add("╭─ Traceback (most recent call last) ─╮\n│ a.py:1 in │\n│ f │\n╰─╯\nKeyError")
 	f.Fuzz(func(t *testing.T, log string) {
 		trace := find(log)
 		if trace != nil && (trace.Error == "" || len(trace.Frames) > maxFrames) {

@@ -14,21 +14,37 @@ import (
 // Node.js prints the place of the throw statement, the error as util.inspect does, and its own
 // version; see ReportFatalException in src/node_errors.cc.
 var (
-	nodePlace = newPattern(":", `^((?:file://)?/[^\s:?=]*|node:[\w/-]+|\[[\w-]+\]|<\w+>):(\d+)$`)
+	nodePlace = newPattern(":", `^((?:file://)?/[^\s:?=]*|`+directories+`[^\s:?=]+\.\w*[jt]s|node:[\w/-]+|\[[\w-]+\]|<\w+>):(\d+)$`)
 	nodeError = newPattern("", `^(?:Uncaught |\[|<ref \*\d+> )?(?:((?:[A-Z]\w*)?(?:Error|Exception))(?: \[\w+\])?|([A-Z]\w*) \[\w*Error\])(?:: |:?$)`)
 	nodeCall  = newPattern("    at ", `^( +)at (?:async )?(?:(?:new )?([^\s(]+)(?: \[as \S+\])? \()?([^\s()]+):(\d+):\d+\)?(?: \{|,)?$`)
+	// nodeCalls also match getters, setters, evaluated code, and paths with spaces or parentheses.
+	nodeCalls = []pattern{
+		nodeCall,
+		newPattern("    at ", `^( +)at (?:async )?(?:new )?((?:(?:\S+\.)?[gs]et )?[^\s(]+)(?: \[as [^\]]+\])? `+
+			`\((?:eval at .*, )?([^\s()]+|`+nodePath+`):(\d+):\d+\)(?: \{|,)?$`),
+		newPattern("    at ", `^( +)at (?:async )?()(`+nodePath+`):(\d+):\d+(?: \{|,)?$`),
+	}
+	// nodeBuiltin matches the functions of V8, such as Array.map. Their callers have the bugs.
+	nodeBuiltin = newPattern("    at ", `\((?:<anonymous>|native|index \d+)\)(?: \{|,)?$`)
+	nodeAnyCall = newPattern("    at ", `^( +)at `)
 )
+
+const nodePath = `(?:/|[a-z-]+://)[^?]*\.\w+(?:\?\S*)?`
 
 type nodeTrace struct {
 	// thrown is the place of the throw statement, if it is known.
 	thrown stack
 	err    string
 	frames stack
-	// indent is that of the frames of err. It is empty after the last one.
+	// indent is that of the frames of err.
 	indent string
 	// cause is the type of the error that err wraps, until its first frame.
 	cause string
 	fatal bool
+	// code and syscall are properties of err. Their lines have the indent of the frames, less two.
+	code, syscall string
+	// ended is true after the last frame of err.
+	ended bool
 }
 
 func beginNode(line string) parser {
@@ -48,6 +64,23 @@ func nodeFrame(function, script, line string) stacktrace.Frame {
 	return f
 }
 
+// nodeCallOf returns the frame of a line and its indent, which is empty for other lines.
+func nodeCallOf(line string) (f stacktrace.Frame, indent string) {
+	call := nodeAnyCall.find(line)
+	if call == nil {
+		return f, ""
+	}
+	for _, p := range nodeCalls {
+		if m := p.find(line); m != nil {
+			return nodeFrame(cmp.Or(m[2], "<anonymous>"), m[3], m[4]), m[1]
+		}
+	}
+	if nodeBuiltin.find(line) != nil {
+		return f, ""
+	}
+	return f, call[1]
+}
+
 func nodeErrorOf(line string) string {
 	if strings.Contains(line, "Error") || strings.Contains(line, "Exception") {
 		if m := nodeError.find(line); m != nil {
@@ -61,15 +94,16 @@ func (n *nodeTrace) read(line string) bool {
 	if n.fatal {
 		return false
 	}
-	if m := nodeCall.find(line); m != nil {
+	if f, indent := nodeCallOf(line); indent != "" {
 		if n.cause != "" {
-			*n = nodeTrace{err: n.cause, indent: m[1]}
+			*n = nodeTrace{err: n.cause, indent: indent}
 		}
-		if m[1] == n.indent {
-			n.frames.add(nodeFrame(cmp.Or(m[2], "<anonymous>"), m[3], m[4]))
+		if indent == n.indent && !n.ended {
+			n.frames.add(f)
 		}
 		return true
 	}
+	n.readProperty(line)
 	if wrapped, ok := strings.CutPrefix(strings.TrimLeft(line, " "), "[cause]: "); ok {
 		n.cause = nodeErrorOf(wrapped)
 		return true
@@ -77,10 +111,10 @@ func (n *nodeTrace) read(line string) bool {
 	switch err := nodeErrorOf(line); {
 	case strings.HasPrefix(line, "Node.js v"):
 		n.fatal = true
-	case err != "" && len(n.frames) == 0: // a second one is a line of the message
+	case err != "" && !n.frames.known(): // a second one is a line of the message
 		n.err = cmp.Or(n.err, err)
 	case strings.HasPrefix(line, "Emitted '") || strings.HasPrefix(line, "Thrown at:"):
-		n.indent = ""
+		n.ended = true
 	default:
 		return len(n.frames) > 0 && strings.HasPrefix(line, "  ") // the properties of the error
 	}
@@ -89,11 +123,11 @@ func (n *nodeTrace) read(line string) bool {
 
 // The place of the throw statement is all that is known about a thrown string or a syntax error.
 func (n *nodeTrace) result() (Trace, bool) {
-	own := func(f stacktrace.Frame) bool { return !strings.HasPrefix(f.File, "node:") }
+	own := func(f stacktrace.Frame) bool { return f.File != "" && !strings.HasPrefix(f.File, "node:") }
 	frames := n.frames
 	if n.fatal && !slices.ContainsFunc(frames, own) && slices.ContainsFunc(n.thrown, own) {
 		frames = slices.Clone(n.thrown)
 		frames.add(n.frames...)
 	}
-	return Trace{Language: stacktrace.JavaScript, Error: cmp.Or(n.err, "uncaught exception"), Frames: frames}, n.fatal
+	return Trace{Language: stacktrace.JavaScript, Error: n.errorType(), Frames: frames}, n.fatal
 }

@@ -13,7 +13,7 @@ import (
 
 // The format is that of Lib/traceback.py.
 var (
-	pythonCall  = newPattern(`File "`, `^  File "([^"]+)", line (\d+)(?:, in ([\w<>. ]+))?$`)
+	pythonCall  = newPattern(`File "`, `^  File "([^"]+)", line (\d+)(?:, in (`+pythonName+`))?$`)
 	pythonError = newPattern("", `^((?:[\w<>]+\.)*_?[A-Z]\w*[a-z]\w*|(?:\w+\.)+(?:\w*error|timeout))(?:: |:?$)`)
 	// pythonUsual replaces pythonError after other output, because a word of a message can look
 	// like the name of a class.
@@ -21,7 +21,10 @@ var (
 	pythonSyntax = newPattern("Error: ", `^(SyntaxError|IndentationError|TabError): `)
 )
 
-const pythonBegin = "Traceback (most recent call last):"
+const (
+	pythonBegin = "Traceback (most recent call last):"
+	pythonName  = `[\pL\pM\pN_<>. ]+`
+)
 
 // link says how the next traceback relates to the last one.
 type link int
@@ -41,6 +44,8 @@ type pythonTrace struct {
 	err    string
 	frames stack
 	fatal  bool
+	// group contains the calls of the exception groups that contain err.
+	group stack
 
 	// prefix begins each line of the current traceback, such as "[rank0]: " of PyTorch.
 	prefix string
@@ -53,12 +58,13 @@ type pythonTrace struct {
 }
 
 func beginPython(line string) parser {
-	p := &pythonTrace{next: replaces}
+	var errors *pattern
 	if m := pythonCall.find(line); m != nil && m[3] == "" { // the main module cannot be compiled
-		p.errors = &pythonSyntax
+		errors = &pythonSyntax
 	} else if !strings.HasSuffix(line, pythonBegin) {
 		return nil
 	}
+	p := &pythonTrace{next: replaces, errors: errors}
 	p.read(line)
 	return p
 }
@@ -88,6 +94,10 @@ func (p *pythonTrace) read(line string) bool {
 		p.replaceErrors(&pythonUsual, &pythonError)
 		return true
 	}
+	if strings.HasPrefix(text, `  File "`) {
+		p.current.add(stacktrace.Frame{})
+		return true
+	}
 	m := p.errors.find(text)
 	if m == nil && text != "" && text[0] != ' ' { // source code is indented
 		p.replaceErrors(&pythonError, &pythonUsual)
@@ -113,6 +123,8 @@ func (p *pythonTrace) readLink(line string) bool {
 		p.next = replaces
 	case strings.Contains(line, "+-+---"):
 		p.next = member
+	case p.group != nil && p.next != member && strings.Contains(line, " +-----"): // the end of the first member
+		p.done = true
 	default:
 		return false
 	}
@@ -129,8 +141,7 @@ func (p *pythonTrace) end(err string) {
 	case wraps:
 		p.frames.addCallers(frames)
 	case member:
-		frames.addCallers(p.frames)
-		p.done = true
+		p.group = p.calls()
 		fallthrough
 	default:
 		p.frames = frames
@@ -148,6 +159,19 @@ func (s *stack) addCallers(wrapper stack) {
 	s.add(wrapper[i+1:]...)
 }
 
+// calls returns the whole stack of err.
+func (p *pythonTrace) calls() stack {
+	if p.group == nil {
+		return p.frames
+	}
+	frames := slices.Clone(p.frames)
+	frames.addCallers(p.group)
+	return frames
+}
+
 func (p *pythonTrace) result() (Trace, bool) {
-	return Trace{Language: stacktrace.Python, Error: p.err, Frames: p.frames}, p.fatal
+	if !p.fatal {
+		return Trace{}, false
+	}
+	return Trace{Language: stacktrace.Python, Error: p.err, Frames: p.calls()}, true
 }

@@ -4,15 +4,17 @@
 package logtrace
 
 import (
+	"strings"
+
 	"example.io/coredump/pkg/stacktrace"
 )
 
 // The format is that of Exception#full_message: an error with its calls, then its cause. Before
 // Ruby 3.4, a name begins with a backtick.
-const rubyPlace = "(<internal:[^>]+>(?:[^\\s:]*)|[^\\s:]+):(\\d+):in [`']([^']+)'"
+const rubyPlace = "(<internal:[^>]+>(?:[^\\s:]*)|(?:" + directories + ")?[^\\s:]+):(\\d+):in [`']([^']+)'"
 
 var (
-	rubyBegin = newPattern(":in ", `^`+rubyPlace+`: .* \(([A-Z][\w:]*)\)$`)
+	rubyBegin = newPattern("': ", `^`+rubyPlace+`: .* \(([A-Z][\w:]*)\)$`)
 	rubyCall  = newPattern("\tfrom ", `^\tfrom `+rubyPlace+`$`)
 )
 
@@ -39,11 +41,13 @@ func (r *rubyTrace) read(line string) bool {
 		r.add(m)
 		return true
 	}
-	m := rubyCall.find(line)
-	if m != nil {
+	isCall := strings.HasPrefix(line, "\tfrom ")
+	if m := rubyCall.find(line); m != nil {
 		r.add(m)
+	} else if isCall {
+		r.frames.add(stacktrace.Frame{})
 	}
-	return m != nil
+	return isCall
 }
 
 // add adds a call. The errors of other threads do not end the program, and lack the main script.

@@ -12,7 +12,7 @@ import (
 // Ruby prints a report before it aborts, for example after a fault in an extension; see
 // rb_vm_bugreport in vm_dump.c. Its calls begin with the outermost one.
 var (
-	rubyBug     = newPattern("[BUG] ", `^(?:\S+: )?\[BUG\] (Segmentation fault|Bus Error)?`)
+	rubyBug     = newPattern("[BUG] ", `^(?:(?:`+directories+`)?\S+: )?\[BUG\] (Segmentation fault|Bus Error)?`)
 	rubyBugCall = newPattern(":in ", `^`+rubyPlace+`$`)
 )
 
@@ -40,6 +40,10 @@ func (r *rubyBugTrace) read(line string) bool {
 	}
 	if m := rubyBugCall.find(line); m != nil && r.reading {
 		r.frames.add(frame(m[3], m[1], m[2]))
+		return true
+	}
+	if r.reading && strings.Contains(line, ":in ") {
+		r.frames.add(stacktrace.Frame{})
 		return true
 	}
 	return strings.HasPrefix(line, "c:") && len(r.frames) == 0 // a frame of the virtual machine

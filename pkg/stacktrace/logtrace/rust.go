@@ -16,9 +16,9 @@ import (
 // precedes the place. The calls follow only with RUST_BACKTRACE. Their numbers fill four columns;
 // see print.rs of the crate backtrace.
 var (
-	rustBegin = newPattern(" panicked at ", `^thread '(.*?)'(?: \(\d+\))? panicked at (?:'.*', )?(\S+\.rs):(\d+):\d+:?$`)
+	rustBegin = newPattern(" panicked at ", `^thread '(.*?)'(?: \(\d+\))? panicked at (?:'.*', )?((?:[\w.-]*`+directories+`)?\S+\.rs):(\d+):\d+:?$`)
 	rustCall  = newPattern(": ", `^( [ \d]{2}\d): +(0x[\da-f]+ - )?([A-Za-z_<{].*?)(?:::h[\da-f]{16})?$`)
-	rustPlace = newPattern(" at ", `^ {13,}at (\S+?):(\d+)(?::\d+)?$`)
+	rustPlace = newPattern(" at ", `^ {13,}at ((?:\.?`+directories+`)?\S+?):(\d+)(?::\d+)?$`)
 	// rustCrate matches the hash after the name of a crate, which differs between builds.
 	rustCrate = regexp.MustCompile(`\[[\da-f]{8,16}\]`)
 )
@@ -91,15 +91,20 @@ func (r *rustTrace) readCall(line string) bool {
 	hasAddress := m[2] != ""
 	function := rustCrate.ReplaceAllString(m[3], "")
 	otherFormat := r.next > 0 && hasAddress != r.full
-	if otherFormat || !isRustSymbol(function) {
+	readable := isRustSymbol(function)
+	otherList := !readable && number != r.next
+	if otherFormat || otherList {
 		return false
+	}
+	if !readable {
+		function = ""
+	}
+	if r.next == 0 { // the calls replace the place of the panic
+		r.frames = nil
 	}
 	r.next = number + 1
 	r.full = hasAddress
-	r.needsPlace = true
-	if r.frames[0].Function == "" { // the calls replace the place of the panic
-		r.frames = nil
-	}
+	r.needsPlace = readable
 	r.frames.add(frame(function, "", ""))
 	return true
 }

@@ -15,6 +15,10 @@ import (
 // maxFrames limits a stack.
 const maxFrames = 200
 
+// directories matches the directories of an absolute path. They can contain spaces, but not at
+// their ends, because that is a sentence with two paths.
+const directories = `(?:/[^\s/:?=]+(?: [^\s/:?=]+)*)+/`
+
 // stack is a list of calls.
 type stack []stacktrace.Frame
 
@@ -28,6 +32,11 @@ func (s *stack) add(frames ...stacktrace.Frame) {
 		}
 		*s = append(*s, f)
 	}
+}
+
+// known reports whether a frame has a function. Otherwise, the frames can be lines of a message.
+func (s stack) known() bool {
+	return slices.ContainsFunc(s, func(f stacktrace.Frame) bool { return f.Function != "" })
 }
 
 // reversed returns the calls in the opposite order.

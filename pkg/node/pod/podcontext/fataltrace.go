@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"time"
 
 	"example.io/coredump/pkg/node/linux/cgroup"
@@ -25,8 +26,9 @@ const (
 	maxTraceLog = 16 << 20
 	// traceWindow is the longest time from a trace to the exit. Python waits for its other threads.
 	traceWindow = time.Minute
-	// maxTraceLine limits a line in bytes. The rest of a longer one is skipped.
-	maxTraceLine = 64 << 10
+	// maxTraceLine limits a line in bytes. Of the rest, only the last traceLineEnd bytes are kept,
+	// because a trace can follow a long progress bar.
+	maxTraceLine, traceLineEnd = 64 << 10, 1 << 10
 )
 
 // FatalTrace returns the error with which the program of a container ended at a time. It returns
@@ -79,8 +81,9 @@ func findTrace(ctx context.Context, log io.Reader, since time.Time) (*logtrace.T
 		if !ok || written.UnmarshalText(stamp) != nil || written.Before(since) {
 			continue
 		}
-		if len(partial[stream]) < maxTraceLine {
-			partial[stream] = append(partial[stream], content...)
+		partial[stream] = append(partial[stream], content...)
+		if end := len(partial[stream]) - traceLineEnd; end > maxTraceLine {
+			partial[stream] = slices.Delete(partial[stream], maxTraceLine, end)
 		}
 		if !more {
 			finder.Add(stream, partial[stream])

@@ -1,0 +1,91 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package logtrace
+
+import "slices"
+
+// search passes lines to the parsers of all runtimes.
+type search struct {
+	// open contains the traces that can continue, for stdout and stderr.
+	open [2][len(runtimes)]struct {
+		plain    candidate
+		prefixed prefixed
+	}
+	fatal parser
+	// box replaces fatal if at most maxAfterBox lines follow it. afterBox counts them.
+	box      parser
+	afterBox int
+}
+
+// candidate is the last trace of a runtime.
+type candidate struct {
+	parser
+	// gap counts the lines since its last one.
+	gap int
+	// fatal saves further calls of result, which can copy the stack.
+	fatal bool
+}
+
+func (c *candidate) isOpen() bool { return c.parser != nil && c.gap <= maxGap }
+
+// add reports whether a line continues the trace, or begins another one.
+func (c *candidate) add(r *runtime, line string) bool {
+	if !c.isOpen() || !c.read(line) {
+		p := r.begin(line)
+		if p == nil {
+			c.gap++
+			return false
+		}
+		*c = candidate{parser: p}
+	}
+	c.gap = 0
+	if !c.fatal {
+		_, c.fatal = c.result()
+	}
+	return true
+}
+
+// add examines a line. If anywhere is true, a trace can also begin after other text. Such a trace
+// is read separately, so that a message which mentions a panic cannot interrupt a plain trace.
+func (s *search) add(stream int, line string, anywhere bool) {
+	s.afterBox++
+	for i := range runtimes {
+		open := &s.open[stream][i]
+		plain := open.plain.add(&runtimes[i], line) && open.plain.fatal
+		if plain {
+			s.found(stream, open.plain.parser)
+		}
+		if anywhere && open.prefixed.add(&runtimes[i], line, plain) && open.prefixed.fatal {
+			s.found(stream, open.prefixed.parser)
+		}
+	}
+}
+
+// found notes that the last line belongs to a fatal trace.
+func (s *search) found(stream int, p parser) {
+	if _, isBox := p.(*boxTrace); !isBox {
+		s.fatal = p
+		s.box = nil
+	} else if stream == 1 {
+		s.box = p
+		s.afterBox = 0
+	}
+}
+
+// trace returns the last fatal trace, or nil.
+func (s *search) trace() *Trace {
+	p := s.fatal
+	if s.box != nil && s.afterBox <= maxAfterBox {
+		p = s.box
+	}
+	if p == nil {
+		return nil
+	}
+	t, _ := p.result()
+	t.Frames = slices.Clone(t.Frames)
+	for i := range t.Frames {
+		t.Frames[i].Language = t.Language
+	}
+	return &t
+}
