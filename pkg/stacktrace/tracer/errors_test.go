@@ -77,6 +77,8 @@ func TestSummaryBeginsWithFirstError(t *testing.T) {
 		"sent then, handler returns":     {[]string{cc, "paging", "return, same stack"}, `SIGSEGV sent by t?kill in paging `},
 		"sent, handler aborts":           {[]string{cc, "killed", "abort siginfo"}, `SIGSEGV sent by kill in killed .* \| $`},
 		"passed to another thread":       {[]string{cc, "relay"}, `null pointer.* in null \S+ called from origin `},
+		"fault, sent to the process":     {[]string{cc, "resent_fault"}, `null pointer.* in null \S+ called from origin `},
+		"abort, sent to the process":     {[]string{cc, "resent_abort"}, abort},
 		"Go, truncated file":             {[]string{golang, "truncated"}, truncated},
 		"Go, recursion":                  {[]string{golang, "recurse"}, `stack overflow in main.recurse `},
 		"Go, sent":                       {[]string{golang, "killed"}, `SIGSEGV sent by kill in `},

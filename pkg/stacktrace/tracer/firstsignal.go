@@ -32,27 +32,6 @@ func (t *tracer) firstSignal(frames []unwind.Frame) (first corefile.Siginfo, int
 	return first, 0
 }
 
-// originFirst moves the thread with the first error to the beginning. To print all stacks, the Go
-// runtime passes SIGQUIT from thread to thread, and any of them can end the process; see sighandler
-// in src/runtime/signal_unix.go.
-func (t *tracer) originFirst(threads []nativeStack) {
-	relayed := func(s corefile.Siginfo) bool { return s.Signal == corefile.SIGQUIT && !t.report.Crash.With(s).Foreign }
-	if len(threads) == 0 || t.report.Crash.Signal == 0 {
-		return
-	}
-	if s, interrupted := t.firstSignal(threads[0].frames); interrupted == 0 || !relayed(s) {
-		return
-	}
-	for i := range threads {
-		if s, interrupted := t.firstSignal(threads[i].frames); interrupted > 0 && !relayed(s) {
-			origin := threads[i]
-			copy(threads[1:], threads[:i])
-			threads[0] = origin
-			return
-		}
-	}
-}
-
 // returnedSignal returns the signal for which a handler ran and has returned to the innermost frame
 // of the crashing thread, or else the signal that ended the process. A handler blocks its own
 // signal by default. If it raises that again, the process ends only after the handler.

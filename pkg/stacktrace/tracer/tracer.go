@@ -104,7 +104,7 @@ func (t *tracer) trace() {
 		c.add(thread.TID, "", thread.Registers)
 	}
 	threads := len(c.stacks)
-	t.originFirst(c.stacks)
+	received := t.originFirst(c.stacks)
 	for _, task := range parked {
 		c.add(task.ID, task.State, task.Registers)
 	}
@@ -130,6 +130,9 @@ func (t *tracer) trace() {
 			t.complete = native.omitted == 0 && t.gapless(calls, functions)
 		}
 		s.Frames = frames(merged, native.omitted)
+		if received && i == 1 {
+			t.report.Receiver = s.Frames[:min(len(s.Frames), maxEarlierFrames)]
+		}
 		s.Wait = waits[native.id]
 		t.report.Stacks = addStack(t.report.Stacks, s, 1) // the first stack is that of the crashing thread only
 	}

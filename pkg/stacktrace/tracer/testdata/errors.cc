@@ -84,6 +84,22 @@ FUNCTION void relay() {
 	pthread_create(&t, 0, origin, 0), pthread_join(t, 0);
 }
 
+// As in glog, the handler sends its signal to the process, and the main thread receives it.
+FUNCTION void resend(int s) {
+	signal(s, SIG_DFL), kill(getpid(), s);
+	for (;;) pause();
+}
+FUNCTION void *quitter(void *) { return quit(), nullptr; }
+static void resent(void *(*work)(void *)) {
+	struct sigaction a = {};
+	a.sa_handler = resend, a.sa_flags = SA_SIGINFO;
+	sigaction(SIGSEGV, &a, 0), sigaction(SIGABRT, &a, 0);
+	pthread_t t;
+	pthread_create(&t, 0, work, 0), pthread_join(t, 0);
+}
+FUNCTION void resent_fault() { resent(origin); }
+FUNCTION void resent_abort() { resent(quitter); }
+
 static const char *handler;
 FUNCTION void report(int s) {
 	signal(SIGABRT, SIG_DFL), signal(s, SIG_DFL);
@@ -106,4 +122,5 @@ int main(int argc, char **argv) {
 #define RUN(f) if (!strcmp(argv[1], #f)) f();
 	RUN(null) RUN(quit) RUN(call) RUN(trap) RUN(divide) RUN(constant) RUN(recurse) RUN(large) RUN(thread)
 	RUN(deep) RUN(rethrow) RUN(request) RUN(watchdog) RUN(missing) RUN(truncated) RUN(killed) RUN(paging) RUN(relay)
+	RUN(resent_fault) RUN(resent_abort)
 }
