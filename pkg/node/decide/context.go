@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage/contextarchive"
+	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 const (
@@ -57,6 +58,11 @@ func (o *Options) gather(ctx context.Context, c *publish.Crash, pod identity.Con
 	if err != nil {
 		klog.FromContext(ctx).Info("[coredump] Failed to collect some files of the crash context; storing dump with the others",
 			"dump", c.Entry, "err", err)
+	}
+	for i, f := range files {
+		if f.Name == contextarchive.LogFile && o.Exits != nil {
+			files[i].Data = lastwords.Separate(f.Data, o.Exits.LastCrash(id.ContainerID), c.Time())
+		}
 	}
 	return files
 }

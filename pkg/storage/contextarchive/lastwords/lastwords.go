@@ -5,12 +5,11 @@
 // assertion. Logs have the format of contextarchive.LogFile. They can contain secrets, so the
 // results are only for users who may download dumps.
 //
-// These are the last fatal error in the 15 seconds before the crash, or else the last sentence on
-// stderr. Any process of the container can have written them.
+// These are the last fatal error in the 15 seconds before the crash, or else a sentence from its
+// moment. Any process of the container can have written them.
 package lastwords
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"time"
@@ -34,15 +33,21 @@ type Words struct {
 	Before time.Duration
 }
 
-// Find returns the last words before a crash. If no line looks like a fatal error, they are the
-// last line on stderr, provided that it is a sentence from the moment of the crash.
+// Find returns the last words before a crash. They contain no line twice, and none of an earlier
+// crash that the log shows.
 func Find(log []byte, crash time.Time) (w Words) {
-	lines := parse(bytes.Split(log, []byte("\n")))
-	lines = slices.DeleteFunc(lines, func(l line) bool { return l.time.After(crash.Add(2*pause)) || l.text() == "" })
+	lines := slices.DeleteFunc(sincePrevious(log, crash), func(l line) bool { return l.time.After(crash.Add(2*pause)) || l.empty() })
 	found := lastError(lines, crash)
-	if last := len(lines) - 1; len(found) == 0 && last >= 0 && lines[last].sentence() && crash.Sub(lines[last].time) < 2*pause {
-		found = []int{last}
+	if len(found) == 0 {
+		found = lastSentence(lines, crash)
 	}
+	seen := map[string]bool{}
+	found = slices.DeleteFunc(found, func(i int) bool {
+		message := digits.ReplaceAllString(lines[i].text(), "")
+		repeated := seen[message]
+		seen[message] = true
+		return repeated
+	})
 	if len(found) > maxLines {
 		found = slices.Delete(found, maxLines-1, len(found)-1)
 	}
@@ -51,6 +56,26 @@ func Find(log []byte, crash time.Time) (w Words) {
 		w.Before = max(crash.Sub(lines[i].time).Truncate(time.Second), 0)
 	}
 	return w
+}
+
+// lastSentence returns the index of the last line on stderr, or of a later error on stdout,
+// provided that it is a sentence from the moment of the crash.
+func lastSentence(lines []line, crash time.Time) []int {
+	if i := slices.IndexFunc(lines, line.reportsCrash); i >= 0 {
+		lines = lines[:i] // the supervisor continues
+	}
+	for i, l := range slices.Backward(lines) {
+		switch {
+		case crash.Sub(l.time) >= 2*pause:
+			return nil
+		case routine.MatchString(l.text()), !l.stderr && !complaint.MatchString(l.text()):
+		case l.sentence():
+			return []int{i}
+		default:
+			return nil
+		}
+	}
+	return nil
 }
 
 // Start returns the index of the line that begins the report at the end of a log: the last fatal

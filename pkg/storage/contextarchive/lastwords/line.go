@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // line is a line of a log.
@@ -46,7 +47,20 @@ func (l line) text() string {
 	return string(text)
 }
 
-// sentence reports whether the line is on stderr, and looks like neither a frame nor a register.
+var (
+	// routine matches the lines of a low level, and those of an access log.
+	routine   = regexp.MustCompile(`\b(INFO|NOTICE|DEBUG|Info:|Debug:)|(\[|level=|":\s?")(info|notice|debug)\b|^I\d{4,8} |\b(GET|POST|HEAD) /`)
+	complaint = regexp.MustCompile(`(?i)\b(error|failed|failure|cannot|could not|unable to|invalid|abort(ing|ed)?|corrupt(ed)?)\b`)
+	// digits matches what differs if a message repeats, such as its time.
+	digits = regexp.MustCompile(`\d+`)
+)
+
+// empty reports whether the line has only spaces and decoration.
+func (l line) empty() bool {
+	return !strings.ContainsFunc(l.text(), func(c rune) bool { return unicode.In(c, unicode.Letter, unicode.Digit) })
+}
+
+// sentence reports whether the line looks like neither a frame nor a register.
 func (l line) sentence() bool {
-	return l.stderr && len(strings.Fields(l.text())) >= 3 && l.content[0] != ' ' && l.content[0] != '\t'
+	return len(strings.Fields(l.text())) >= 3 && l.content[0] != ' ' && l.content[0] != '\t'
 }
