@@ -30,7 +30,7 @@ func Trace(core *corefile.Core, files []stacktrace.File) (*stacktrace.Report, er
 	}
 	info := core.CrashInfo()
 	t := &tracer{core: core, process: p, executable: info.Executable, report: &stacktrace.Report{
-		Crash: info, Fault: info.Fault, BuildIDs: buildIDs(p, files),
+		Crash: info, Fault: info.Fault, BuildIDs: buildIDs(p, files), DotNet: dotNet(p, info.Executable),
 	}}
 	for i, symbols := range language.Find(p, languages) {
 		if symbols == nil {
