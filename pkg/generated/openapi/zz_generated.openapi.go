@@ -968,6 +968,13 @@ func schema_pkg_apis_coredump_v1alpha1_CrashFrame(ref common.ReferenceCallback) 
 							Format:      "int32",
 						},
 					},
+					"dependency": {
+						SchemaProps: spec.SchemaProps{
+							Description: "dependency is the package that this function has called, or belongs to, if the error happened inside that package. It is set only in the first frame of a stack that begins with the cause.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"noReturn": {
 						SchemaProps: spec.SchemaProps{
 							Description: "noReturn is true if the machine code of the function cannot return to its caller.",
@@ -1344,6 +1351,13 @@ func schema_pkg_apis_coredump_v1alpha1_CrashGroupStatus(ref common.ReferenceCall
 							Description: "rule is the version of the oldest rule that has assigned a crash to the group. 0 means 1.",
 							Type:        []string{"integer"},
 							Format:      "int32",
+						},
+					},
+					"pastUncertain": {
+						SchemaProps: spec.SchemaProps{
+							Description: "pastUncertain is true if the crashes that the group includes from relatedGroups can have another cause. It is then unknown whether its bug is new.",
+							Type:        []string{"boolean"},
+							Format:      "",
 						},
 					},
 					"relatedGroups": {
@@ -2612,6 +2626,13 @@ func schema_pkg_apis_coredump_v1alpha1_ThreadPlace(ref common.ReferenceCallback)
 							Description: "omitted is the number of frames between this one and the next that are not in the list.",
 							Type:        []string{"integer"},
 							Format:      "int32",
+						},
+					},
+					"dependency": {
+						SchemaProps: spec.SchemaProps{
+							Description: "dependency is the package that this function has called, or belongs to, if the error happened inside that package. It is set only in the first frame of a stack that begins with the cause.",
+							Type:        []string{"string"},
+							Format:      "",
 						},
 					},
 					"noReturn": {

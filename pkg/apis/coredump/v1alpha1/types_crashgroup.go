@@ -130,6 +130,10 @@ type CrashGroupStatus struct {
 	// rule is the version of the oldest rule that has assigned a crash to the group. 0 means 1.
 	// +optional
 	Rule int32 `json:"rule,omitempty"`
+	// pastUncertain is true if the crashes that the group includes from relatedGroups can have
+	// another cause. It is then unknown whether its bug is new.
+	// +optional
+	PastUncertain bool `json:"pastUncertain,omitempty"`
 	// relatedGroups contains the names of at most 32 groups to which another version of the rule
 	// assigns crashes of this group. firstTime, incidents, days and versions include their earlier
 	// crashes, but count does not.

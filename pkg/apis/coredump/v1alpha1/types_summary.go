@@ -198,6 +198,10 @@ type CrashFrame struct {
 	// omitted is the number of frames between this one and the next that are not in the list.
 	// +optional
 	Omitted int32 `json:"omitted,omitempty"`
+	// dependency is the package that this function has called, or belongs to, if the error happened
+	// inside that package. It is set only in the first frame of a stack that begins with the cause.
+	// +optional
+	Dependency string `json:"dependency,omitempty"`
 	// noReturn is true if the machine code of the function cannot return to its caller.
 	// +optional
 	NoReturn bool `json:"noReturn,omitempty"`
