@@ -32,7 +32,7 @@ func KindOf(signal string, s *v1alpha1.CrashSummary) v1alpha1.ErrorKind {
 
 // Cause returns the frames from the function that caused the crash on; see cause.Find.
 func Cause(stack []v1alpha1.CrashFrame, endedItself bool) []v1alpha1.CrashFrame {
-	return cause.Find(frames.Current.Classify(stack), endedItself).Cause().Plain()
+	return cause.Find(frames.Current.Classify(stack), endedItself).User().Plain()
 }
 
 // SummaryCause is like Cause, for a summary.
@@ -42,8 +42,10 @@ func SummaryCause(s *v1alpha1.CrashSummary) []v1alpha1.CrashFrame { return cause
 // with the bug on. If the thread has found a deadlock of a Go program, the latter is the stack of
 // the main goroutine.
 func SplitStack(s *v1alpha1.CrashSummary) (reporting, blamed []v1alpha1.CrashFrame) {
-	before, after := cause.Of(s).Split()
-	return s.Frames[:len(before)], after.Plain()
+	c := cause.Of(s)
+	before, faulty := c.Split()
+	blamed = c.Cause().Plain()
+	return s.Frames[:min(len(s.Frames), len(before)+len(faulty)-len(blamed))], blamed
 }
 
 // WithoutLibraryCall returns the frames without the library function that the program called.

@@ -88,7 +88,7 @@ func TestCauseIsTheInnermostFunctionOfTheProgram(t *testing.T) {
 		"Java without methods":   {"abort@libc os::abort@jvm VMError::report_and_die@jvm report_vm_error@jvm HeapRegion::verify@jvm", true, "HeapRegion::verify"},
 		"signal handler":         {"raise@libc report@server:/src/a.c | parse@server:/src/a.c main@server:/src/a.c", true, "parse"},
 		"fault in a handler":     {"report@server:/src/a.c | parse@server:/src/a.c", false, "report"},
-		"only libraries":         {"@libc raise@libc abort@libc", true, "raise"},
+		"only libraries":         {"@libc raise@libc abort@libc", true, ""},
 		"no frames":              {"", true, ""},
 	} {
 		s := &v1alpha1.CrashSummary{Frames: parse(t, c.stack), Code: "sent by tkill"}

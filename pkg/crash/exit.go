@@ -48,8 +48,7 @@ func SetExit(c *v1alpha1.PodCrash, trace *logtrace.Trace) {
 	c.Spec.Process.Executable = c.Spec.ContainerName // the program is unknown after its end
 	c.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CoreMissing, Reason: "exited", Message: "the container ended without a core dump"}
 	c.Status.Summary = &v1alpha1.CrashSummary{}
-	setLogTrace(c.Status.Summary, trace)
-	SetGroup(c)
+	setTraceAndGroup(c, trace)
 }
 
 // GroupExitKind returns Uncaught, OutOfMemory or Exit for a group of containers that ended without

@@ -5,6 +5,7 @@ package crash
 
 import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/firstrule"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/crash/signature"
@@ -18,7 +19,7 @@ func SetGroup(c *v1alpha1.PodCrash) { SetTracedGroup(c, nil) }
 // node calls it when the rest of the record is complete.
 func SetTracedGroup(c *v1alpha1.PodCrash, r *stacktrace.Report) {
 	if s := c.Status.Summary; s != nil {
-		s.Group = signature.Key(c, r)
+		s.Group = signature.Key(c, r, releasedCores(s, r)...)
 	}
 }
 
@@ -37,10 +38,17 @@ func GroupSignature(c *v1alpha1.PodCrash) string { return Group(c).Signature }
 // GroupCause is like SummaryCause, with the rule of the group of a crash that has a summary.
 // Otherwise, a group of one build could seem to identify its bug by a name; see NamesBug.
 func GroupCause(c *v1alpha1.PodCrash) []v1alpha1.CrashFrame {
-	if s := c.Status.Summary; s.Group == nil {
+	s := c.Status.Summary
+	if s.Group == nil {
 		return firstrule.Cause(s)
 	}
-	return SummaryCause(c.Status.Summary)
+	blamed := cause.Of(s).Cause()
+	if s.Group.Rule == int32(frames.Second) && signature.NamesBug(blamed) {
+		if old := cause.ByRule(frames.Second, s).Faulty(); !signature.NamesBug(old) {
+			return old.Plain()
+		}
+	}
+	return blamed.Plain()
 }
 
 // NamesBug reports whether the result of Cause names the function with the bug; see

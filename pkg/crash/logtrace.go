@@ -22,7 +22,7 @@ func NeedsLogTrace(s *v1alpha1.CrashSummary) bool {
 		return false
 	}
 	c := cause.Of(s)
-	if own := cause.WithoutLibraryCall(c.Cause()); cause.BeginsWithOwn(own) {
+	if own := cause.WithoutLibraryCall(c.Faulty()); cause.BeginsWithOwn(own) {
 		return own[0].Is(frames.UnreadRuntime)
 	}
 	return c.Stack.Contains(frames.UnreadRuntime)
@@ -39,14 +39,20 @@ func AddLogTrace(c *v1alpha1.PodCrash, trace *logtrace.Trace) {
 	before := Group(c)
 	native := v1alpha1.ThreadStack{Count: 1, ThreadIDs: []int64{s.TID}, Frames: s.Frames[:min(len(s.Frames), v1alpha1.MaxStackFrames)]}
 	s.Stacks = slices.Insert(s.Stacks[:min(len(s.Stacks), v1alpha1.MaxStacks-1)], 0, native)
-	setLogTrace(s, trace)
-	SetGroup(c)
-	earlier := slices.Concat([]string{before.Signature}, s.Group.EarlierSignatures, before.EarlierSignatures)
-	s.Group.EarlierSignatures = earlier[:min(len(earlier), v1alpha1.MaxEarlierGroups)]
+	setTraceAndGroup(c, trace)
+	signature.AddEarlier(s.Group, before.Signature)
+	signature.AddEarlier(s.Group, before.EarlierSignatures...)
 }
 
-// setLogTrace sets the error and the stack of a summary.
-func setLogTrace(s *v1alpha1.CrashSummary, trace *logtrace.Trace) {
+// setTraceAndGroup sets the error, the stack and the group of a crash.
+func setTraceAndGroup(c *v1alpha1.PodCrash, trace *logtrace.Trace) {
+	released := releasedTrace(c, trace)
+	setLogTrace(frames.Current, c.Status.Summary, trace)
+	c.Status.Summary.Group = signature.Key(c, nil, released)
+}
+
+// setLogTrace sets the error and the stack of a summary, as a node with the given rule does.
+func setLogTrace(rule frames.Rule, s *v1alpha1.CrashSummary, trace *logtrace.Trace) {
 	s.Code = safetext.Line(trace.Error, frames.MaxName-len("<>"))
 	s.Text = s.Code
 	s.ErrorKind = cause.ExitKind(s.Code)
@@ -54,12 +60,8 @@ func setLogTrace(s *v1alpha1.CrashSummary, trace *logtrace.Trace) {
 	if len(stack) == 0 {
 		stack = frames.WithoutStack(s.Code)
 	}
-	blamed := cause.Find(frames.Traced(stack), true).Cause()
-	s.Signature = signature.OfTrace(s.Code, blamed)
-	for n := v1alpha1.MaxFrames; n > 0; n /= 2 {
-		if setFrames(s, stack, len(stack)-len(blamed), n); fits(s) {
-			break
-		}
-	}
+	b := cause.Find(rule.Classify(frames.Convert(stack)), true)
+	s.Signature = signature.OfTrace(s.Code, b.Cause())
+	fitFrames(s, stack, b)
 	s.Text = Text("", s)
 }

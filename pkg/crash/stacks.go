@@ -20,12 +20,12 @@ import (
 const maxSummary = 12 << 10
 
 // addStacks adds the stacks of a report to the summary. It adds fewer frames if the summary exceeds
-// maxSummary. blamed is the index of the frame that caused the crash.
-func addStacks(s *v1alpha1.CrashSummary, report *stacktrace.Report, h hang.Hang, blamed int) {
+// maxSummary. b divides the stack of the crashing thread.
+func addStacks(s *v1alpha1.CrashSummary, report *stacktrace.Report, h hang.Hang, b cause.Blame) {
 	// The goroutines of a Go program say more than its threads.
 	stacks := h.Sort(report, slices.Concat(programFirst(report.Goroutines), report.Stacks[1:]))
 	for crashed, others := v1alpha1.MaxFrames, v1alpha1.MaxStackFrames; ; {
-		setFrames(s, report.Stacks[0].Frames, blamed, crashed)
+		setFrames(s, report.Stacks[0].Frames, b, crashed)
 		s.Stacks = nil
 		for _, stack := range stacks {
 			if len(s.Stacks) == v1alpha1.MaxStacks || others == 0 {
@@ -45,10 +45,19 @@ func addStacks(s *v1alpha1.CrashSummary, report *stacktrace.Report, h hang.Hang,
 }
 
 // setFrames sets the stack of the crashing thread to n of the frames.
-func setFrames(s *v1alpha1.CrashSummary, stack []stacktrace.Frame, blamed, n int) {
-	s.Frames = frames.Convert(shorten(stack, mostUseful(stack, blamed, n)))
+func setFrames(s *v1alpha1.CrashSummary, stack []stacktrace.Frame, b cause.Blame, n int) {
+	s.Frames = frames.Convert(shorten(stack, mostUseful(stack, b, n)))
 	s.Trace = FormatFrames(s.Frames)
 	s.Trace = s.Trace[:min(len(s.Trace), v1alpha1.MaxTrace)]
+}
+
+// fitFrames sets as many frames of the crashing thread as fit into the summary.
+func fitFrames(s *v1alpha1.CrashSummary, stack []stacktrace.Frame, b cause.Blame) {
+	for n := v1alpha1.MaxFrames; n > 0; n /= 2 {
+		if setFrames(s, stack, b, n); fits(s) {
+			return
+		}
+	}
 }
 
 // fits reports whether a summary has at most maxSummary bytes.
@@ -103,7 +112,9 @@ func shorten(stack []stacktrace.Frame, keep func(i int) bool) (short []stacktrac
 // the others begin with the cause. The functions before it only report the error; the first and the
 // last of them say most. Without the signal frames among them, Cause would find a function of a
 // signal handler.
-func mostUseful(stack []stacktrace.Frame, blamed, n int) (keep func(i int) bool) {
+func mostUseful(stack []stacktrace.Frame, b cause.Blame, n int) (keep func(i int) bool) {
+	blamed := len(stack) - len(b.Cause())
+	user := len(stack) - len(b.User())
 	outermost := n / 5
 	reporting := min(blamed, (n-outermost)/4)
 	signal := slices.IndexFunc(stack, func(f stacktrace.Frame) bool { return f.Function == stacktrace.SignalFrame })
@@ -116,7 +127,16 @@ func mostUseful(stack []stacktrace.Frame, blamed, n int) (keep func(i int) bool)
 			last--
 		}
 	}
+	if user >= last && user < len(stack)-outermost { // it replaces another frame
+		last--
+	}
 	return func(i int) bool {
-		return i < blamed && reports(i) || i >= blamed && i < max(last, blamed+1) || i >= len(stack)-outermost
+		switch {
+		case i == blamed || i == user || i >= len(stack)-outermost:
+			return true
+		case i < blamed:
+			return reports(i)
+		}
+		return i < last
 	}
 }

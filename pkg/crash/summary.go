@@ -56,7 +56,7 @@ func Summary(info corefile.CrashInfo, report *stacktrace.Report) *v1alpha1.Crash
 		if w := report.Stacks[0].Wait; w.For != "" || info.Signal == 0 {
 			s.Activity = text.Activity(report, &report.Stacks[0])
 		}
-		addStacks(s, report, h, len(stack)-len(cause.Find(stack, cause.EndedItself(s)).Cause()))
+		addStacks(s, report, h, cause.Find(stack, cause.EndedItself(s)))
 		stack = cause.Crash{CrashSummary: s, Rule: frames.Current, Stack: stack}.Crashed()
 	} else {
 		for _, p := range info.Frames[:min(len(info.Frames), v1alpha1.MaxFrames)] {

@@ -35,6 +35,9 @@ func Find(stack frames.Stack, endedItself bool) Blame {
 	for stack.Contains(frames.GoPanic) {
 		stack = stack[stack.Index(frames.GoPanic)+1:]
 	}
+	for endedItself && stack[:max(0, len(stack)-1)].Contains(frames.FailedCheck) {
+		stack = stack[stack.Index(frames.FailedCheck)+1:]
+	}
 	first := IndexProgram(stack)
 	if first < 0 { // only libraries
 		first = max(0, stack.Index(frames.Named))

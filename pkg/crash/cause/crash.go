@@ -41,9 +41,9 @@ func (c Crash) Crashed() frames.Stack {
 	return c.Stack
 }
 
-// Cause returns the frames from the function that caused the crash on. The cause of a stack
+// Faulty returns the frames from the function in which the error happened on. The cause of a stack
 // overflow is the recursion, not the function that has used the last bytes.
-func (c Crash) Cause() frames.Stack {
+func (c Crash) Faulty() frames.Stack {
 	cause := c.Blame().Cause()
 	cycle := c.Recursion(cause)
 	if len(cycle) == 0 {
@@ -57,9 +57,9 @@ func (c Crash) Cause() frames.Stack {
 	return cause[cycle[max(0, best)]:]
 }
 
-// Split returns the functions that only reported the error, and the result of Cause.
+// Split returns the functions that only reported the error, and the result of Faulty.
 func (c Crash) Split() (reporting, cause frames.Stack) {
-	cause = c.Cause()
+	cause = c.Faulty()
 	if i := len(c.Stack) - len(cause); len(cause) > 0 && i >= 0 && c.Stack[i] == cause[0] {
 		return c.Stack[:i], cause
 	}

@@ -18,10 +18,17 @@ const Foreign = frames.Dependency | frames.Installed
 // IndexOwn returns the index of the innermost function of the program, or -1.
 func IndexOwn(stack frames.Stack) int {
 	scripted := stack.Contains(frames.Script)
-	if i := slices.IndexFunc(stack, func(f frames.Frame) bool { return hasOwnSource(f, scripted) }); i >= 0 {
+	if i := slices.IndexFunc(stack, func(f frames.Frame) bool { return isCertain(f, scripted) }); i >= 0 {
 		return i
 	}
 	return slices.IndexFunc(stack, func(f frames.Frame) bool { return isOwn(f, scripted) })
+}
+
+// isCertain reports whether a function takes precedence over its callers, even if these have source
+// files. The modules of an interpreter do not: the script says more.
+func isCertain(f frames.Frame, scripted bool) bool {
+	loaded := f.Is(frames.Loaded) && !scripted && isOwn(f, false)
+	return loaded || hasOwnSource(f, scripted)
 }
 
 // hasOwnSource reports whether the source file of a function belongs to the program. If the program
@@ -34,7 +41,7 @@ func hasOwnSource(f frames.Frame, scripted bool) bool {
 	case !f.Is(frames.Named) || f.Is(frames.Standard|frames.Logger):
 		return false
 	case f.File == "":
-		return f.Is(frames.Claimed)
+		return f.Is(frames.Claimed | frames.Unreadable)
 	case f.Is(frames.Toolchain) && !onlyLine:
 		return false
 	case f.Is(frames.Qualified | frames.Script):
@@ -49,7 +56,7 @@ func hasOwnSource(f frames.Frame, scripted bool) bool {
 func isOwn(f frames.Frame, scripted bool) bool {
 	switch {
 	case scripted && !f.Is(frames.Claimed):
-		return f.Is(frames.Script)
+		return f.Is(frames.Script) && !f.Is(frames.OnlyReporter)
 	case !f.Is(frames.Named):
 		return f.Address != "" && !f.Is(frames.System)
 	case f.Is(frames.Qualified):

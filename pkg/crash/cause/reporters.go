@@ -65,13 +65,13 @@ func cannotReturn(stack frames.Stack) bool {
 func skip(stack frames.Stack, first int, reports func(frames.Stack) bool) (blamed int, found bool) {
 	blamed = first
 	for i := first; i <= blamed+maxBetween; {
-		helper := stack[i].Is(frames.Delegating)
-		skipped := helper || reports(stack[i:])
+		skipped := stack[i].Is(frames.Delegating) || reports(stack[i:])
 		if !skipped && stack[i].Is(frames.Named) && !stack[i].Is(Foreign) {
 			break
 		}
 		caller := i + 1 + indexCaller(stack[i+1:])
-		if onlyMain := stack[caller].Is(frames.Main) && !helper; caller == i || onlyMain {
+		onlyMain := stack[caller].Is(frames.Main) && !stack[i].Is(frames.Delegating|frames.OnlyReporter)
+		if caller == i || onlyMain {
 			if skipped {
 				return i, false
 			}

@@ -24,6 +24,10 @@ const (
 	OutOfMemory = "out of memory"
 	// ExitCode begins the code of a container of which only the exit code is known.
 	ExitCode = "exit code "
+	// GoDeadlock ends the code of a Go program in which no goroutine can continue.
+	GoDeadlock = "all goroutines wait"
+	// HeapFull ends CrashGroupStatus.Reason if the heap of Java or JavaScript was full.
+	HeapFull = "heap is full"
 	// Snapshot begins CrashSummary.Text if the process continued.
 	Snapshot = "Snapshot of a running process"
 	// NullPointer is a part of CrashGroupStatus.Reason after a fault in the first page.

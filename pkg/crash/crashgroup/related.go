@@ -74,9 +74,9 @@ func predecessors(g *Group, unnamed []*Group) (names []string) {
 
 // CouldBe reports whether g can have the bug of another group, because function names are missing.
 // Without them, each build of a program has its own groups. The other group can also lack names
-// that only a later rule finds.
+// that the first rule did not find.
 func CouldBe(g, other *v1alpha1.CrashGroup) bool {
-	namedLater := max(1, other.Status.Rule) < g.Status.Rule && len(other.Status.Frames) > 0
+	namedLater := other.Status.Rule <= 1 && g.Status.Rule > 1 && len(other.Status.Frames) > 0
 	return alike(g, other) && !isExit(g) && !isExit(other) && (!crash.NamesBug(g.Status.Frames) || namedLater && !crash.NamesBug(other.Status.Frames))
 }
 

@@ -3,7 +3,11 @@
 
 package frames
 
-import "example.io/coredump/pkg/stacktrace"
+import (
+	"strings"
+
+	"example.io/coredump/pkg/stacktrace"
+)
 
 // byFunction matches the whole name of a function in any language, which records can lack.
 var byFunction = &table{rows: []row{
@@ -11,6 +15,11 @@ var byFunction = &table{rows: []row{
 	// Only the standard library of Rust can implement a standard trait for all types.
 	{Standard, 2, Current, "<&T as core::fmt::Debug>::fmt", `^<(&(mut )?)?\[?\w\]? as (std|core|alloc)::`},
 	{Logger, 2, Current, "google::LogMessage::Fail", `(^|::)(LogMessage\w*::|logging_fail|DumpStackTraceAndExit)`},
+	{FailedCheck, 3, Current, "google::LogMessage::Fail", `(^|::)LogMessage\w*::(Fail\w*|Die|~LogMessage\w*Fatal)\b`},
+	{FailedCheck | Logger, 3, Current, "g_assertion_message_expr",
+		`^(g_assertion_message\w*|qt_assert(_x)?|QMessageLogger::fatal)$`},
+	// The wrappers of C++ for JNI and for addons of Node.js are compiled into the code that uses them.
+	{Standard, 3, Current, "JNIEnv_::GetArrayLength", `^(JNIEnv_|Napi|Nan)::`},
 	{Linked, 2, Current, "__assert_fail", `^(_[_A-Z]|operator (new|delete)|rust_(panic|begin_unwind))`},
 	{Linked, 2, Current, "os::abort", `^(os::abort$|VMError::|report_(fatal|vm_error|java_out_of_memory)$)`},
 	{Linked, 2, Current, "raise", `^(raise|gsignal|abort|kill|tgkill|pthread_kill|syscall)$`},
@@ -39,6 +48,16 @@ var byFunction = &table{rows: []row{
 	{JavaAllocator, 2, Current, "MemAllocator::allocate", `^MemAllocator::`},
 	{NodeLoop, 2, Current, "node::SpinEventLoop", `^node::SpinEventLoop`},
 	{Tokio, 2, Current, "tokio::runtime::park", `^tokio::runtime::`},
+	{Parked, 3, Current, "runtime.gopark", `^runtime\.gopark$`},
+	// Like a dependency, an unknown function has a group for each caller.
+	{Unreadable | Dependency, 3, Current, "??", `^\?\?$`},
+	{TopLevel, 3, Current, "<module>", `^(<(module|main|top \(required\))>|Object\.<anonymous>)$`},
+	{NativeMethod, 3, Current, "Java_org_rocksdb_RocksDB_get",
+		`^Java_` + strings.ReplaceAll(javaPackages, `\.`, "_") + `_`},
+	{Network, 3, Current, "recv", `^(__libc_|__)?((recv|send)(from|to|m?msg)|recv|getaddrinfo)$|^SSL_(read|write)`},
+	{Network, 3, Current, "net.(*conn).Read", `^net\.\(\*(conn|Dialer)\)\.|^net/http\.\(\*Client\)\.`},
+	{Network, 3, Current, "java.net.Socket.connect",
+		`^java\.net\.Socket|^sun\.nio\.ch\.(NioSocket|SocketChannel)Impl\.`},
 }}
 
 // byWords matches the last part of the name of a function in snake case, such as server_panic.
@@ -47,9 +66,15 @@ var byWords = &table{subject: words, rows: []row{
 		`(^|_)(assert[a-z]*|panicf?|fatalf?|bug_(report|on)|oom|out_of_memory|unreachable)(_|$)`},
 	{Reporter, 2, Current, "zmalloc", `(^|_)[a-z]*(malloc|calloc|realloc|strdup)(_|$)`},
 	{Reporter, 2, Current, "VAS_Fail", `(^|_)(abort|terminate|die|fail|failed|throw)$`},
+	{Reporter | OnlyReporter, 3, Current, "fatal", `^(die|(fatal|panic)(f|_error)?|x(malloc|calloc|realloc|strdup))$`},
+	{Reporter | OnlyReporter, 3, Current, "errfinish",
+		`^([a-z]+_)?v?(e?log|err(or)?)_?(finish|exit|report|message|msg|write|v)?$`},
+	{Dispatcher, 3, Current, "dispatchCommand", `(^|_)(dispatch(er)?|invoke|trampoline)(_|$)`},
+	{Accepting, 3, Current, "accept4", `(^|_)accept\d?$`},
 	{GivingUp, 2, Current, "_serverAssert", `(^|_)(assert|panic)f?(_fail(ed)?)?$`},
 	{Checking, 2, Current, "assertWithInfo", `(^|_)(assert|panic)`},
 	{Describing, 2, Current, "printCrashReport", `(^|_)((crash|bug)_report|backtrace|stack_?trace)(_|$)`},
+	// This row helps only Redis and Valkey, but two causes of test/corpus are wrong without it.
 	{Describing, 2, Current, "doFastMemoryTest", `(^|_)mem(ory)?_?test(_|$)`},
 }}
 
@@ -67,6 +92,10 @@ var byLanguage = map[stacktrace.Language]*table{
 	}},
 	stacktrace.Java: {rows: []row{
 		{Library, 2, Current, "java.lang.Integer.parseInt", `^(java|javax|jdk|sun|com\.sun)\.`},
+		{Dependency | Packaged, 3, Current, "org.springframework.util.Assert.notNull", `^` + javaPackages + `\.`},
+		{Dependency | Packaged, 3, Current, "org.example.Preconditions.check",
+			`^([\w.]+)\.(Assert(s|ions)?|Preconditions|Validate)\.`},
+		{Generated, 3, Current, "shop.Cart$$SpringCGLIB$$0.add", `\$\$\w*(CGLIB|Guice|Lambda)|\$Proxy\d`},
 	}},
 	stacktrace.DotNet: {rows: []row{
 		{Library, 2, Current, "System.Int32.Parse", `^(System|Microsoft|Internal|Interop)\.`},

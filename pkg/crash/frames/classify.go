@@ -55,18 +55,25 @@ func (s Stack) Plain() []v1alpha1.CrashFrame {
 func (r Rule) Classify(frames []v1alpha1.CrashFrame) Stack {
 	stack := make(Stack, len(frames))
 	var module Role
+	var native string // the module of the last frame with the role NativeMethod
 	for i := len(frames) - 1; i >= 0; i-- {
 		f := &frames[i]
 		if !f.Inlined {
 			module = byModule.roles(query{rule: r, part: f.Module})
 		}
 		q := query{r, stacktrace.Language(f.Language), f.Function}
-		roles := module | byFile.roles(query{rule: r, part: f.File}) | languages[q.language].roles
+		roles := byFile.roles(query{rule: r, part: f.File}) | languages[q.language].roles
 		roles |= byFunction.roles(q) | byWords.roles(q) | byMethod.roles(q)
 		if t := byLanguage[q.language]; t != nil {
 			roles |= Qualified | t.roles(q)
 		}
-		stack[i] = Frame{f, roles}
+		if roles&NativeMethod != 0 {
+			native = f.Module
+		}
+		if native != "" && f.Module == native {
+			module |= Dependency | Packaged
+		}
+		stack[i] = Frame{f, roles | module}
 		stack[i].derive()
 	}
 	return stack
@@ -92,13 +99,13 @@ func (f *Frame) derive() {
 	case v1alpha1.FrameHelper:
 		f.roles |= Helper | Delegating
 	case v1alpha1.FrameOwn:
-		f.roles = f.roles&^(RuntimeLibrary|Installed|Dependency) | Claimed
+		f.roles = f.roles&^(RuntimeLibrary|Installed|Dependency|Packaged) | Claimed
 	}
 	switch {
 	case f.Is(RuntimeLibrary):
-		f.roles = f.roles&^Installed | System
+		f.roles = f.roles&^(Installed|Loaded) | System
 	case !f.Is(Installed) || f.File != "": // distributions remove the source lines
-	case f.Is(Shared) || !f.Is(Named):
+	case f.Is(Shared) || !f.Is(Named|Loaded):
 		f.roles |= System
 	}
 }

@@ -76,7 +76,9 @@ func Complete(frames []stacktrace.Frame) []stacktrace.Frame {
 	frames = slices.Clone(frames)
 	for i := range frames {
 		f := &frames[i]
-		if f.Function == "" {
+		if f.Function == "" && f.File == "" {
+			f.Function = "??" // see Unreadable
+		} else if f.Function == "" {
 			f.Function = FileFunction(f.File)
 		}
 		if f.Language != stacktrace.Ruby || i+1 == len(frames) || rubyBlock.MatchString(f.Function) {

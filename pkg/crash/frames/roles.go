@@ -16,6 +16,8 @@ const (
 	Linked
 	// Logger is a function of a logging library that ends the program after a failed check.
 	Logger
+	// FailedCheck is a logger with all that it calls: no function inside it can be the cause.
+	FailedCheck
 	// Ending is a function that a program calls to end on purpose. Others, such as __assert_fail and
 	// free, have found an error of their caller.
 	Ending
@@ -23,6 +25,8 @@ const (
 	Throw
 	// Reporter has a name which says that it reports an error, or allocates memory.
 	Reporter
+	// OnlyReporter certainly does nothing else, so even main or a standard library is a better cause.
+	OnlyReporter
 	// GivingUp is a reporter that a program calls for a panic or a failed assertion.
 	GivingUp
 	// Checking is like GivingUp, and includes variants such as assert_with_info.
@@ -31,6 +35,19 @@ const (
 	Describing
 	// Helper fails because of its callers, so that each caller is a different bug.
 	Helper
+	// Dispatcher calls many unrelated functions, so it says nothing about one of them.
+	Dispatcher
+	// Unreadable stands for a line of a log that has an unknown format.
+	Unreadable
+	// TopLevel is the code of a script outside its functions.
+	TopLevel
+	// Network sends or receives through a socket, and Accepting waits for the next client.
+	Network
+	Accepting
+	// NativeMethod implements a method of a dependency of Java. Its whole module belongs to that.
+	NativeMethod
+	// Parked is the innermost function of a goroutine that waits.
+	Parked
 	// FaultHandler is a signal handler for faults. Records of release 21d51f4 lack the signal.
 	FaultHandler
 	// Watchdog is a function of a thread that ends a process when it hangs.
@@ -69,6 +86,12 @@ const (
 	Header
 	// Dependency belongs to a library that is built or installed with the program.
 	Dependency
+	// Packaged is a dependency with a known name. The first group in the pattern of its row is that.
+	Packaged
+	// Command has its source file in a directory for commands, where installers put launchers.
+	Command
+	// Generated is code that a library has compiled from a text.
+	Generated
 
 	// RuntimeLibrary is in the library of a language, an allocator or a sanitizer.
 	RuntimeLibrary
@@ -77,6 +100,8 @@ const (
 	// Shared is in a directory that the loader searches for all programs. Libraries in other
 	// directories usually belong to one program.
 	Shared
+	// Loaded is in a module that extends a program, and therefore counts as a part of it.
+	Loaded
 	// Interpreter is in a program that runs scripts. Its functions are the same for all scripts.
 	Interpreter
 	// UnreadRuntime is in a runtime that package stacktrace does not support.

@@ -18,8 +18,10 @@ type Rule int32
 const (
 	// Second is the rule of release 5eb836a2.
 	Second Rule = 2
+	// Third also knows the dependencies of Java, loaded modules, and more reporters.
+	Third Rule = 3
 	// Current is the rule for new records, and for all texts.
-	Current Rule = 2
+	Current = Third
 )
 
 // row gives a role to the frames that match a pattern, from the first to the last rule.
@@ -67,10 +69,7 @@ func (t *table) roles(q query) Role {
 		subject = t.subject(q.language, q.part)
 	}
 	for i, r := range t.rows {
-		if i == len(t.patterns) {
-			t.patterns = append(t.patterns, regexp.MustCompile(r.pattern))
-		}
-		if r.first <= q.rule && q.rule <= r.last && t.patterns[i].MatchString(subject) {
+		if r.first <= q.rule && q.rule <= r.last && t.compiled()[i].MatchString(subject) {
 			roles |= r.role
 		}
 	}
@@ -80,4 +79,12 @@ func (t *table) roles(q query) Role {
 	q.part = strings.Clone(q.part) // it can be a part of a longer text
 	t.known[q] = roles
 	return roles
+}
+
+// compiled returns the pattern of each row. The caller must hold the lock.
+func (t *table) compiled() []*regexp.Regexp {
+	for _, r := range t.rows[len(t.patterns):] {
+		t.patterns = append(t.patterns, regexp.MustCompile(r.pattern))
+	}
+	return t.patterns
 }

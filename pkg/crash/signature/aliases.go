@@ -15,7 +15,7 @@ import (
 	"example.io/coredump/pkg/crash/frames"
 )
 
-// The first rule spread some bugs over many groups, by the function that happened to run. A new
+// Earlier rules spread some bugs over many groups, by the function that happened to run. A new
 // crash cannot name all of them. Instead, such a group has an alias, which follows from its frames,
 // and the crash has that alias among its earlier signatures.
 
@@ -28,9 +28,12 @@ const (
 	anyThread = "any thread"
 )
 
-// Alias returns the alias of a group of the first rule, or "" if it has none. That of a stack
+// Alias returns the alias of a group of an earlier rule, or "" if it has none. That of a stack
 // overflow consists of its outer frames, because the inner ones can be outside the recursion.
 func Alias(g *v1alpha1.CrashGroup) string {
+	if g.Status.Rule < int32(frames.Third) && strings.HasSuffix(g.Status.Reason, cause.HeapFull) {
+		return alias(g.Spec.Program, g.Spec.SignalName, cause.HeapFull)
+	}
 	if g.Status.Rule > 1 {
 		return ""
 	}
@@ -48,8 +51,8 @@ func alias(program, signal string, calls ...string) string {
 	return digest(append([]string{"alias", frames.WithoutVersion(path.Base(program)), signal}, calls...))
 }
 
-// firstSignatures returns the signatures and the aliases of the groups to which the first rule can
-// have assigned other crashes of the same bug.
+// firstSignatures returns the signatures that the first rule can have given to other crashes of the
+// same bug, and the aliases of its groups.
 func firstSignatures(c *v1alpha1.PodCrash) []string {
 	r := newRecord(frames.Second, c)
 	p := &c.Spec.Process
@@ -57,6 +60,8 @@ func firstSignatures(c *v1alpha1.PodCrash) []string {
 	switch {
 	case r.kind == v1alpha1.ErrorStackOverflow:
 		all = append(all, recursionAliases(p, r.Stack)...)
+	case r.kind == v1alpha1.ErrorHeapFull:
+		all = append(all, alias(p.Executable, p.SignalName, cause.HeapFull))
 	case r.InAnyThread(p):
 		all = append(all, alias(p.Executable, p.SignalName, anyThread))
 		for _, t := range r.Stacks {

@@ -24,5 +24,7 @@
 //   - Without names, a missing page of a mapped file has that file and the build of the program.
 //   - An abort in a thread with a function such as watchdog also has three functions of the main
 //     thread.
+//   - A full heap has no function, because any one can be the next to allocate an object.
+//   - A module that the program has loaded is a part of it, also without names.
 //   - A trace from a log has its error instead of the signal. If memory ran out, it has no function.
 package signature

@@ -51,7 +51,7 @@ func (r record) signal() string {
 	if cause.FaultInAbort(r.Stack) {
 		last = "SIGABRT"
 	}
-	if blamed := r.Cause(); r.kind != v1alpha1.ErrorSignal && cause.BeginsWithOwn(blamed) && blamed[0].Is(frames.Managed) {
+	if blamed := r.Faulty(); r.kind != v1alpha1.ErrorSignal && cause.BeginsWithOwn(blamed) && blamed[0].Is(frames.Managed) {
 		return last
 	}
 	if r.kind == v1alpha1.ErrorAbort {
@@ -70,6 +70,8 @@ func (r record) faulty() []string {
 		return r.recursive(own, cycle)
 	case r.InAnyThread(r.process):
 		return nil
+	case r.kind == v1alpha1.ErrorHeapFull && r.Rule >= frames.Third: // any function can allocate next
+		return []string{string(r.kind)}
 	case cause.BeginsWithOwn(own):
 		return slices.Concat(responsible(r.Rule.WithLambdas(own)), reporters(b), libraries(b, r.kind))
 	case namedInLibrary(own):
@@ -88,7 +90,7 @@ func (r record) faulty() []string {
 func (r record) exitFaulty() []string {
 	blamed := cause.Find(r.Stack, true).Cause()
 	switch cycle := r.Recursion(blamed); {
-	case len(blamed) == 0 || cause.IsHeapError(r.CrashSummary):
+	case len(blamed) == 0 || cause.IsHeapError(r.CrashSummary) || r.Bystander():
 		return nil
 	case len(cycle) > 0:
 		return r.recursive(blamed, cycle)

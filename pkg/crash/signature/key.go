@@ -12,20 +12,34 @@ import (
 )
 
 // Key returns the group of a crash that has a summary, with the signatures of earlier rules. r is
-// the report from which the summary was made, or nil.
-func Key(c *v1alpha1.PodCrash, r *stacktrace.Report) *v1alpha1.CrashGroupKey {
-	signature := Group(frames.Current, c)
-	earlier := firstSignatures(c)
+// the report from which the summary was made, or nil. released contains the summaries that a node
+// of release 5eb836a2 can have stored for the same crash.
+func Key(c *v1alpha1.PodCrash, r *stacktrace.Report, released ...*v1alpha1.CrashSummary) *v1alpha1.CrashGroupKey {
+	earlier := []string{Group(frames.Second, c)} // the latest rule comes first, because the list is limited
+	for _, s := range released {
+		old := &v1alpha1.PodCrash{Spec: c.Spec, Status: v1alpha1.PodCrashStatus{Summary: s}}
+		earlier = append(earlier, Group(frames.Second, old))
+	}
+	if hasRoles(c.Status.Summary) {
+		plain := withoutRoles(c)
+		earlier = append(earlier, Group(frames.Current, plain), Group(frames.Second, plain))
+	}
 	if r != nil && r.Earlier != nil {
 		earlier = append(earlier, firstSignatures(withFrames(c, frames.Convert(r.Earlier)))...)
 	}
-	if hasRoles(c.Status.Summary) {
-		earlier = append(earlier, Group(frames.Current, withoutRoles(c)))
+	key := &v1alpha1.CrashGroupKey{Rule: int32(frames.Current), Signature: Group(frames.Current, c)}
+	AddEarlier(key, append(earlier, firstSignatures(c)...)...)
+	return key
+}
+
+// AddEarlier adds the signatures that a key lacks to its earlier ones, as far as they fit.
+func AddEarlier(key *v1alpha1.CrashGroupKey, signatures ...string) {
+	for _, s := range signatures {
+		known := s == key.Signature || slices.Contains(key.EarlierSignatures, s)
+		if !known && len(key.EarlierSignatures) < v1alpha1.MaxEarlierGroups {
+			key.EarlierSignatures = append(key.EarlierSignatures, s)
+		}
 	}
-	slices.Sort(earlier)
-	earlier = slices.DeleteFunc(slices.Compact(earlier), func(e string) bool { return e == signature })
-	earlier = earlier[:min(len(earlier), v1alpha1.MaxEarlierGroups)]
-	return &v1alpha1.CrashGroupKey{Rule: int32(frames.Current), Signature: signature, EarlierSignatures: earlier}
 }
 
 func hasRoles(s *v1alpha1.CrashSummary) bool {

@@ -46,6 +46,9 @@ func responsible(stack frames.Stack) (names []string) {
 		}
 		f := rest[i]
 		foreign := f.Is(cause.Foreign)
+		if f.Is(frames.Generated) && names != nil {
+			foreign = cause.IndexUser(rest[i:]) > 0
+		}
 		rest = rest[i+1:]
 		if further := foreign && names != nil; f.Is(frames.Helper) || further {
 			continue

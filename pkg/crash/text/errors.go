@@ -91,5 +91,8 @@ func reported(stack frames.Stack) string {
 			return r.text
 		}
 	}
+	if stack.Contains(frames.FailedCheck) {
+		return "failed check"
+	}
 	return ""
 }

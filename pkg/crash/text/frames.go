@@ -53,10 +53,13 @@ func Frame(f *v1alpha1.CrashFrame) string {
 
 // Calls describes the first n frames in one line, for example "parse (http.c:212), called
 // from handle (server.c:88), main (server.c:9)". It returns "" if the first one has no function
-// name.
+// name. A dependency of the first one replaces its callers.
 func Calls(stack []v1alpha1.CrashFrame, n int) string {
 	if len(stack) == 0 || stack[0].Function == "" {
 		return ""
+	}
+	if f := &stack[0]; f.Dependency != "" {
+		return formatCall(f) + ", inside " + f.Dependency
 	}
 	var b strings.Builder
 	for i, f := range stack[:min(n, len(stack))] {

@@ -28,7 +28,8 @@ func Place(c cause.Crash, n int) string {
 	if frames.LacksStack(c.Frames) || !slices.ContainsFunc(c.Stack, isFunction) {
 		return ""
 	}
-	before, blamed := c.Split()
+	before, _ := c.Split()
+	blamed := c.Cause()
 	place := Calls(blamed.Plain(), n)
 	if place == "" {
 		place = formatUnnamed(blamed)
@@ -47,7 +48,8 @@ func Place(c cause.Crash, n int) string {
 }
 
 // formatUnnamed describes a first frame without a name. If a near caller has one, the result begins
-// with that, as in "ha_panic > haproxy+0x1c6e6f". It is "" if there are no frames.
+// with that, as in "parse > server+0x1c6e6f", unless it only dispatches. It is
+// "" if there are no frames.
 func formatUnnamed(stack frames.Stack) string {
 	if len(stack) == 0 {
 		return ""
@@ -57,8 +59,13 @@ func formatUnnamed(stack frames.Stack) string {
 		place = path.Base(stack[0].Module) + "+" + stack[0].Offset
 	}
 	for i := 1; i < len(stack) && i <= maxNamedCaller && stack[i-1].Omitted == 0 && !stack[i].Is(frames.Signal); i++ {
-		switch {
+		host := stack[0].Is(frames.Loaded) && !stack[i].Is(frames.Loaded)
+		switch dispatches := host || stack[i].Is(frames.Dispatcher); {
 		case !saysWhere(stack[i]):
+		case dispatches && i == 1:
+			return place + ", called from " + formatCall(stack[i].CrashFrame)
+		case dispatches:
+			return place + ", reached through " + formatCall(stack[i].CrashFrame)
 		case i == 1:
 			return formatCall(stack[i].CrashFrame) + callArrow + place
 		default:
@@ -69,9 +76,9 @@ func formatUnnamed(stack frames.Stack) string {
 }
 
 // saysWhere reports whether a function has a name that is not on the stacks of most programs, as
-// abort and _start are.
+// abort and _start are, and does not only report the error.
 func saysWhere(f frames.Frame) bool {
-	return f.Is(frames.Named) && !f.Is(frames.Signal|frames.Linked|frames.Standard)
+	return f.Is(frames.Named) && !f.Is(frames.Signal|frames.Reporter|cause.NotProgram)
 }
 
 // CrashedIn describes the function that caused the crash, for tables. If the program is stripped,
@@ -94,6 +101,7 @@ func CrashedIn(s *v1alpha1.CrashSummary) string {
 
 // CausedIn is like CrashedIn, for the frames from the cause on.
 func CausedIn(blamed frames.Stack) string {
+	blamed = cause.Blame{Stack: blamed}.User() // for the groups that earlier releases have stored
 	first := blamed[:min(len(blamed), 2)].Plain()
 	switch {
 	case len(first) == 0 || frames.LacksStack(first):

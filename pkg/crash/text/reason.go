@@ -78,9 +78,9 @@ func abortReason(before, blamed frames.Stack) string {
 func fullHeap(stack frames.Stack) string {
 	switch {
 	case cause.JavaHeapFull(stack):
-		return "Java heap is full"
+		return "Java " + cause.HeapFull
 	case stack.Contains(frames.JavaScriptHeapFull):
-		return "JavaScript heap is full"
+		return "JavaScript " + cause.HeapFull
 	}
-	return "heap is full"
+	return cause.HeapFull
 }

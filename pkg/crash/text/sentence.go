@@ -29,6 +29,9 @@ func Sentence(signal string, s *v1alpha1.CrashSummary) string {
 		return ""
 	}
 	c := cause.Of(s)
+	if c.Bystander() {
+		return reason(signal, c)
+	}
 	if place := Place(c, textCalls); place != "" && c.Kind(signal) != "" {
 		return reason(signal, c) + " in " + place
 	}

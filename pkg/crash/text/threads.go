@@ -105,13 +105,13 @@ func doing(r *stacktrace.Report, s *stacktrace.Stack) string {
 	return "waits" + in(s) + " for " + object(r, s)
 }
 
-// in returns the innermost function of the program, for example " in transfer (bank.cc:31)", or "".
+// in returns the innermost function of the user, for example " in transfer (bank.cc:31)", or "".
 func in(s *stacktrace.Stack) string {
 	if s == nil {
 		return ""
 	}
-	if calls := Calls(cause.Find(frames.Traced(s.Frames), true).Cause().Plain(), 1); calls != "" {
-		return " in " + calls
+	if user := cause.Find(frames.Traced(s.Frames), true).User(); len(user) > 0 && user[0].Is(frames.Named) {
+		return " in " + formatCall(user[0].CrashFrame)
 	}
 	return ""
 }

@@ -1,0 +1,92 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cause
+
+import (
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/frames"
+)
+
+// Cause returns the frames that users see as the cause: those of Faulty, from the function that has
+// called a dependency on. It returns none if the thread has nothing to do with the error.
+func (c Crash) Cause() frames.Stack {
+	b := c.Blame()
+	switch {
+	case c.Bystander():
+		return nil
+	case len(c.Recursion(b.Cause())) > 0:
+		return c.Faulty()
+	}
+	return b.User()
+}
+
+// Bystander reports whether the stack shows only where the runtime noticed the error: in a parked
+// goroutine, in an idle thread of Go, in a garbage collection that no script has started, or in a
+// reporter without any function of the program.
+func (c Crash) Bystander() bool {
+	if c.Rule < frames.Third || len(c.Stack) == 0 {
+		return false
+	}
+	switch c.Kind("SIGABRT") {
+	case v1alpha1.ErrorUncaught:
+		return c.Stack[0].Is(frames.Parked) && !strings.HasSuffix(c.Code, GoDeadlock)
+	case v1alpha1.ErrorHeapFull:
+		return !c.Stack.Contains(frames.Script)
+	case v1alpha1.ErrorAbort:
+		blamed := c.Faulty()
+		return IndexProgram(c.Stack) < 0 && blamed.Index(frames.Ending|frames.Logger) == 0
+	case v1alpha1.ErrorSignal:
+		return c.Stack.Contains(frames.Go) && IndexOwn(c.Stack) < 0
+	}
+	return false
+}
+
+// User is like Cause. But if the error happened in a package that others have written, it begins
+// with the innermost function of the user, and that frame names the package.
+func (b Blame) User() frames.Stack {
+	own := WithoutLibraryCall(b.Cause())
+	if len(own) == 0 || own[0].Dependency != "" {
+		return b.Cause()
+	}
+	if !own[0].Is(frames.Packaged) {
+		if own[0].Is(frames.Script) { // it can have called an addon without source files
+			return inside(b.Cause(), b.Stack[:b.First].Package())
+		}
+		return b.Cause()
+	}
+	switch user := IndexUser(own); {
+	case user > 0 && !own[user].Is(frames.Main): // otherwise, the program lives in the package
+		return inside(own[user:], own[:user].Package())
+	case own[0].Is(frames.Script) && !own[0].Is(frames.Qualified):
+		return inside(own, own.Package())
+	}
+	return b.Cause()
+}
+
+// IndexUser returns the index of the innermost function with a source file of the user, or -1.
+func IndexUser(stack frames.Stack) int {
+	scripted := stack.Contains(frames.Script)
+	for i, f := range stack {
+		launcher := f.Is(frames.Command) && f.Is(frames.TopLevel)
+		generated := f.Is(frames.Generated) && f.File != stack[len(stack)-1].File // as after "python -c"
+		switch {
+		case f.Is(frames.Signal | frames.Unreadable):
+			return -1
+		case hasOwnSource(f, scripted) && !f.Is(frames.Packaged) && !launcher && !generated:
+			return i
+		}
+	}
+	return -1
+}
+
+// inside returns a stack whose first frame names a dependency, which can be "".
+func inside(stack frames.Stack, dependency string) frames.Stack {
+	stack = slices.Clone(stack)
+	stack[0].CrashFrame = new(*stack[0].CrashFrame)
+	stack[0].Dependency = dependency
+	return stack
+}
