@@ -28,6 +28,8 @@ func (w *Workload) Knows(g *v1alpha1.CrashGroup, now time.Time) (known bool, dou
 	before := g.Status.FirstTime.Sub(e.observed)
 	firstDay := before < Trial && w.Current.Started.Sub(w.Created) > Trial // of the records, not of the workload
 	switch {
+	case e.provesTrial() && g.Status.PastUncertain:
+		return false, "an earlier release of the node handler could not distinguish this bug from others"
 	case e.provesTrial():
 		return true, ""
 	case firstDay && !e.provesChange():

@@ -82,6 +82,9 @@ func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 		a.Label = "new, only in " + onlyIn(s)
 	case isNew:
 		a.Label = "new"
+	case s.PastUncertain:
+		a.State = Continuing
+		a.Label = "uncertain"
 	case s.NewIn != "":
 		a.State = Continuing
 		a.Label = "since " + s.NewIn
@@ -122,6 +125,9 @@ func Describe(g *v1alpha1.CrashGroup, now time.Time) (beginning, present string)
 	first = append(first, "F"+FirstSeen(g, now)[1:]+".")
 	if s.NewIn == "" && (s.ObservedTime == nil || s.FirstTime.Sub(s.ObservedTime.Time) < day) {
 		first = append(first, "Earlier crashes may be unknown.")
+	}
+	if s.PastUncertain {
+		first = append(first, "That is uncertain: an earlier release could not distinguish this bug from others.")
 	}
 	if s.EndedWith != "" {
 		last = append(last, "Ended with version "+s.EndedWith+".")

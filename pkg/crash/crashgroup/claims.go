@@ -79,7 +79,7 @@ func (t *timeline) updateClaims(g *v1alpha1.CrashGroup, all []*v1alpha1.CrashGro
 	}
 	b := t.bug(s)
 	unnamed := func(o *v1alpha1.CrashGroup) bool { return CouldBe(g, o) && t.bug(&o.Status).first < b.first }
-	if t.isNew(b, s) && !slices.ContainsFunc(all, unnamed) {
+	if t.isNew(b, s) && !s.PastUncertain && !slices.ContainsFunc(all, unnamed) {
 		s.NewIn = t.name(b.first, g)
 	}
 	back := t.rollback(b.last)

@@ -19,7 +19,8 @@ import (
 // an upgrade, on whichever node it crashes, and also for clients that do not know about rules.
 //
 // Groups only inherit the crashes that the other one counts itself, so the bugs that an earlier
-// rule has merged stay apart.
+// rule has merged stay apart. If the other group only possibly has the same bug, status.pastUncertain
+// says so. Released clients ignore that, and pass what they passed before the upgrade.
 func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 	groups := make([]*v1alpha1.CrashGroup, len(counted))
 	index := map[string][]int{} // by name, and by the name that an alias would have
@@ -38,12 +39,25 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 		return g.Status.Rule > 1 || len(g.Status.Frames) == 0 || crash.NamesBug(g.Status.Frames)
 	})
 	for i, g := range counted {
-		for _, name := range slices.Concat(g.Earlier, runs.of(g), predecessors(g, unnamed)) {
+		var kin [certain + 1][]int
+		for _, name := range slices.Concat(runs.of(g), predecessors(g, unnamed)) {
+			kin[certain] = append(kin[certain], index[name]...)
+		}
+		for _, name := range g.Earlier {
 			for _, j := range index[name] {
-				if i != j && !slices.Contains(related[i], counted[j]) {
-					related[i] = append(related[i], counted[j])
-					related[j] = append(related[j], g)
-				}
+				k := kinshipOf(groups[i], groups[j])
+				kin[k] = append(kin[k], j)
+			}
+		}
+		chosen := kin[certain]
+		if len(chosen) == 0 {
+			chosen = kin[possible]
+			groups[i].Status.PastUncertain = slices.ContainsFunc(chosen, func(j int) bool { return dependsOn(g, counted[j]) })
+		}
+		for _, j := range chosen {
+			if i != j && !slices.Contains(related[i], counted[j]) {
+				related[i] = append(related[i], counted[j])
+				related[j] = append(related[j], g)
 			}
 		}
 	}

@@ -1,0 +1,105 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/signature"
+	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/stacktrace/logtrace"
+)
+
+// trace returns an exception in methods of Java.
+func trace(err string, methods ...string) *logtrace.Trace {
+	t := &logtrace.Trace{Error: err}
+	for _, method := range methods {
+		t.Frames = append(t.Frames, stacktrace.Frame{Function: method, File: "A.java", Language: stacktrace.Java})
+	}
+	return t
+}
+
+// formerly adds what release 5eb836a2 found in the log of a trace, which can be nothing.
+func formerly(t, earlier *logtrace.Trace) *logtrace.Trace {
+	t.Earlier = earlier
+	t.Missed = earlier == nil
+	return t
+}
+
+// The first version crashes each day until the rollout, and the second one once on a new node.
+func TestBetterTracesMakeNoKnownBugNew(t *testing.T) {
+	const assert = "org.springframework.util.Assert.notNull"
+	const known, uncertain, isNew = 0, 1, 8
+	missed := formerly(trace("E", "A.load"), nil)
+	for name, tc := range map[string]struct {
+		before, after   *logtrace.Trace
+		rule            frames.Rule
+		quietDays, want int
+	}{
+		"same caller of a dependency":  {trace("E", assert, "A.load"), trace("E", assert, "A.load"), 2, 1, known},
+		"other caller":                 {trace("E", assert, "A.load", "A.run"), trace("E", assert, "A.run"), 2, 1, uncertain},
+		"other caller without upgrade": {trace("E", assert, "A.load"), trace("E", assert, "A.run"), 3, 1, isNew},
+		"precise type":                 {trace("E", "A.load"), formerly(trace("E: ENOENT", "A.load"), trace("E", "A.load")), 2, 1, known},
+		"precise type without upgrade": {trace("E", "A.load"), formerly(trace("E: ENOENT", "A.load"), trace("E", "A.load")), 3, 1, isNew},
+		"precise type without frames":  {trace("E"), formerly(trace("E: ENOENT"), trace("E")), 2, 1, uncertain},
+		"dropped frame":                {trace("E", "A.run"), formerly(trace("E", "A.load", "A.run"), trace("E", "A.run")), 2, 1, uncertain},
+		"lost trace":                   {nil, missed, 2, 1, uncertain},
+		"lost trace without upgrade":   {nil, missed, 3, 1, isNew},
+		"exit code that has ended":     {nil, missed, 2, 10, isNew},
+		"trace that was never lost":    {nil, trace("E", "A.load"), 2, 1, isNew},
+		"other function":               {trace("E", "A.run"), missed, 2, 1, isNew},
+	} {
+		c := clustertest.New(t, Command)
+		c.RollOut(3)
+		for days := 20; days >= tc.quietDays; days-- {
+			c.CrashVersion(fmt.Sprint("checkout-v1-", days), "v1", time.Duration(days)*24*time.Hour)
+			old := clustertest.Death{Code: 1, Trace: tc.before}.Record(&c.Crashes[len(c.Crashes)-1])
+			old.Status.Summary.Group = &v1alpha1.CrashGroupKey{Rule: int32(tc.rule), Signature: signature.Group(tc.rule, old)}
+		}
+		c.CrashVersion("checkout-v2-a", "v2", time.Minute)
+		last := clustertest.Death{Code: 1, Trace: tc.after}.Record(&c.Crashes[len(c.Crashes)-1])
+		if code := c.Run("gate", "deployment/checkout"); code != tc.want {
+			t.Errorf("%s: exit code %d, want %d: %s", name, code, tc.want, &c.Out)
+		}
+		want := map[int]string{known: "for ", uncertain: "uncertain", isNew: "new"}[tc.want]
+		if got := historyOf(last, c.Crashes); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: lists say %q, want %q", name, got, want)
+		}
+	}
+}
+
+// historyOf returns the column HISTORY for the group of the last crash.
+func historyOf(last *v1alpha1.PodCrash, all []v1alpha1.PodCrash) string {
+	var set crashgroup.Set
+	for i := range all {
+		set.Add(all[i].Name, &all[i])
+	}
+	groups := crashgroup.Publish(set.Groups())
+	i := slices.IndexFunc(groups, func(g *v1alpha1.CrashGroup) bool { return g.Name == crashgroup.Name(last) })
+	return crashgroup.Assess(groups[i], last.Spec.Process.Time.Time).Label
+}
+
+func TestStrippedCrashOfTheSecondRuleHidesNoNewBug(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.RollOut(3)
+	c.CrashVersion("checkout-v1-a", "v1", 20*24*time.Hour)
+	c.CrashVersion("checkout-v2-a", "v2", time.Minute)
+	c.Crashes[0].Status.Summary = &v1alpha1.CrashSummary{
+		Frames: []v1alpha1.CrashFrame{{Module: "/app", Address: "0x1", Offset: "0x1"}},
+		Group:  &v1alpha1.CrashGroupKey{Rule: 2, Signature: "stripped"},
+	}
+	crash.SetGroup(&c.Crashes[1])
+	if code := c.Run("gate", "deployment/checkout"); code != 8 {
+		t.Errorf("exit code %d, want 8: %s", code, &c.Out)
+	}
+}

@@ -1,0 +1,78 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package crashgroup
+
+import (
+	"slices"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/cause"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/signature"
+)
+
+// kinship says whether two groups have the same bug.
+type kinship int
+
+const (
+	unrelated kinship = iota
+	possible
+	certain
+)
+
+// kinshipOf compares g with a group to which an earlier release assigns its crashes. That alone
+// does not prove the same bug: a group such as "exit code 1" collects many.
+func kinshipOf(g, old *v1alpha1.CrashGroup) kinship {
+	released := old.Status.Rule < int32(frames.Second) || g.Status.Rule < int32(frames.Third)
+	switch {
+	case showsBug(g, old):
+		return certain
+	case old.Status.Rule >= int32(frames.Third): // no node of an earlier release has contributed
+		return unrelated
+	case released && !isExit(old): // as release 5eb836a2 decides
+		return certain
+	case g.Status.Rule < int32(frames.Third): // it has a past of its own
+		return unrelated
+	case whyEnded(&old.Status, g.Status.FirstTime.Time) != "":
+		return unrelated
+	case takesOver(&g.Status, &old.Status):
+		return certain
+	}
+	return possible
+}
+
+// showsBug reports whether the typical crash of the old group has the bug of g.
+func showsBug(g, old *v1alpha1.CrashGroup) bool {
+	stack := cause.Blame{Stack: frames.Current.Classify(g.Status.Frames)}.User()
+	other := cause.Blame{Stack: frames.Current.Classify(old.Status.Frames)}.User()
+	upgrade := old.Status.Rule < g.Status.Rule
+	switch {
+	case signature.Alias(old) != "", stack.Contains(frames.Claimed):
+		return true
+	case len(stack) == 0 || len(other) == 0:
+		return false
+	case stack[0].Is(frames.Script) && !isExit(old) && !other.Contains(frames.Script): // a log explains the core
+		return true
+	case isExit(g) && g.Status.Reason != old.Status.Reason: // the type has become more precise
+		return upgrade && cause.IndexUser(stack) == 0 && stack[0].Name() == other[0].Name()
+	case upgrade && other[0].Dependency != "": // each caller of a dependency is a bug
+		return stack[0].Name() == other[0].Name()
+	}
+	return slices.Contains(other.CallNames(), stack[:1].CallNames()[0])
+}
+
+// takesOver reports whether a group began when the old one stopped, in a version that had crashed
+// in the old one for a day. Then the nodes have changed, and the program has not.
+func takesOver(s, old *v1alpha1.CrashGroupStatus) bool {
+	ranBefore := func(v v1alpha1.CrashVersion) bool {
+		return hasVersion(s, &v) && s.FirstTime.Sub(v.FirstTime.Time) >= day
+	}
+	return s.FirstTime.Sub(old.LastTime.Time).Abs() < day && slices.ContainsFunc(old.Versions, ranBefore)
+}
+
+// dependsOn reports whether only the past of another group keeps g from being new.
+func dependsOn(g, old *Group) bool {
+	s := &g.Status
+	return old.Status.FirstTime.Before(&s.FirstTime) && s.LastTime.Sub(s.FirstTime.Time) < IntroducedFor
+}
