@@ -6,7 +6,6 @@ package table
 import (
 	"cmp"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -71,10 +70,10 @@ func FitGroups(t *metav1.Table, width int) {
 			excess += widths[i] + padding
 		}
 	}
-	reason := slices.IndexFunc(CrashGroupColumns, func(c Column[group]) bool { return c.Name == "Error" })
+	reason := groupColumn("Error")
 	location := reason + 1
 	if excess > 0 {
-		history := slices.IndexFunc(CrashGroupColumns, func(c Column[group]) bool { return c.Name == "History" })
+		history := groupColumn("History")
 		excess -= widths[history] - shortenHashes(t, history)
 	}
 	if excess <= 0 {
@@ -84,7 +83,7 @@ func FitGroups(t *metav1.Table, width int) {
 	widths[reason] = len("Error")
 	for _, row := range t.Rows { // details, as in "null pointer, field at offset 24", are omitted first
 		text, _, _ := strings.Cut(row.Cells[reason].(string), ", ")
-		text, _, _ = strings.Cut(text, ": ")
+		text, _, _ = strings.Cut(strings.TrimPrefix(text, "Error: "), ": ") // only its code describes an Error of Node.js
 		row.Cells[reason] = text
 		widths[reason] = max(widths[reason], len(text))
 	}
@@ -96,9 +95,10 @@ func FitGroups(t *metav1.Table, width int) {
 		}
 	}
 	for _, row := range t.Rows {
-		row.Cells[reason] = safetext.Line(row.Cells[reason].(string), widths[reason])
+		row.Cells[reason] = shortError(row.Cells[reason].(string), widths[reason])
 		row.Cells[location] = shortLocation(row.Cells[location].(string), widths[location])
 	}
+	distinguishGroups(t, widths[location])
 }
 
 // longHash matches the name of a commit, which is often the tag of an image.
@@ -115,11 +115,32 @@ func shortenHashes(t *metav1.Table, column int) (width int) {
 	return width
 }
 
-// shortLocation omits the file of a long location, and then the beginning of the function, which
-// is its namespace.
-func shortLocation(location string, width int) string {
-	if i := strings.LastIndex(location, " ("); len(location) > width && i > 0 {
-		location = location[:i]
+// qualifier matches the package before the name of a type.
+var qualifier = regexp.MustCompile(`^(\w+\.)+`)
+
+// shortError omits the package of a long type, and then the end of the error.
+func shortError(err string, width int) string {
+	if len(err) > width {
+		err = qualifier.ReplaceAllString(err, "")
 	}
-	return safetext.Tail(location, width)
+	return safetext.Line(err, width)
+}
+
+// optional matches the parts of a location that can be omitted, the least important one first: the
+// files, a dependency or a dispatcher, and the mark of distinguishGroups.
+var optional = []*regexp.Regexp{
+	regexp.MustCompile(` \([^()]*\)`),
+	regexp.MustCompile(`, (inside|reached through) \S+`),
+	regexp.MustCompile(` \[.*\]$`),
+}
+
+// shortLocation omits the optional parts of a long location, and then the beginning of the
+// function, which is its namespace.
+func shortLocation(location string, width int) string {
+	for _, part := range optional {
+		if len(location) > width {
+			location = part.ReplaceAllString(location, "")
+		}
+	}
+	return safetext.Tail(location, min(width, len(location)))
 }

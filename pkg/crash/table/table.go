@@ -5,6 +5,7 @@
 package table
 
 import (
+	"math"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -60,5 +61,6 @@ func New[T runtime.Object](obj, options runtime.Object, columns []Column[T], now
 		}
 		return cells, nil
 	})
+	distinguishGroups(t, math.MaxInt)
 	return t, err
 }
