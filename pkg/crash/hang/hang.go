@@ -24,13 +24,17 @@ type Hang struct {
 	Alone bool
 	// Stuck is the thread for which a watchdog has ended the process, or nil.
 	Stuck *stacktrace.Stack
+	// Waiting is a thread or goroutine that waits for another process, or nil. Network is true if
+	// it does so through a socket.
+	Waiting *stacktrace.Stack
+	Network bool
 	// Receivers are the goroutines of the program that receive from channels. Idle workers do the
 	// same, and usually share a stack, so the rarest stacks come first.
 	Receivers []*stacktrace.Stack
 }
 
 func (h Hang) found() bool {
-	return len(h.Deadlock)+len(h.Blocked)+len(h.Busy)+len(h.Receivers) > 0 || h.Stuck != nil
+	return len(h.Deadlock)+len(h.Blocked)+len(h.Busy)+len(h.Receivers) > 0 || h.Stuck != nil || h.Waiting != nil
 }
 
 // Find returns the most certain explanation. If it is unknown which thread blocks others, it also
@@ -46,6 +50,7 @@ func Find(info corefile.CrashInfo, r *stacktrace.Report) Hang {
 		h.Stuck = s
 	}
 	if !h.found() && IsSnapshot(r) {
+		h.Waiting, h.Network = waiting(r)
 		h.Receivers = selectStacks(r.Goroutines, receives)
 		slices.SortStableFunc(h.Receivers, func(a, b *stacktrace.Stack) int { return a.Count - b.Count })
 	}

@@ -32,6 +32,8 @@ func (h Hang) Role(r *stacktrace.Report, s *stacktrace.Stack) v1alpha1.HangRole 
 		return v1alpha1.HangBusy
 	case isBlocked(s), h.Stuck != nil && slices.ContainsFunc(h.Stuck.IDs, has):
 		return v1alpha1.HangBlocked
+	case h.Waiting != nil && h.Waiting.State == s.State && slices.Equal(h.Waiting.IDs, s.IDs):
+		return v1alpha1.HangBlocked
 	case s.State == "" && slices.ContainsFunc(r.Stacks, waitsForIt):
 		return v1alpha1.HangBlocking
 	case slices.ContainsFunc(h.Busy, func(b *stacktrace.Stack) bool { return slices.ContainsFunc(b.IDs, has) }):

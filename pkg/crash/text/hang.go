@@ -51,6 +51,16 @@ func Hang(r *stacktrace.Report, h hang.Hang) (title, sentence string) {
 		title = "Main thread" + in(h.Stuck)
 		sentence = "A watchdog ended the process while the main thread was in " +
 			cmp.Or(Calls(calls, len(calls)), "an unknown function")
+	case h.Waiting != nil:
+		awaited := h.Waiting.Wait.For
+		if h.Network {
+			awaited = "the network"
+		}
+		title = "Waiting for " + awaited + in(h.Waiting)
+		sentence = title + ", as an idle program can also do"
+		if len(h.Receivers) > 0 {
+			sentence += ". " + describe(h.Receivers, "wait") + " to receive from a channel"
+		}
 	case len(h.Receivers) > 0:
 		title = "Waiting" + in(h.Receivers[0])
 		sentence = describe(h.Receivers, "wait") + " to receive from a channel, as idle goroutines also do"
