@@ -76,6 +76,9 @@ func (r Rule) Classify(frames []v1alpha1.CrashFrame) Stack {
 		stack[i] = Frame{f, roles | module}
 		stack[i].derive()
 	}
+	if r >= Third {
+		stack.markOtherDomain()
+	}
 	return stack
 }
 

@@ -5,6 +5,9 @@ package frames
 
 import (
 	"cmp"
+	"regexp"
+	"slices"
+	"strings"
 
 	"example.io/coredump/pkg/stacktrace"
 )
@@ -14,7 +17,7 @@ const scriptPackage = `(?:^|.*/)(?:node_modules|usr/(?:share|lib(?:/[^/]+)?)/nod
 	`((?:@[^/]+/)?[^/]+?)(?:/|\.[^/]*$)`
 
 // javaPackages matches the packages of common libraries. A frame of Java has no path that would
-// show who has written it. A library that is missing here counts as the program.
+// show who has written it. For other libraries, see markOtherDomain.
 const javaPackages = `((?:org\.apache|org\.eclipse|com\.google)\.[a-z\d]+|` +
 	`org\.(?:springframework|hibernate|slf4j|postgresql|mariadb|sqlite|h2|rocksdb|yaml|json|jboss|glassfish|` +
 	`flywaydb|jooq|mybatis|xerial|lwjgl|bouncycastle|codehaus|quartz|redisson|thymeleaf)|` +
@@ -31,7 +34,7 @@ func (s Stack) Package() string {
 		}
 		name := cmp.Or(byModule.packageIn(f.Module), byFile.packageIn(f.File))
 		if t := byLanguage[stacktrace.Language(f.Language)]; name == "" && t != nil {
-			name = t.packageIn(f.Function)
+			name = cmp.Or(t.packageIn(f.Function), f.domain())
 		}
 		if name != "" {
 			return name
@@ -54,4 +57,47 @@ func (t *table) packageIn(part string) string {
 		}
 	}
 	return ""
+}
+
+// domainName matches the reversed domain with which a package of Java begins by convention.
+var domainName = regexp.MustCompile(`^(com|org|net|io|dev|edu)\.[a-z\d]+`)
+
+// domain returns the domain of a method of Java, or "".
+func (f Frame) domain() string {
+	if f.Language != string(stacktrace.Java) {
+		return ""
+	}
+	return domainName.FindString(f.Function)
+}
+
+// markOtherDomain finds a library of Java that is not in javaPackages: the code of one domain calls
+// it directly, all the way from main. The library includes its native functions. If reflection or a
+// third domain is involved, main can be that of a framework which runs the user's code.
+func (s Stack) markOtherDomain() {
+	main := len(s) - 1
+	for main >= 0 && !s[main].Is(Script) {
+		main--
+	}
+	if main < 0 || !strings.HasSuffix(s[main].Function, ".main") || s[main].Is(Library|Dependency) {
+		return
+	}
+	own := s[main].domain()
+	user := main
+	for user > 0 && s[user-1].domain() == own && s[user-1].Omitted == 0 {
+		user--
+	}
+	first := slices.IndexFunc(s[:user], func(f Frame) bool { return f.Is(Script) && !f.Is(Library) })
+	if own == "" || first < 0 {
+		return
+	}
+	other := s[first].domain()
+	differs := func(f Frame) bool { return f.domain() != other || f.Omitted > 0 }
+	if other == "" || slices.ContainsFunc(s[first:user], differs) {
+		return
+	}
+	for i := range user {
+		if !s[i].Is(Library | Claimed) {
+			s[i].roles |= Dependency | Packaged
+		}
+	}
 }
