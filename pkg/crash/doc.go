@@ -7,7 +7,7 @@
 //
 // The packages below it do the work. Each one imports only those before it in this list:
 //
-//   - frames gives roles to each frame, from tables. All knowledge of names and paths is there.
+//   - frames finds the roles of each frame, from tables of names and paths.
 //   - cause finds the kind of the error and the function that caused it, from the roles.
 //   - hang finds the threads that explain why a process did not continue.
 //   - signature computes the hashes of groups and locations, for each version of the rule.

@@ -9,7 +9,7 @@ import (
 	"example.io/coredump/pkg/crash/frames"
 )
 
-// NotProgram are the roles of functions whose names show that they are not those of the program.
+// NotProgram are the roles of the names that no function of the program has.
 const NotProgram = frames.Standard | frames.Linked | frames.Logger
 
 // Foreign are the roles of functions that others have written, so that a caller can have the bug.

@@ -83,7 +83,7 @@ func IndexUser(stack frames.Stack) int {
 	return -1
 }
 
-// inside returns a stack whose first frame names a dependency, which can be "".
+// inside returns a stack with a dependency in its first frame. The name can be "".
 func inside(stack frames.Stack, dependency string) frames.Stack {
 	stack = slices.Clone(stack)
 	stack[0].CrashFrame = new(*stack[0].CrashFrame)

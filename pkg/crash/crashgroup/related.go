@@ -19,8 +19,9 @@ import (
 // an upgrade, on whichever node it crashes, and also for clients that do not know about rules.
 //
 // Groups only inherit the crashes that the other one counts itself, so the bugs that an earlier
-// rule has merged stay apart. If the other group only possibly has the same bug, status.pastUncertain
-// says so. Released clients ignore that, and pass what they passed before the upgrade.
+// rule has merged stay apart. If the other group only possibly has the same bug,
+// status.pastUncertain says so. Released clients ignore that, and pass what they passed before the
+// upgrade.
 func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 	groups := make([]*v1alpha1.CrashGroup, len(counted))
 	index := map[string][]int{} // by name, and by the name that an alias would have

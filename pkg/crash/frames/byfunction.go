@@ -18,7 +18,8 @@ var byFunction = &table{rows: []row{
 	{FailedCheck, 3, Current, "google::LogMessage::Fail", `(^|::)LogMessage\w*::(Fail\w*|Die|~LogMessage\w*Fatal)\b`},
 	{FailedCheck | Logger, 3, Current, "g_assertion_message_expr",
 		`^(g_assertion_message\w*|qt_assert(_x)?|QMessageLogger::fatal)$`},
-	// The wrappers of C++ for JNI and for addons of Node.js are compiled into the code that uses them.
+	// The wrappers of C++ for JNI and for addons of Node.js are compiled into the code that uses
+	// them.
 	{Standard, 3, Current, "JNIEnv_::GetArrayLength", `^(JNIEnv_|Napi|Nan)::`},
 	{Linked, 2, Current, "__assert_fail", `^(_[_A-Z]|operator (new|delete)|rust_(panic|begin_unwind))`},
 	{Linked, 2, Current, "os::abort", `^(os::abort$|VMError::|report_(fatal|vm_error|java_out_of_memory)$)`},

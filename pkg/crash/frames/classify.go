@@ -1,8 +1,8 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package frames says what each frame of a stack is: a function of a standard library, one that only
-// reports an error, and so on. Rule.Classify finds these roles once, from the tables in
+// Package frames says what each frame of a stack is: a function of a standard library, one that
+// only reports an error, and so on. Rule.Classify finds these roles once, from the tables in
 // byfunction.go and bypath.go. The search for the cause of a crash reads only roles.
 //
 // The roles determine the groups of crashes, so a row must never change for a released rule. To

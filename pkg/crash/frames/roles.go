@@ -18,14 +18,15 @@ const (
 	Logger
 	// FailedCheck is a logger with all that it calls: no function inside it can be the cause.
 	FailedCheck
-	// Ending is a function that a program calls to end on purpose. Others, such as __assert_fail and
-	// free, have found an error of their caller.
+	// Ending is a function that a program calls to end on purpose. Others, such as __assert_fail
+	// and free, have found an error of their caller.
 	Ending
 	// Throw throws an exception of C++.
 	Throw
 	// Reporter has a name which says that it reports an error, or allocates memory.
 	Reporter
-	// OnlyReporter certainly does nothing else, so even main or a standard library is a better cause.
+	// OnlyReporter certainly does nothing else, so even main or a standard library is a better
+	// cause.
 	OnlyReporter
 	// GivingUp is a reporter that a program calls for a panic or a failed assertion.
 	GivingUp
@@ -74,8 +75,8 @@ const (
 	JavaLimit
 	// JavaAllocator allocates an object on the heap of Java.
 	JavaAllocator
-	// Asyncio, NodeLoop and Tokio are schedulers that keep waiting tasks on the heap, where no stack
-	// shows them.
+	// Asyncio, NodeLoop and Tokio are schedulers that keep waiting tasks on the heap, where no
+	// stack shows them.
 	Asyncio
 	NodeLoop
 	Tokio
@@ -86,7 +87,8 @@ const (
 	Header
 	// Dependency belongs to a library that is built or installed with the program.
 	Dependency
-	// Packaged is a dependency with a known name. The first group in the pattern of its row is that.
+	// Packaged is a dependency with a known name. The first group in the pattern of its row is
+	// that.
 	Packaged
 	// Command has its source file in a directory for commands, where installers put launchers.
 	Command
@@ -107,7 +109,8 @@ const (
 	// UnreadRuntime is in a runtime that package stacktrace does not support.
 	UnreadRuntime
 
-	// Named has the name of its function. This role and the following ones have no rows; see derive.
+	// Named has the name of its function. This role and the following ones have no rows; see
+	// derive.
 	Named
 	// Abort is abort(3).
 	Abort
@@ -115,7 +118,7 @@ const (
 	Go
 	// Script is a function that another program runs, at least the first time.
 	Script
-	// Managed is in a language whose runtime ends the program with SIGABRT after each fault.
+	// Managed is in a language with a runtime that ends the program with SIGABRT after each fault.
 	Managed
 	// Qualified is in a language in which the name alone shows whether it has the role Library.
 	Qualified

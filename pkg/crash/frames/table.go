@@ -24,7 +24,7 @@ const (
 	Current = Third
 )
 
-// row gives a role to the frames that match a pattern, from the first to the last rule.
+// row assigns a role to the frames that match a pattern, from the first to the last rule.
 type row struct {
 	role        Role
 	first, last Rule
