@@ -121,7 +121,7 @@ func TestLogExplainsOnlyCoresOfDotNetAndRuby(t *testing.T) {
 		c := &cores[i]
 		scenario := c.Labels["scenario"]
 		want := texts[scenario]
-		if needs := crash.NeedsLogTrace(c.Status.Summary); needs != (want != "") {
+		if needs := crash.NeedsLogTrace(c.Status.Summary, nil); needs != (want != "") {
 			t.Errorf("%v needs the log: %t, want %t", c.Labels, needs, !needs)
 		}
 		if want == "" {
@@ -129,7 +129,7 @@ func TestLogExplainsOnlyCoresOfDotNetAndRuby(t *testing.T) {
 		}
 		crash.SetGroup(c)
 		before := crash.GroupSignature(c)
-		crash.AddLogTrace(c, traceOf(map[string]string{"dotnet": dotNet, "ruby": rubyBug}[scenario]))
+		crash.AddLogTrace(c, nil, traceOf(map[string]string{"dotnet": dotNet, "ruby": rubyBug}[scenario]))
 		if got := crash.Text(c.Spec.Process.SignalName, c.Status.Summary); got != want || !slices.Contains(crash.Group(c).EarlierSignatures, before) {
 			t.Errorf("%v is %q in the group %+v, want %q after the group %s", c.Labels, got, crash.Group(c), want, before)
 		}

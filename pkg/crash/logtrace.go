@@ -16,24 +16,32 @@ import (
 )
 
 // NeedsLogTrace reports whether a core is one of .NET or Ruby, and does not show the function with
-// the bug. A native library that they have called can show it. s can be nil.
-func NeedsLogTrace(s *v1alpha1.CrashSummary) bool {
+// the bug. A native library that they have called can show it. r is the report from which the
+// summary was made. Both can be nil.
+func NeedsLogTrace(s *v1alpha1.CrashSummary, r *stacktrace.Report) bool {
 	if s == nil || cause.IsSnapshot(s) {
 		return false
 	}
+	inRuntime := func(f frames.Frame) bool {
+		embedded := r != nil && r.DotNet != "" && f.Module == safetext.Tail(r.DotNet, frames.MaxPath)
+		return embedded || f.Is(frames.UnreadRuntime)
+	}
 	c := cause.Of(s)
 	if own := cause.WithoutLibraryCall(c.Faulty()); cause.BeginsWithOwn(own) {
-		return own[0].Is(frames.UnreadRuntime)
+		return inRuntime(own[own.Physical()])
 	}
-	return c.Stack.Contains(frames.UnreadRuntime)
+	return slices.ContainsFunc(c.Stack, inRuntime)
 }
 
 // AddLogTrace replaces the error, the stack and the group of a crash by those of the fatal trace in
 // its log, if NeedsLogTrace is true. trace can be nil. Call it after SetGroup: the new group
 // inherits the past of that one. The stack of the runtime becomes the first of the other stacks.
-func AddLogTrace(c *v1alpha1.PodCrash, trace *logtrace.Trace) {
+func AddLogTrace(c *v1alpha1.PodCrash, r *stacktrace.Report, trace *logtrace.Trace) {
 	s := c.Status.Summary
-	if trace == nil || trace.Language != stacktrace.DotNet && trace.Language != stacktrace.Ruby || !NeedsLogTrace(s) {
+	if trace == nil || !NeedsLogTrace(s, r) {
+		return
+	}
+	if trace.Language != stacktrace.DotNet && trace.Language != stacktrace.Ruby {
 		return
 	}
 	before := Group(c)

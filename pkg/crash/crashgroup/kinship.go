@@ -52,8 +52,8 @@ func showsBug(g, old *v1alpha1.CrashGroup) bool {
 		return true
 	case len(stack) == 0 || len(other) == 0:
 		return false
-	case stack[0].Is(frames.Script) && !isExit(old) && !other.Contains(frames.Script): // a log explains the core
-		return true
+	case !upgrade && stack[0].Is(frames.Script) && !isExit(old) && !other.Contains(frames.Script):
+		return true // a log explains the core
 	case isExit(g) && g.Status.Reason != old.Status.Reason: // the type has become more precise
 		return upgrade && cause.IndexUser(stack) == 0 && stack[0].Name() == other[0].Name()
 	case upgrade && other[0].Dependency != "": // each caller of a dependency is a bug

@@ -30,7 +30,7 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 	if j.Exit != nil {
 		id = j.Exit.ID
 		c.LogPath = j.Exit.LogPath // the identity lacks it if the runtime was slow
-	} else if j.entry.Has(publish.LogTraceFile) || !crash.NeedsLogTrace(j.PodCrash().Status.Summary) {
+	} else if j.entry.Has(publish.LogTraceFile) || !crash.NeedsLogTrace(j.PodCrash().Status.Summary, j.Trace) {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, logTimeout)

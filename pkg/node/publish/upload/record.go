@@ -40,7 +40,7 @@ func completeRecord(c *Core, b *body, obj storage.Object) (*v1alpha1.CoreDump, e
 	st.Summary = crash.Summary(traced, c.Stacks)
 	addCrashInfo(d, b.info)
 	crash.SetTracedGroup(d.PodCrash(), c.Stacks)
-	crash.AddLogTrace(d.PodCrash(), c.LogTrace)
+	crash.AddLogTrace(d.PodCrash(), c.Stacks, c.LogTrace)
 	if st.Size < st.PromisedSize {
 		st.Truncated = true
 		st.TruncatedReason = cmp.Or(st.TruncatedReason, spool.ReasonIncomplete.Text())
