@@ -15,7 +15,7 @@ import (
 var markers = []string{
 	// levels of loggers, and the errors of Go, Node.js, Java, Python, PHP and PostgreSQL
 	"fatal:", "fatal error", "fatal python error", " fatal ", "[fatal]", `:"fatal"`, `: "fatal"`, "=fatal ",
-	"panic:", " panic ", "[panic]", `:"panic"`, "=panic ", "panicked at", "[signal sig", "[bug]", "bug: ",
+	"panic:", " panic ", "[panic]", `:"panic"`, "=panic ", "panicked at", "[signal sig", "[bug]", " bug: ",
 	// assertions; Redis prints the condition and the panic on lines of their own
 	"assertion ", "assertion:", "assert failed", "check failed", "' is not true", "guru meditation", "internal error:",
 	// exceptions
