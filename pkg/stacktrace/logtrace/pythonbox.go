@@ -11,7 +11,7 @@ import (
 
 // The package rich, which Typer uses, prints the calls of a traceback in a box; see
 // rich/traceback.py. Typer omits the main module, so the text does not show whether the error was
-// caught. A box therefore counts only at the end of stderr. Loggers indent it or write it to stdout.
+// caught. A box therefore counts only at the end of stderr. Loggers indent it or use stdout.
 const (
 	boxBegin = "╭─"
 	// maxAfterBox is the number of lines that can follow the error, such as those of its message.
