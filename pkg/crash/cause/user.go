@@ -25,7 +25,7 @@ func (c Crash) Cause() frames.Stack {
 }
 
 // Bystander reports whether the stack shows only where the runtime noticed the error: in a parked
-// goroutine, in an idle thread of Go, in a garbage collection that no script has started, or in a
+// goroutine, in any thread of Go, in a garbage collection that no script has started, or in a
 // reporter without any function of the program.
 func (c Crash) Bystander() bool {
 	if c.Rule < frames.Third || len(c.Stack) == 0 {
@@ -40,7 +40,7 @@ func (c Crash) Bystander() bool {
 		blamed := c.Faulty()
 		return IndexProgram(c.Stack) < 0 && blamed.Index(frames.Ending|frames.Logger) == 0
 	case v1alpha1.ErrorSignal:
-		return c.Stack.Contains(frames.Go) && IndexOwn(c.Stack) < 0
+		return c.Stack.Contains(frames.Go) && c.Code != SentByTkill
 	}
 	return false
 }

@@ -81,7 +81,7 @@ func TestSummaryBeginsWithFirstError(t *testing.T) {
 		"abort, sent to the process":     {[]string{cc, "resent_abort"}, abort},
 		"Go, truncated file":             {[]string{golang, "truncated"}, truncated},
 		"Go, recursion":                  {[]string{golang, "recurse"}, `stack overflow in main.recurse `},
-		"Go, sent":                       {[]string{golang, "killed"}, `SIGSEGV sent by kill in `},
+		"Go, sent":                       {[]string{golang, "killed"}, `SIGSEGV sent by kill \| `},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := trace(t, coreOf(t, c.command))
