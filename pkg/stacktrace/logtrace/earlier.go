@@ -48,7 +48,7 @@ var unread = []struct {
 }
 
 // add examines the content of a line. line is its visible text.
-func (e *earlierSearch) add(stream int, content []byte, line string) {
+func (e *earlierSearch) add(stream int, content []byte, line string, skip skipped) {
 	if len(line) != len(content) {
 		line = visible(content[:min(len(content), earlierLine)], earlierColor)
 	}
@@ -69,7 +69,7 @@ func (e *earlierSearch) add(stream int, content []byte, line string) {
 	if failed := strings.HasSuffix(line, javaInitializer); failed || strings.HasPrefix(line, "\tat ") {
 		e.initializer[stream] = failed
 	}
-	e.search.add(stream, line, false)
+	e.search.add(stream, line, skip, false)
 }
 
 // compare sets Earlier and Missed of a trace.

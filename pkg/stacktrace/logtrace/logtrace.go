@@ -69,31 +69,38 @@ type runtime struct {
 	// starts are the texts with which such a line can begin, and words are parts of its first word.
 	// They find it after other text; see prefixed.
 	starts, words []string
+	// others are parts of the first lines that have neither; see Skim.
+	others []string
 }
 
 var runtimes = [...]runtime{
-	{begin: beginGo, starts: []string{"panic: ", "fatal error: ", "SIG"}},
+	{begin: beginGo, starts: []string{"panic: ", "fatal error: ", "SIG"}, others: []string{goNextThread}},
 	{begin: beginPython, starts: []string{"  + Exception Group ", pythonBegin, `  File "`}},
 	{begin: beginBox, starts: []string{boxBegin}},
 	{begin: beginNode, words: []string{"node:", ".js:", ".mjs:", ".cjs:", ".ts:", "Error", "Exception"}},
-	{begin: beginJava, starts: []string{`Exception in thread "main"`, "Terminating due to ", "Aborting due to "}},
+	{begin: beginJava, starts: []string{`Exception in thread "main"`, "Terminating due to ", "Aborting due to "},
+		others: []string{"UncaughtExceptionHandler"}},
 	{begin: beginRust, starts: []string{"thread '"}},
 	{begin: beginDotNet, starts: []string{"Unhandled ", "Fatal error.", "Stack overflow.", "Process terminated."}},
 	{begin: beginRuby, words: []string{":in "}},
-	{begin: beginRubyBug, words: []string{": [BUG] "}},
+	{begin: beginRubyBug, words: []string{": [BUG] "}, others: []string{"[BUG] "}},
 }
 
 // Finder finds the last fatal trace in the lines of a log. The zero value is ready for use.
 type Finder struct {
 	current search
 	earlier earlierSearch
+	// skimmed counts the bytes that Skim has passed to each runtime.
+	skimmed [len(runtimes)]int
 }
 
 // Add examines the next line of stdout (0) or stderr (1), without its time and line feed.
-func (f *Finder) Add(stream int, content []byte) {
+func (f *Finder) Add(stream int, content []byte) { f.add(stream, content, skipped{}) }
+
+func (f *Finder) add(stream int, content []byte, skip skipped) {
 	line := visible(content, controlSequence)
-	f.current.add(stream, line, true)
-	f.earlier.add(stream, content, line)
+	f.current.add(stream, line, skip, true)
+	f.earlier.add(stream, content, line, skip)
 }
 
 // Trace returns the last fatal trace, or nil.
@@ -109,12 +116,18 @@ func (f *Finder) Trace() *Trace {
 // sequences of a terminal; see ECMA-48, section 5.
 var controlSequence = regexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*\a?|[ -/]*[0-~])`)
 
+// shortened returns a line without its middle if it is long.
+func shortened(line []byte) []byte {
+	if len(line) > lineHead+lineTail {
+		return append(line[:lineHead:lineHead], line[len(line)-lineTail:]...)
+	}
+	return line
+}
+
 // visible returns a line without some escape sequences and the carriage return of a terminal, and
 // without its middle if it is long.
 func visible(line []byte, sequences *regexp.Regexp) string {
-	if len(line) > lineHead+lineTail {
-		line = append(line[:lineHead:lineHead], line[len(line)-lineTail:]...)
-	}
+	line = shortened(line)
 	if bytes.IndexByte(line, '\x1b') >= 0 {
 		line = sequences.ReplaceAll(line, nil)
 	}

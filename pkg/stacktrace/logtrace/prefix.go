@@ -55,6 +55,7 @@ func (p *prefixed) add(r *runtime, line string, plain bool) bool {
 
 // begin replaces the trace if another one begins within a line, and reports whether it does.
 func (p *prefixed) begin(r *runtime, line string) bool {
+	tried := 0 // one word can contain several of the texts
 	for kind, texts := range [][]string{r.starts, r.words} {
 		inWord := kind == 1
 		for _, text := range texts {
@@ -62,8 +63,12 @@ func (p *prefixed) begin(r *runtime, line string) bool {
 			if i > 0 && inWord {
 				i = strings.LastIndexAny(line[:i], " \t\r") + 1
 			}
+			if i <= 0 || i == tried {
+				continue
+			}
+			tried = i
 			var c candidate
-			if i <= 0 || strings.Trim(line[:i], " \t|+") == "" || !c.add(r, line[i:]) { // indented traces are quoted
+			if strings.Trim(line[:i], " \t|+") == "" || !c.add(r, line[i:]) { // indented traces are quoted
 				continue
 			}
 			*p = prefixed{candidate: c, before: line[:i], unfinished: isUnfinished(line[:i], inWord || text[0] >= 'a')}

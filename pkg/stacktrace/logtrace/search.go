@@ -8,15 +8,20 @@ import "slices"
 // search passes lines to the parsers of all runtimes.
 type search struct {
 	// open contains the traces that can continue, for stdout and stderr.
-	open [2][len(runtimes)]struct {
-		plain    candidate
-		prefixed prefixed
-	}
+	open  [2][len(runtimes)]candidates
 	fatal parser
 	// box replaces fatal if at most maxAfterBox lines follow it. afterBox counts them.
 	box      parser
 	afterBox int
 }
+
+// candidates are the traces of a runtime in one stream.
+type candidates struct {
+	plain    candidate
+	prefixed prefixed
+}
+
+func (c *candidates) isOpen() bool { return c.plain.isOpen() || c.prefixed.isOpen() }
 
 // candidate is the last trace of a runtime.
 type candidate struct {
@@ -48,9 +53,12 @@ func (c *candidate) add(r *runtime, line string) bool {
 
 // add examines a line. If anywhere is true, a trace can also begin after other text. Such a trace
 // is read separately, so that a message which mentions a panic cannot interrupt a plain trace.
-func (s *search) add(stream int, line string, anywhere bool) {
+func (s *search) add(stream int, line string, skip skipped, anywhere bool) {
 	s.afterBox++
 	for i := range runtimes {
+		if skip[i] {
+			continue
+		}
 		open := &s.open[stream][i]
 		plain := open.plain.add(&runtimes[i], line) && open.plain.fatal
 		if plain {

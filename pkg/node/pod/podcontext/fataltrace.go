@@ -59,14 +59,16 @@ func (l Logs) FatalTrace(ctx context.Context, id cgroup.ID, c identity.Container
 		free -= n
 		parts = append([]io.Reader{io.NewSectionReader(f, size-n, n)}, parts...)
 	}
-	return findTrace(ctx, io.MultiReader(parts...), exit.Add(-traceWindow))
+	return findTrace(ctx, io.MultiReader(parts...), maxTraceLog-free, exit.Add(-traceWindow))
 }
 
-// findTrace returns the last fatal trace in the lines of a log since a time.
-func findTrace(ctx context.Context, log io.Reader, since time.Time) (*logtrace.Trace, error) {
+// findTrace returns the last fatal trace in the lines of a log since a time. size is the
+// number of its bytes.
+func findTrace(ctx context.Context, log io.Reader, size int64, since time.Time) (*logtrace.Trace, error) {
 	var finder logtrace.Finder
 	var partial [2][]byte
-	lines := bufio.NewReaderSize(log, maxTraceLine)
+	unread := &io.LimitedReader{R: log, N: size}
+	lines := bufio.NewReaderSize(unread, maxTraceLine)
 	for ctx.Err() == nil {
 		raw, _, err := lines.ReadLine() // the rest of a long line lacks the format of the CRI
 		if errors.Is(err, io.EOF) {
@@ -85,10 +87,15 @@ func findTrace(ctx context.Context, log io.Reader, since time.Time) (*logtrace.T
 		if end := len(partial[stream]) - traceLineEnd; end > maxTraceLine {
 			partial[stream] = slices.Delete(partial[stream], maxTraceLine, end)
 		}
-		if !more {
+		switch {
+		case more:
+			continue
+		case unread.N+int64(lines.Buffered()) > logtrace.Tail:
+			finder.Skim(stream, partial[stream])
+		default:
 			finder.Add(stream, partial[stream])
-			partial[stream] = partial[stream][:0]
 		}
+		partial[stream] = partial[stream][:0]
 	}
 	return nil, context.Cause(ctx)
 }

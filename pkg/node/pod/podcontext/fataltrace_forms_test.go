@@ -39,7 +39,7 @@ func criLog(stream, text string) string {
 
 func traceIn(t *testing.T, log string) *logtrace.Trace {
 	t.Helper()
-	trace, err := findTrace(t.Context(), strings.NewReader(log), time.Time{})
+	trace, err := findTrace(t.Context(), strings.NewReader(log), int64(len(log)), time.Time{})
 	must(t, err)
 	return trace
 }

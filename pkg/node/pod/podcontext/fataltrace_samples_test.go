@@ -93,7 +93,7 @@ func TestFatalTracesOfSamples(t *testing.T) {
 		var results strings.Builder
 		counts := map[string]int{}
 		for _, s := range readSamples(t, "testdata/"+name+".tar.zst") {
-			trace, err := findTrace(t.Context(), bytes.NewReader(s.log), s.exit.Add(-traceWindow))
+			trace, err := findTrace(t.Context(), bytes.NewReader(s.log), int64(len(s.log)), s.exit.Add(-traceWindow))
 			grade, text := s.grade(trace)
 			if err != nil || grade == "leaked" {
 				t.Errorf("%s has the trace %s and the error %v, want neither a message nor an error", s.name, text, err)
