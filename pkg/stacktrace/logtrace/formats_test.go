@@ -34,6 +34,7 @@ var unusual = [][2]string{
 		"Rust panic @ f@./my app/a.rs"},
 	{"Error: a\n    at /my app/a.js?t=SECRET:1:2\n    at f (data:text/javascript,g (/SECRET.js:1:2)\n" +
 		"    at /login SECRET 12:30:45\nNode.js v24", "Error <anonymous>@/my app/a.js @ @"},
+	{"Error: a\n    at /home/SECRET came from example.com:12:30\nNode.js v24", "Error @"},
 	// Programs have logged these errors.
 	{"2026/01/02 03:04:05 panic: a\ngoroutine 7 [running]:\n" + goMain, ""},
 	{"worker panic: a\ngoroutine 7 [running]:\n" + goMain, ""},

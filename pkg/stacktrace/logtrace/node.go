@@ -26,10 +26,10 @@ var (
 	}
 	// nodeBuiltin matches the functions of V8, such as Array.map. Their callers have the bugs.
 	nodeBuiltin = newPattern("    at ", `\((?:<anonymous>|native|index \d+)\)(?: \{|,)?$`)
-	nodeAnyCall = newPattern("    at ", `^( +)at `)
+	nodeAnyCall = newPattern("    at ", `^( +)at (?:\S+(?: \{)?$|.*(?: \(|/|:\d+:\d))`) // not a sentence
 )
 
-const nodePath = `(?:/|[a-z-]+://)[^?]*\.\w+(?:\?\S*)?`
+const nodePath = `(?:/|[a-z-]+://)[^?]*\.(?:\w*[jt]sx?|vue|svelte|astro|coffee)(?:\?\S*)?`
 
 type nodeTrace struct {
 	// thrown is the place of the throw statement, if it is known.

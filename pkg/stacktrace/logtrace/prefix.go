@@ -71,7 +71,8 @@ func (p *prefixed) begin(r *runtime, line string) bool {
 			if strings.Trim(line[:i], " \t|+") == "" || !c.add(r, line[i:]) { // indented traces are quoted
 				continue
 			}
-			*p = prefixed{candidate: c, before: line[:i], unfinished: isUnfinished(line[:i], inWord || text[0] >= 'a')}
+			ordinary := inWord || text[0] >= 'a' || c.fatal
+			*p = prefixed{candidate: c, before: line[:i], unfinished: isUnfinished(line[:i], ordinary)}
 			if at := clock.FindStringIndex(line[:min(i, maxPrefix)]); at != nil {
 				p.before = line[:at[0]]
 				p.after = skipTime(line[at[0]:i])
@@ -103,7 +104,7 @@ func isUnfinished(text string, ordinary bool) bool {
 	switch {
 	case isProgress, strings.Contains(text, "\r"):
 		return true
-	case ordinary && trimmed != text:
+	case ordinary && trimmed != text, strings.HasSuffix(trimmed, ":"):
 		return false
 	}
 	return !loggerPrefix.MatchString(text[max(len(text)-maxPrefix, 0):])

@@ -64,10 +64,20 @@ func (s *search) add(stream int, line string, skip skipped, anywhere bool) {
 		if plain {
 			s.found(stream, open.plain.parser)
 		}
-		if anywhere && open.prefixed.add(&runtimes[i], line, plain) && open.prefixed.fatal {
+		if anywhere && open.prefixed.add(&runtimes[i], line, plain) && open.prefixed.fatal && !s.quotes(stream, i) {
 			s.found(stream, open.prefixed.parser)
 		}
 	}
+}
+
+// quotes reports whether a line can belong to the message of another runtime's fatal trace.
+func (s *search) quotes(stream, runtime int) bool {
+	for i := range runtimes {
+		if c := &s.open[stream][i].plain; i != runtime && c.isOpen() && c.parser == s.fatal {
+			return true
+		}
+	}
+	return false
 }
 
 // found notes that the last line belongs to a fatal trace.
