@@ -54,8 +54,8 @@ func showsBug(g, old *v1alpha1.CrashGroup) bool {
 		return false
 	case !upgrade && stack[0].Is(frames.Script) && !isExit(old) && !other.Contains(frames.Script):
 		return true // a log explains the core
-	case isExit(g) && g.Status.Reason != old.Status.Reason: // the type has become more precise
-		return upgrade && cause.IndexUser(stack) == 0 && stack[0].Name() == other[0].Name()
+	case isExit(g) && g.Status.Reason != old.Status.Reason: // the old type covers several new ones
+		return false
 	case upgrade && other[0].Dependency != "": // each caller of a dependency is a bug
 		return stack[0].Name() == other[0].Name()
 	}
