@@ -80,6 +80,7 @@ func TestCrashedInNamesTheUserAndThePackage(t *testing.T) {
 			"Java_org_rocksdb_DB_get|jni.cc|/tmp/librocks1.so org.rocksdb.DB.get|DB.java App.read|App.java"),
 		"com.shop.A.load (A.java:3), inside org.imaging": aborted("read_header|a.c|/libimaging.so " +
 			"org.imaging.C.decode|C.java com.shop.A.load|A.java com.shop.A.main|A.java"),
+		"com.shop.A.sum (A.java:1)":     raised("com.shop.A.sum|A.java org.runner.Boot.main|Boot.java"),
 		"com.shop.A.run (A.java:1)":     raised("com.shop.A.run|A.java java.lang.reflect.Method.invoke|M.java org.launcher.L.main|L.java"),
 		"main (a.c:3)":                  aborted(abort + "die|a.c|/app main|a.c|/app"),
 		"app+0x0, called from dispatch": aborted(abort + "||/app dispatch||/app"),

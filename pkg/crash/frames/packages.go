@@ -70,9 +70,10 @@ func (f Frame) domain() string {
 	return domainName.FindString(f.Function)
 }
 
-// markOtherDomain finds a library of Java that is not in javaPackages: the code of one domain calls
-// it directly, all the way from main. The library includes its native functions. If reflection or a
-// third domain is involved, main can be that of a framework which runs the user's code.
+// markOtherDomain finds a library of Java with native functions that is not in javaPackages: the
+// code of one domain calls it directly, all the way from main. Without native functions, or if
+// reflection or a third domain is involved, main can be that of a framework which runs the user's
+// code.
 func (s Stack) markOtherDomain() {
 	main := len(s) - 1
 	for main >= 0 && !s[main].Is(Script) {
@@ -87,7 +88,8 @@ func (s Stack) markOtherDomain() {
 		user--
 	}
 	first := slices.IndexFunc(s[:user], func(f Frame) bool { return f.Is(Script) && !f.Is(Library) })
-	if own == "" || first < 0 {
+	native := func(f Frame) bool { return !f.Is(Script) && !f.Is(Library) }
+	if own == "" || first < 0 || !slices.ContainsFunc(s[:first], native) {
 		return
 	}
 	other := s[first].domain()
