@@ -30,7 +30,8 @@ func KindOf(signal string, s *v1alpha1.CrashSummary) v1alpha1.ErrorKind {
 	return cause.Of(s).Kind(signal)
 }
 
-// Cause returns the frames from the function that caused the crash on; see cause.Find.
+// Cause returns the frames that begin with the function that caused the crash. After an error in a
+// dependency, they begin with its caller; see cause.Find and cause.Blame.User.
 func Cause(stack []v1alpha1.CrashFrame, endedItself bool) []v1alpha1.CrashFrame {
 	return cause.Find(frames.Current.Classify(stack), endedItself).User().Plain()
 }

@@ -12,4 +12,8 @@
 //   - hang finds the threads that explain why a process did not continue.
 //   - signature computes the hashes of groups and locations, for each version of the rule.
 //   - text contains the wording.
+//
+// The rule determines which crashes share a group. Its first version is frozen in package
+// firstrule. Three further packages use the results: crashgroup counts the crashes of each group,
+// table defines the columns of lists, and memory explains the memory usage before an OOM kill.
 package crash

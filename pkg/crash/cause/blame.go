@@ -14,7 +14,7 @@ type Blame struct {
 	First, Faulty int
 }
 
-// Cause returns the frames from the function that caused the crash on.
+// Cause returns the frames that begin with the function that caused the crash.
 func (b Blame) Cause() frames.Stack { return b.Stack[b.Faulty:] }
 
 // Find blames the innermost function with a source file of the program, not of its toolchain,

@@ -41,8 +41,8 @@ func (c Crash) Crashed() frames.Stack {
 	return c.Stack
 }
 
-// Faulty returns the frames from the function in which the error happened on. The cause of a stack
-// overflow is the recursion, not the function that has used the last bytes.
+// Faulty returns the frames that begin with the function in which the error happened. The cause of
+// a stack overflow is the recursion, not the function that has used the last bytes.
 func (c Crash) Faulty() frames.Stack {
 	cause := c.Blame().Cause()
 	cycle := c.Recursion(cause)

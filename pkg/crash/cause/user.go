@@ -11,8 +11,9 @@ import (
 	"example.io/coredump/pkg/crash/frames"
 )
 
-// Cause returns the frames that users see as the cause: those of Faulty, from the function that has
-// called a dependency on. It returns none if the thread has nothing to do with the error.
+// Cause returns the frames that users see as the cause. These are the frames of Faulty, but after
+// an error in a dependency they begin with its caller. It returns none if the thread has nothing to
+// do with the error.
 func (c Crash) Cause() frames.Stack {
 	b := c.Blame()
 	switch {

@@ -25,8 +25,8 @@ const (
 	Throw
 	// Reporter has a name which says that it reports an error, or allocates memory.
 	Reporter
-	// OnlyReporter certainly does nothing else, so even main or a standard library is a better
-	// cause.
+	// OnlyReporter does nothing but report an error, so even main or a standard library is a
+	// better cause.
 	OnlyReporter
 	// GivingUp is a reporter that a program calls for a panic or a failed assertion.
 	GivingUp
@@ -45,7 +45,8 @@ const (
 	// Network sends or receives through a socket, and Accepting waits for the next client.
 	Network
 	Accepting
-	// NativeMethod implements a method of a dependency of Java. Its whole module belongs to that.
+	// NativeMethod implements a method of a dependency of Java. Its whole module counts as a part
+	// of the dependency.
 	NativeMethod
 	// Parked is the innermost function of a goroutine that waits.
 	Parked
@@ -87,8 +88,8 @@ const (
 	Header
 	// Dependency belongs to a library that is built or installed with the program.
 	Dependency
-	// Packaged is a dependency with a known name. The first group in the pattern of its row is
-	// that.
+	// Packaged is a dependency with a known name. The pattern of its row must capture the name in
+	// its first group.
 	Packaged
 	// Command has its source file in a directory for commands, where installers put launchers.
 	Command
@@ -116,7 +117,7 @@ const (
 	Abort
 	// Go is a function in Go.
 	Go
-	// Script is a function that another program runs, at least the first time.
+	// Script is a function that an interpreter or a virtual machine runs, as in Python and Java.
 	Script
 	// Managed is in a language with a runtime that ends the program with SIGABRT after each fault.
 	Managed

@@ -24,7 +24,8 @@ const (
 	Current = Third
 )
 
-// row assigns a role to the frames that match a pattern, from the first to the last rule.
+// row assigns a role to the frames that match a pattern, from the first to the last rule. A test
+// checks that the example gets the role.
 type row struct {
 	role        Role
 	first, last Rule

@@ -48,8 +48,8 @@ func Place(c cause.Crash, n int) string {
 }
 
 // formatUnnamed describes a first frame without a name. If a near caller has one, the result begins
-// with that, as in "parse > server+0x1c6e6f", unless it only dispatches. It is
-// "" if there are no frames.
+// with that, as in "parse > server+0x1c6e6f", unless it only dispatches. It is "" if there are no
+// frames.
 func formatUnnamed(stack frames.Stack) string {
 	if len(stack) == 0 {
 		return ""
