@@ -49,7 +49,7 @@ func (c Crash) Faulty() frames.Stack {
 	if len(cycle) == 0 {
 		return cause
 	}
-	// All functions of the recursion are causes. One whose caller has a name shows more of it.
+	// All functions of the recursion are causes. One with a named caller shows more of it.
 	best := slices.IndexFunc(cycle, func(i int) bool {
 		hasNamedCaller := i+1 < len(cause) && cause[i+1].Is(frames.Named)
 		return cause[i].Is(frames.Script) || hasNamedCaller

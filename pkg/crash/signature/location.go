@@ -17,8 +17,8 @@ import (
 // location are not kept, so it must not be equal for different bugs. It therefore covers the signal
 // and the instruction of each call since the start of the thread. It is "" if some of them are
 // unknown, and if the heap of Java is full: any method can be the next one to allocate an object.
-// It is also "" for snapshots, whose first thread usually only waits for the others. After an abort
-// in another thread, it also covers where the main thread waits.
+// It is also "" for snapshots, in which the first thread usually only waits for the others. After
+// an abort in another thread, it also covers where the main thread waits.
 func Location(r *stacktrace.Report) string {
 	if hang.IsSnapshot(r) || !r.Complete || len(r.Problems) > 0 || len(r.Stacks) == 0 {
 		return ""

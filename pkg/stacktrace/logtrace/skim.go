@@ -20,7 +20,7 @@ const (
 	lineCost = 16
 )
 
-// skipped is true for the runtimes whose parsers do not get a line.
+// skipped is true for a runtime if its parser does not get a line.
 type skipped [len(runtimes)]bool
 
 // Skim is like Add, but the work of the parsers is limited for any number of lines. It misses a
