@@ -82,6 +82,8 @@ func TestCrashedInNamesTheUserAndThePackage(t *testing.T) {
 			"org.imaging.C.decode|C.java com.shop.A.load|A.java com.shop.A.main|A.java"),
 		"com.shop.A.sum (A.java:1)":     raised("com.shop.A.sum|A.java org.runner.Boot.main|Boot.java"),
 		"com.shop.A.run (A.java:1)":     raised("com.shop.A.run|A.java java.lang.reflect.Method.invoke|M.java org.launcher.L.main|L.java"),
+		"replay_log (a.c:2)":            aborted(abort + "replay_log|a.c|/app main|a.c|/app"),
+		"net (price.pyx:1)":             raised("net|shop/price.pyx total|/app/a.py"),
 		"main (a.c:3)":                  aborted(abort + "die|a.c|/app main|a.c|/app"),
 		"app+0x0, called from dispatch": aborted(abort + "||/app dispatch||/app"),
 	} {

@@ -69,7 +69,9 @@ var byWords = &table{subject: words, rows: []row{
 	{Reporter, 2, Current, "VAS_Fail", `(^|_)(abort|terminate|die|fail|failed|throw)$`},
 	{Reporter | OnlyReporter, 3, Current, "fatal", `^(die|(fatal|panic)(f|_error)?|x(malloc|calloc|realloc|strdup))$`},
 	{Reporter | OnlyReporter, 3, Current, "errfinish",
-		`^([a-z]+_)?v?(e?log|err(or)?)_?(finish|exit|report|message|msg|write|v)?$`},
+		`^([a-z]+_)?v?(e?log|err(or)?)_?(finish|exit|report|message|msg|write|v)$`},
+	// A longer first word is usually a verb, as in replay_log.
+	{Reporter | OnlyReporter, 3, Current, "g_log", `^([a-z]{1,2}_)?v?(e?log|err(or)?)$`},
 	{Dispatcher, 3, Current, "dispatchCommand", `(^|_)(dispatch(er)?|invoke|trampoline)(_|$)`},
 	{Accepting, 3, Current, "accept4", `(^|_)accept\d?$`},
 	{GivingUp, 2, Current, "_serverAssert", `(^|_)(assert|panic)f?(_fail(ed)?)?$`},

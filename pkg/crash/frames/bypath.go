@@ -24,7 +24,9 @@ var byFile = &table{rows: []row{
 	{Dependency, 2, Current, "/bundle/gems/json-2.9.1/lib/json.rb", `/gems/.*\.rb$`},
 	{Dependency | Packaged, 3, Current, "/usr/share/nodejs/express/index.js", scriptPackage},
 	{Dependency | Packaged, 3, Current, "/usr/lib/ruby/vendor_ruby/rack.rb", `/vendor_ruby/(\w+).*\.rb$`},
-	{Dependency | Packaged, 3, Current, "pandas/_libs/index.pyx", `^(?:src/)?(\w+)/.*\.(?:pyx|pxi)$`},
+	// Cython records relative paths, which do not show whether a package is installed.
+	{Dependency | Packaged, 3, Current, "pandas/_libs/index.pyx",
+		`^(?:src/)?(aiohttp|asyncpg|gevent|h5py|lxml|msgpack|numpy|pandas|pyarrow|scipy|sklearn|uvloop|yaml)/.*\.(?:pyx|pxi)$`},
 	{Packaged, 3, Current, "/bundle/gems/json-2.9.1/lib/json.rb", `.*/gems/([^/]+?)-\d[^/]*/.*\.rb$`},
 	{Packaged, 3, Current, "/cargo/registry/src/index/serde-1.0.1/src/de.rs", `/registry/src/[^/]+/([^/]+?)-\d+\.`},
 	{Packaged, 3, Current, "go.uber.org/zap@v1.27.0/logger.go", `([^/]+)(?:/v\d+)?@v\d.*\.go$`},
