@@ -9,8 +9,7 @@
 // correct one, end it with the last released rule, and add a row that begins with the next one.
 // The same applies to the constants that rows use, such as javaPackages.
 //
-// If Current is released, first add a Rule in table.go. signature.Key must then also list the
-// signature of the rule before it, or known bugs look new after an upgrade.
+// If Current is released, first add a Rule in table.go.
 package frames
 
 import (

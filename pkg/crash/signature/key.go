@@ -15,7 +15,10 @@ import (
 // the report from which the summary was made, or nil. released contains the summaries that a node
 // of release 5eb836a2 can have stored for the same crash.
 func Key(c *v1alpha1.PodCrash, r *stacktrace.Report, released ...*v1alpha1.CrashSummary) *v1alpha1.CrashGroupKey {
-	earlier := []string{Group(frames.Second, c)} // the latest rule comes first, because the list is limited
+	var earlier []string // the latest rule comes first, because the list is limited
+	for rule := frames.Current - 1; rule >= frames.Second; rule-- {
+		earlier = append(earlier, Group(rule, c))
+	}
 	for _, s := range released {
 		old := &v1alpha1.PodCrash{Spec: c.Spec, Status: v1alpha1.PodCrashStatus{Summary: s}}
 		earlier = append(earlier, Group(frames.Second, old))
