@@ -43,6 +43,20 @@ conda() {
     "${dotnet:?}"/{sdk,packs,templates,shared/Microsoft.AspNetCore.App}
 }
 
+# applications: adds the programs that use frameworks and libraries to /opt/app.
+applications() {
+  local app=$root/opt/app
+  "$root/opt/conda/bin/javac" -g -proc:none -cp "$root/usr/share/java/*" -d "$app" Site.java
+  gcc -O2 -s -shared -fPIC -idirafter "$root/usr/include" -o "$app/login.so" login.c
+  npm install --prefix="$app" --ignore-scripts --no-audit --no-fund --loglevel=error fastify@4.28.1
+  mkdir "$dest/router"
+  cp router.go.txt "$dest/router/main.go"
+  go -C "$dest/router" mod init example.com/router
+  go -C "$dest/router" get github.com/go-chi/chi/v5@v5.1.0
+  CGO_ENABLED=0 go -C "$dest/router" build -trimpath -ldflags='-s -w' -o "$app/router"
+  rm -r "$dest/router"
+}
+
 if [ "$2" = small ]; then
   debian small.txt
 else
@@ -50,6 +64,7 @@ else
   (cd "$root"/usr/lib/*-linux-gnu && ln -s blas/libblas.so.3 lapack/liblapack.so.3 .) # as update-alternatives would
   rm -f "$root"/usr/lib/*/lib{LLVM,z3}* # large, and never loaded
   conda
+  applications
 fi
 tar -c -f "$dest/root.tar" -C "$root" --owner=0 --group=0 .
 rm -rf "$root" "$dest/packages"

@@ -19,6 +19,11 @@ errors:
   fault of Go: {says: '(?i)SIGBUS|fault|invalid memory'}
   sent SIGSEGV: {says: '(?i)SIGSEGV.*sent by|sent.* SIGSEGV', not: '(?i)tkill'}
   sent SIGABRT: {says: '(?i)SIGABRT.*sent by|sent.* SIGABRT', not: '(?i)tkill'}
+  missing table: {says: OperationalError}
+  invalid route: {says: 'Mustermann::(Parse|Compile)Error'}
+  late hook: {says: FastifyError|FST_ERR_INSTANCE_ALREADY_LISTENING}
+  used port: {says: BindException}
+  truncated pack: {says: '(?i)(SIGBUS|truncated).*pack'}
 
 # Each scenario is a script in scenarios, which crashes its program in the way that $CAUSE names.
 # "function" is a pattern for the right function. It is absent if that function has no name in the
@@ -168,3 +173,35 @@ scenarios:
   causes:
   - {name: lookup, error: exception, function: 'lookup \(app.py'}
   - {name: grow, error: out of memory}
+
+# Rule 3 was written without these programs, and their labels before their first run on a node.
+- name: django
+  causes:
+  - {name: table, error: missing table, function: load_rates}
+- name: tornado
+  causes:
+  - {name: header, error: bad pointer, function: parse_limit}
+- name: sinatra
+  causes:
+  - {name: route, error: invalid route, function: add_catalog}
+- name: fastify
+  causes:
+  - {name: hook, error: late hook, function: enableAudit}
+- name: jetty
+  causes:
+  - {name: port, error: used port, function: Site.openAdminPort}
+- name: chi
+  causes:
+  - {name: middleware, error: panic, function: main.addTracing}
+- name: make
+  causes: # any function of the cycle is right
+  - {name: recursion, error: stack overflow, function: variable_expand|handle_function|recursively_expand}
+- name: git
+  causes:
+  - {name: truncate, error: truncated pack}
+- name: mosquitto
+  causes:
+  - {name: anonymous, error: bad pointer, function: check_user}
+- name: lua
+  causes: # the caller that passes the null pointer has no name
+  - {name: wrapper, error: bad pointer, function: lua_checkstack}
