@@ -46,9 +46,11 @@ conda() {
 # applications: adds the programs that use frameworks and libraries to /opt/app.
 applications() {
   local app=$root/opt/app
-  "$root/opt/conda/bin/javac" -g -proc:none -cp "$root/usr/share/java/*" -d "$app" Site.java
+  "$root/opt/conda/bin/javac" -g -proc:none -cp "$root/usr/share/java/*" -d "$app" Probe.java Site.java
   gcc -O2 -s -shared -fPIC -idirafter "$root/usr/include" -o "$app/login.so" login.c
-  npm install --prefix="$app" --ignore-scripts --no-audit --no-fund --loglevel=error fastify@4.28.1
+  g++ -O2 -g --sysroot="$root" -o "$app/stock" stock.cc -lglog -lyaml-cpp -Wl,--no-as-needed -l:libtcmalloc_minimal.so.4 -pthread
+  strip -o "$app/stock-stripped" "$app/stock"
+  npm install --prefix="$app" --ignore-scripts --no-audit --no-fund --loglevel=error express@4.21.2 fastify@4.28.1
   mkdir "$dest/router"
   cp router.go.txt "$dest/router/main.go"
   go -C "$dest/router" mod init example.com/router

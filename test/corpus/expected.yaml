@@ -22,8 +22,16 @@ errors:
   missing table: {says: OperationalError}
   invalid route: {says: 'Mustermann::(Parse|Compile)Error'}
   late hook: {says: FastifyError|FST_ERR_INSTANCE_ALREADY_LISTENING}
-  used port: {says: BindException}
+  used port: {says: BindException|EADDRINUSE}
   truncated pack: {says: '(?i)(SIGBUS|truncated).*pack'}
+  failed CHECK: {says: '(?i)failed check'}
+  invalid free: {says: '(?i)invalid free|damaged heap'}
+  invalid setting: {says: ValidationError}
+  invalid argument: {says: IllegalArgumentException}
+  no database: {says: OperationalError}
+  undefined value: {says: TypeError}
+  missing file: {says: ENOENT}
+  denied access: {says: EACCES}
 
 # Each scenario is a script in scenarios, which crashes its program in the way that $CAUSE names.
 # "function" is a pattern for the right function. It is absent if that function has no name in the
@@ -205,3 +213,58 @@ scenarios:
 - name: lua
   causes: # the caller that passes the null pointer has no name
   - {name: wrapper, error: bad pointer, function: lua_checkstack}
+
+# A worker dies without a core.
+- name: gunicorn-timeout
+  causes:
+  - {name: slow, error: watchdog, function: 'slow \(web.py'}
+- name: php-fpm-root
+  root: true
+  causes:
+  - {name: a, error: stack overflow, function: zend_call_function|execute_ex}
+- name: haproxy-root
+  root: true
+  restarts: true
+  causes:
+  - {name: panic, error: abort}
+
+# Rule 2 gave wrong answers for these programs, and rule 3 was written with them.
+- name: glog
+  causes:
+  - {name: reserve, error: failed CHECK, function: 'Stock::Reserve'}
+  - {name: release, error: invalid free, function: 'Stock::Release'}
+- name: glog-stripped
+  causes:
+  - {name: reserve, error: failed CHECK, not: 'in (google|std)::'}
+  - {name: release, error: invalid free, not: 'in (google|std|tcmalloc)::'}
+- name: uvicorn
+  causes:
+  - {name: settings, error: invalid setting, function: load_settings}
+- name: node-express
+  causes:
+  - {name: cart, error: undefined value, function: showCart}
+  - {name: invoice, error: missing file}
+- name: node-codes
+  causes:
+  - {name: invoice, error: missing file}
+  - {name: denied, error: denied access}
+  - {name: port, error: used port}
+  - {name: socket, error: missing file}
+- name: node-pid1
+  causes:
+  - {name: heap, error: out of memory, not: in uv_}
+- name: java-spring
+  causes:
+  - {name: checkout, error: invalid argument, function: Probe.checkout}
+  - {name: login, error: invalid argument, function: Probe.login}
+- name: python-psycopg
+  causes:
+  - {name: orders, error: no database, function: orders}
+  - {name: users, error: no database, function: users}
+- name: traefik-pid1
+  causes:
+  - {name: SEGV, error: sent SIGSEGV, not: Wait}
+- name: varnish
+  causes: # the function of the module vtc has no name
+  - {name: panic, error: panic, not: in VAS_Fail}
+  - {name: header, error: bad pointer, function: VGC_function_vcl_recv}

@@ -1,0 +1,2 @@
+# FastAPI under uvicorn as the first process. A setting of pydantic is missing at the import.
+exec python3 /usr/bin/uvicorn --app-dir /in --host 127.0.0.1 api:app
