@@ -8,15 +8,15 @@
 // In testdata, a file NAME.jsonl contains the stacks that a version stored, and NAME.txt the table
 // that package crash reaches with them. info.txt is the table for the output of "kubectl coredump
 // info". The tests fail if a grade becomes worse. E2E_UPDATE=1 stores new and better results, but
-// no worse ones. To accept one, change its grade in the table, in a commit that gives the reason.
+// no worse ones. To accept one, change its grade in the table, in a commit with the reason.
 //
 // Only the first line about a crash is graded. A scenario counts if that line names the error and
 // blames the right function for each cause. It counts separately if a cause expects no function.
 // grade.go describes the grades.
 //
-// "make corpus" runs all scenarios on a node, and prints their table. It needs Debian 12 on x86-64
-// and micromamba, and keeps an image of 1.3 GiB in the cache. CI runs only the small scenarios, in
-// "make e2e".
+// "make corpus" runs all scenarios on a node, and prints their table. It needs Debian 12 on x86-64,
+// micromamba, npm and g++, and keeps an image of 1.6 GiB in the cache. CI runs only the small
+// scenarios, in "make e2e".
 //
 // To add a program, add its package to hack/corpus, a script to scenarios, and its causes to
 // expected.yaml, and run "E2E_UPDATE=1 make corpus". Redis, Valkey, ripgrep and the programs in Go
