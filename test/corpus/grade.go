@@ -108,6 +108,7 @@ func (e Error) grade(sentence string) string {
 }
 
 func (c Cause) grade(sentence string) string {
+	sentence = strings.Replace(sentence, ", reached through ", ", called from ", 1)
 	blamed, callers, _ := strings.Cut(sentence, ", called from ")
 	switch {
 	case matches(c.Not, blamed):

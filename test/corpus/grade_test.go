@@ -41,6 +41,7 @@ func TestGradesFindEachFault(t *testing.T) {
 		{"excluded error", "WRONG right right", result(cause, "a", "SIGSEGV sent by kill in name (app.py:1)")},
 		{"other function", "right WRONG right", result(cause, "a", "SIGSEGV in main")},
 		{"only a caller", "right CALLER right", result(cause, "a", "SIGSEGV in sum, called from name (app.py:1)")},
+		{"only a dispatcher", "right CALLER right", result(cause, "a", "SIGSEGV in a.so+0x1, reached through name (app.py:1)")},
 		{"no record", "MISSING MISSING MISSING", result(cause, "")},
 		{"other group", "right right SPLIT", result(cause, "b", good.Lines...)},
 		{"other cause in another scenario", "right right MERGED", result("python-exit/lookup", "a", "KeyError")},
