@@ -28,7 +28,7 @@ func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
 	release := releasedPrograms(t, "21d51f4")
 	f := newFixture(t, cluster.Options{})
 	ns := f.namespace(t, "downgrade")
-	stacks, err := corpus.ReadStacks("../corpus/testdata/latest.jsonl")
+	stacks, err := corpus.ReadStacks("../corpus/testdata/5eb836a2.jsonl")
 	required.NoError(t, err)
 	f.storeStacks(t, ns, stacks, time.Now().Add(-72*time.Hour))
 	d := f.dump(t, core{namespace: ns, pod: "web-1", container: "app", seed: 1})

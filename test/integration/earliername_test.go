@@ -22,7 +22,7 @@ func TestGroupNamesOfReleasedPluginAreFound(t *testing.T) {
 	old.bin = releasedPrograms(t, "21d51f4")
 	ns := f.namespace(t, "renamed")
 	alice := f.user(t, "renamed-alice", ns, "coredump-viewer")
-	stacks, err := corpus.ReadStacks("../corpus/testdata/latest.jsonl")
+	stacks, err := corpus.ReadStacks("../corpus/testdata/5eb836a2.jsonl")
 	required.NoError(t, err)
 	f.storeStacks(t, ns, stacks, time.Now().Add(-2*time.Hour))
 	f.storeExits(t, ns, time.Now().Add(-2*time.Hour))
