@@ -44,6 +44,7 @@ var byModule = &table{rows: []row{
 		`/(lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|c\+\+|c\+\+abi|unwind)|ld-(linux|musl))[-.][^/]*$`},
 	{RuntimeLibrary, 2, Current, "/lib/libasan.so.8", `/lib([atl]san|ubsan|clang_rt|(je|tc|mi)malloc\w*)[-.][^/]*$`},
 	{RuntimeLibrary, 2, Current, "[vdso]", `/lib-dynload/|^\[vdso\]$`},
+	{Allocator, 3, Current, "/lib/libtcmalloc_minimal.so.4", `/lib(je|tc|mi)malloc\w*[-.][^/]*$`},
 	{RuntimeLibrary, 3, Current, "/usr/lib/gconv/UTF-16.so", `/gconv/[^/]+$`},
 	{Dependency | Packaged, 3, Current, "/app/node_modules/sharp/build/sharp.node", scriptPackage},
 	// The linker finds only libraries with names that begin with lib.

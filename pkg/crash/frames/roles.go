@@ -98,6 +98,8 @@ const (
 
 	// RuntimeLibrary is in the library of a language, an allocator or a sanitizer.
 	RuntimeLibrary
+	// Allocator is in a library that replaces malloc and free.
+	Allocator
 	// Installed is in another library of the distribution, which the owner has not claimed.
 	Installed
 	// Shared is in a directory that the loader searches for all programs. Libraries in other

@@ -94,5 +94,9 @@ func reported(stack frames.Stack) string {
 	if stack.Contains(frames.FailedCheck) {
 		return "failed check"
 	}
+	// free can end with a jump, so that its name is not on the stack.
+	if i := stack.Index(frames.Allocator); i > 0 && stack[i-1].Is(frames.Abort) {
+		return "abort by the allocator (probably an invalid free)"
+	}
 	return ""
 }
