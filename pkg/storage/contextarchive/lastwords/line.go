@@ -48,8 +48,8 @@ func (l line) text() string {
 }
 
 var (
-	// routine matches the lines of a low level, and those of an access log.
-	routine   = regexp.MustCompile(`\b(INFO|NOTICE|DEBUG|Info:|Debug:)|(\[|level=|":\s?")(info|notice|debug)\b|^I\d{4,8} |\b(GET|POST|HEAD) /`)
+	// routine matches the lines of a low level, those of an access log, and reports of success.
+	routine   = regexp.MustCompile(`\b(INFO|NOTICE|DEBUG|Info:|Debug:)|(\[|level=|":\s?")(info|notice|debug)\b|^I\d{4,8} |\b(GET|POST|HEAD) /| OK$`)
 	complaint = regexp.MustCompile(`(?i)\b(error|failed|failure|cannot|could not|unable to|invalid|abort(ing|ed)?|corrupt(ed)?)\b`)
 	// digits matches what differs if a message repeats, such as its time.
 	digits = regexp.MustCompile(`\d+`)

@@ -17,6 +17,7 @@ func TestFindSkipsNoiseAndEarlierCrashes(t *testing.T) {
 		logOf(5, "stderr", varnish) + logOf(3, "stderr", "PANIC: b"):                           "PANIC: b",
 		logOf(1, "stderr", "panic: a\nAborted (core dumped)") + logOf(0, "stderr", "panic: b"): "panic: b",
 		logOf(0, "stderr", "BUG: a\nDebug: Child (57) Started"):                                "BUG: a",
+		logOf(0, "stderr", "Child launched OK"):                                                "",
 		logOf(0, "stderr", nginx):                                                              "",
 		logOf(0, "stderr", "the pool is empty\n"+nginx):                                        "the pool is empty",
 		logOf(0, "stdout", "#\n# A fatal error has been detected:\n#\n# SIGSEGV\n#"):           "# A fatal error has been detected:|# SIGSEGV",
