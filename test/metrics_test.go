@@ -19,7 +19,7 @@ var declarations = []struct {
 	pattern *regexp.Regexp
 	prefix  string
 }{
-	{regexp.MustCompile(`Name:\s+"(coredump_[a-z_]*[a-z])"`), ""},
+	{regexp.MustCompile(`(?:Name:\s+|NewDesc\()"(coredump_[a-z_]*[a-z])"`), ""},
 	{regexp.MustCompile(`(?m)^[^/\n]*metrics\.(?:Counters?|Gauges?|Histograms)\("([a-z_]+)"`), "coredump_nodehandler_"},
 	{regexp.MustCompile(`gauge(?:ByRule)?\("([a-z_]+)"`), "coredump_gc_"},
 }
