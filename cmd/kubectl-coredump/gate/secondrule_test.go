@@ -49,7 +49,7 @@ func TestBetterTracesMakeNoKnownBugNew(t *testing.T) {
 		"same caller of a dependency":  {trace("E", assert, "A.load"), trace("E", assert, "A.load"), 2, 1, known},
 		"other caller":                 {trace("E", assert, "A.load", "A.run"), trace("E", assert, "A.run"), 2, 1, uncertain},
 		"other caller without upgrade": {trace("E", assert, "A.load"), trace("E", assert, "A.run"), 3, 1, isNew},
-		"precise type":                 {trace("E", "A.load"), formerly(trace("E: ENOENT", "A.load"), trace("E", "A.load")), 2, 1, known},
+		"precise type":                 {trace("E", "A.load"), formerly(trace("E: ENOENT", "A.load"), trace("E", "A.load")), 2, 1, uncertain},
 		"precise type without upgrade": {trace("E", "A.load"), formerly(trace("E: ENOENT", "A.load"), trace("E", "A.load")), 3, 1, isNew},
 		"precise type without frames":  {trace("E"), formerly(trace("E: ENOENT"), trace("E")), 2, 1, uncertain},
 		"dropped frame":                {trace("E", "A.run"), formerly(trace("E", "A.load", "A.run"), trace("E", "A.run")), 2, 1, uncertain},
