@@ -17,6 +17,7 @@ import (
 	metainternalversion "k8s.io/apimachinery/pkg/apis/meta/internalversion"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/apiserver/pkg/authorization/authorizerfactory"
 	"k8s.io/apiserver/pkg/registry/rest"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -121,6 +122,7 @@ func simulate(t *testing.T, test func(*testing.T, *simulation)) {
 // replica returns the resources of a new server with the default settings.
 func (s *simulation) replica() map[string]rest.Storage {
 	c := Config{Generic: NewGenericConfig(), Namespaces: s.kube.Namespaces(), WatchInterval: 5 * time.Second, Now: func() time.Time { return now }}
+	c.Generic.Authorization.Authorizer = authorizerfactory.NewAlwaysDenyAuthorizer() // users are tenants
 	index := journal.NewIndex(s.bucket, c.WatchInterval, s.memory)
 	dumps := storage.NewDumps(s.bucket)
 	dumps.LimitCache(128 << 20)

@@ -54,7 +54,7 @@ func (s *Store[T]) Select(ctx context.Context, sel Selection[T]) iter.Seq2[stora
 			if selected && !yield(l, nil) {
 				return
 			}
-			if sel.Pause != nil && sel.Pause() {
+			if sel.Pause != nil && sel.Pause() && mayShowKey(view, l) {
 				yield(storage.Listed[T]{}, &storage.PausedError{After: l.Object.Key})
 				return
 			}
@@ -72,4 +72,14 @@ func (s *Store[T]) selects(ctx context.Context, sel Selection[T], view *access.V
 		return false, nil
 	}
 	return view.Includes(l.NamespaceUID)
+}
+
+// mayShowKey reports whether a continue token may contain the key of a record. That of a dump names
+// its pod, which can belong to a former namespace. All others are restricted to the view.
+func mayShowKey[T any](view *access.View, l storage.Listed[T]) bool {
+	if _, isDump := storage.ParseKey(l.Object.Key); !isDump {
+		return true
+	}
+	visible, err := view.Includes(l.NamespaceUID)
+	return visible && err == nil
 }
