@@ -24,7 +24,7 @@ func Frames(stack []v1alpha1.CrashFrame) []string {
 	for _, f := range stack {
 		lines = append(lines, fmt.Sprintf("#%-2d %s", number, Frame(&f)))
 		if number++; f.Omitted > 0 {
-			lines = append(lines, fmt.Sprintf("... %d stack omitted ...", f.Omitted))
+			lines = append(lines, fmt.Sprintf("... %d frames omitted ...", f.Omitted))
 			number += int(f.Omitted)
 		}
 	}
