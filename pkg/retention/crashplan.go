@@ -3,7 +3,11 @@
 
 package retention
 
-import "slices"
+import (
+	"slices"
+
+	"example.io/coredump/pkg/crash/crashgroup"
+)
 
 // CrashPlan lists the crash records that will be removed.
 type CrashPlan struct {
@@ -84,7 +88,7 @@ func (p *planner) crashRule(namespace string, r *CrashRecord, gone bool) Rule {
 	replaceable := r.counted && !awaitsRepeat
 	age := p.age(r.Created())
 	switch {
-	case replaceable && r.surplus && p.age(r.Stored()) > thinAfter:
+	case replaceable && r.surplus && p.age(r.Stored()) > crashgroup.AllStoredFor:
 		return RuleMaxRecordsPerGroup
 	case p.recentlyStored(namespace, r.Stored()):
 		return ""

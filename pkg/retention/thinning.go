@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// thinAfter is the time after the upload for which RuleMaxRecordsPerGroup keeps each record.
-	thinAfter = history.Overlap + time.Hour
 	// repeatTime is the time after an upload in which a repetition must not count again.
 	repeatTime = 8 * 24 * time.Hour
 	// maxPods is the number of pods of a series that keep their newest record.

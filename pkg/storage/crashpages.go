@@ -93,7 +93,7 @@ func (c *Crashes) windowAfter(scope Scope, after string) window {
 		return newWindow(position(scope, endOfTime), firstSpan)
 	}
 	p, _ := c.pages.Get(scope.keys())
-	lacksNamespace := len(p.skipped) > 0 && !scope.Omit.isPartial()
+	lacksNamespace := len(p.skipped) > 0 && !scope.Omit.IsPartial()
 	if p.canContinue(after) && !lacksNamespace {
 		return p.window
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.io/coredump/pkg/util/duration"
 )
 
 const (
@@ -76,7 +78,7 @@ func newWindow(after string, span time.Duration) window {
 	k, ok := ParseRecordKey(after)
 	w := window{after: after, newestID: k.ID, span: span}
 	if ok && span <= maxSpan {
-		w.oldestID = firstID(slices.MinFunc([]time.Time{k.Time(), time.Now()}, time.Time.Compare).Add(-span))
+		w.oldestID = firstID(duration.Earlier(k.Time(), time.Now()).Add(-span))
 	}
 	return w
 }
@@ -113,7 +115,7 @@ func (w *window) addCrash(scope Scope, r crashObject) {
 		w.older++
 		w.dir.outside++
 	}
-	if scope.Omit.isPartial() && w.dir.inside > maxInPartial {
+	if scope.Omit.IsPartial() && w.dir.inside > maxInPartial {
 		w.skipped = append(slices.Clip(w.skipped), r.Namespace)
 		w.last = w.dir.prefix + endOfDir
 	}

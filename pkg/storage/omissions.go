@@ -26,14 +26,15 @@ type Omissions struct {
 	slow sync.Map // the namespaces that were too slow
 }
 
-func (o *Omissions) isPartial() bool { return o != nil && o.Partial }
+// IsPartial returns Partial, or false if o is nil.
+func (o *Omissions) IsPartial() bool { return o != nil && o.Partial }
 
 // readUnlessOmitted reads a record, or returns only its object. omit can be nil.
 func readUnlessOmitted[T any](ctx context.Context, r reader[T], omit *Omissions, obj Object) (Listed[T], error) {
 	if omit != nil && omit.Unneeded != nil && omit.Unneeded(obj) {
 		return Listed[T]{Object: obj}, nil
 	}
-	if !omit.isPartial() {
+	if !omit.IsPartial() {
 		return r.Read(ctx, obj)
 	}
 	k, _ := ParseRecordKey(obj.Key)

@@ -9,21 +9,22 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/util/duration"
 )
 
 const (
-	// keptFor is the time for which gc keeps all records. The numbers of older crashes come
-	// from the groups, because --max-records-per-group removes their records.
-	keptFor = 3 * time.Hour
 	// shortestRate is the shortest time from which a rate of crashes is computed.
 	shortestRate = time.Hour
 	// freshDelay is the delay of repeats in the first hour of a crash loop.
 	freshDelay = 2 * time.Minute
 )
 
-// canLackRecords reports whether gc can have removed records of the crashes since a time.
-func (c *check) canLackRecords(since time.Time) bool { return c.now.Sub(since) > keptFor }
+// canLackRecords reports whether gc can have removed records of the crashes since a time. Their
+// numbers then come from the groups.
+func (c *check) canLackRecords(since time.Time) bool {
+	return c.now.Sub(since) > crashgroup.AllStoredFor
+}
 
 // count sets the numbers of the crashes of the rollout in a group, with its records of the version.
 func (c *check) count(found *Crash, g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, started time.Time) {
@@ -125,7 +126,7 @@ func (c *check) rated(records []*v1alpha1.PodCrash, started time.Time) (count in
 		if known, lags := loops[container(pc)]; lags || c.stillEnds(pc) {
 			from = cmp.Or(known, c.now).Add(-max(c.now.Sub(from), shortestRate))
 		}
-		_, most := crashesSince(pc, slices.MaxFunc([]time.Time{from, started, c.now.Add(-keptFor)}, time.Time.Compare))
+		_, most := crashesSince(pc, slices.MaxFunc([]time.Time{from, started, c.now.Add(-crashgroup.AllStoredFor)}, time.Time.Compare))
 		count += most
 	}
 	return count

@@ -143,7 +143,7 @@ func (t *timeline) isNew(b bug, s *v1alpha1.CrashGroupStatus) bool {
 // crashes ended long before the start of that version, they have another reason.
 func (t *timeline) hasEnded(b bug, s *v1alpha1.CrashGroupStatus) bool {
 	next := b.last + 1
-	start := earlier(s.FirstTime.Time, duration.Later(t.from, t.runs[b.first].start))
+	start := duration.Earlier(s.FirstTime.Time, duration.Later(t.from, t.runs[b.first].start))
 	return next < len(t.runs) && differs(b.end.Sub(start), t.time(next, b.end), s.Incidents) &&
 		!differs(s.LastTime.Sub(start), t.runs[next].start.Sub(s.LastTime.Time), s.Incidents)
 }

@@ -92,9 +92,9 @@ func rolledBack(s *v1alpha1.CrashGroupStatus) bool {
 	}
 	first := s.FirstTime.Time
 	for i := range s.Versions {
-		first = earlier(first, Began(&s.Versions[i]))
+		first = duration.Earlier(first, Began(&s.Versions[i]))
 		if known := workloadVersion(s, &s.Versions[i]); known != nil {
-			first = earlier(first, known.StartTime.Time)
+			first = duration.Earlier(first, known.StartTime.Time)
 		}
 	}
 	return slices.ContainsFunc(s.Workload.Versions, func(v v1alpha1.WorkloadVersion) bool {

@@ -47,10 +47,13 @@ func Name(c *v1alpha1.PodCrash) string { return name(c.Workload(), crash.GroupSi
 // notInName matches what a name of an object must not contain.
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 
+// inName returns a text as it appears in the name of a group.
+func inName(text string) string { return notInName.ReplaceAllString(strings.ToLower(text), "-") }
+
 func name(workload, signature string) string {
 	sum := sha256.Sum256([]byte(workload + "\x00" + signature))
 	_, short, _ := strings.Cut(workload, "/")
-	short = notInName.ReplaceAllString(strings.ToLower(short), "-")
+	short = inName(short)
 	return strings.TrimLeft(strings.TrimRight(short[:min(len(short), maxWorkload)], "-")+"-", "-") + hex.EncodeToString(sum[:5])
 }
 
@@ -79,7 +82,7 @@ func newGroup(id string, c *v1alpha1.PodCrash) *Group {
 			first = m.At
 			last = m.At
 		}
-		first = earlier(first, m.At)
+		first = duration.Earlier(first, m.At)
 		last = duration.Later(last, m.At)
 		s.Count += m.Count
 		date := m.At.Format(time.DateOnly)

@@ -98,7 +98,7 @@ func (c *counter) add(g *Group) {
 
 // extend extends a period by another one.
 func extend(first, last *metav1.Time, otherFirst, otherLast metav1.Time) {
-	first.Time = earlier(first.Time, otherFirst.Time)
+	first.Time = duration.Earlier(first.Time, otherFirst.Time)
 	last.Time = duration.Later(last.Time, otherLast.Time)
 }
 

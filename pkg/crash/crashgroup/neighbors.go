@@ -51,8 +51,9 @@ func AreNeighbors(a, b string) bool {
 
 // beginAlike reports whether one name begins with the other, as they appear in names of groups.
 func beginAlike(a, b string) bool {
-	a = notInName.ReplaceAllString(strings.ToLower(a), "-")
-	b = notInName.ReplaceAllString(strings.ToLower(b), "-")
+	const maxName = 256 // a selector can have a megabyte, and is compared with each record
+	a = inName(a[:min(len(a), maxName)])
+	b = inName(b[:min(len(b), maxName)])
 	n := min(len(a), len(b), comparedLength)
 	return a[:n] == b[:n]
 }

@@ -3,6 +3,12 @@
 
 package crashgroup
 
+import "time"
+
+// AllStoredFor is the time after their upload for which gc keeps all records of a series. It must
+// exceed history.Overlap.
+const AllStoredFor = 3 * time.Hour
+
 // Series identifies crash records that repeat each other, so that some of them can stand for all.
 // The zero value means that no other record can replace a record.
 type Series struct {

@@ -82,7 +82,7 @@ func newTimeline(groups []*v1alpha1.CrashGroup, known []KnownVersion, from, now 
 		t.index[r.version] = i
 		r.after = r.start
 		if !r.exact && i > 0 {
-			r.after = earlier(r.start, seen)
+			r.after = duration.Earlier(r.start, seen)
 		}
 		seen = duration.Later(seen, r.seen)
 	}
@@ -97,7 +97,7 @@ func addRun(runs map[version]*run, v *v1alpha1.CrashVersion, start, seen time.Ti
 		r = &run{version: id, images: map[string]v1alpha1.CrashVersion{}, start: start, seen: seen}
 		runs[id] = r
 	}
-	r.start = earlier(r.start, start)
+	r.start = duration.Earlier(r.start, start)
 	r.seen = duration.Later(r.seen, seen)
 	r.label = max(r.label, v.Version)
 	repository := repository(v.Image)

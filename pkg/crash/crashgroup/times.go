@@ -94,13 +94,6 @@ func RepeatsWait(due *metav1.Time, now time.Time) bool {
 	return due != nil && now.Before(due.Add(tolerance))
 }
 
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
-
 // incidents counts the hours with a crash that do not follow another one. Crashes of a loop are not
 // independent of each other. Whole hours, instead of the time between two crashes, are the same in
 // whatever order crashes are counted.

@@ -9,6 +9,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/util/duration"
 )
 
 // scale is the time axis of a chart.
@@ -37,8 +38,6 @@ const (
 	minColumns, maxColumns, margin = 10, 60, 5
 	// chartDays is the number of columns of a chart by the day.
 	chartDays = 30
-	// alwaysStored is the time for which gc keeps all records of a group.
-	alwaysStored = 3 * time.Hour
 )
 
 // overTime returns the chart of a group with the finest scale that shows all crashes. It ends now,
@@ -54,8 +53,8 @@ func (v View) overTime(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, vers
 		}
 	}
 	// gc can have removed records between the remaining ones.
-	if removable := v.Now.Add(-alwaysStored); removable.After(earlier.end) {
-		earlier.end = slices.MinFunc([]time.Time{removable, s.LastTime.Time}, time.Time.Compare)
+	if removable := v.Now.Add(-crashgroup.AllStoredFor); removable.After(earlier.end) {
+		earlier.end = duration.Earlier(removable, s.LastTime.Time)
 	}
 	length := s.LastTime.Sub(s.FirstTime.Time)
 	i := slices.IndexFunc(fineScales, func(f scale) bool { return length < (maxColumns-2*margin)*f.step })

@@ -122,7 +122,7 @@ func (r *Reader) inScope(
 // computeOrSkip is compute, but skips a namespace that must not hide the others: one with a damaged
 // history, and in a partial list one that is too large or too slow.
 func (r *Reader) computeOrSkip(ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes) (*computed, error) {
-	partial := scope.Omit != nil && scope.Omit.Partial
+	partial := scope.Omit.IsPartial()
 	limited := ctx
 	if partial {
 		var cancel context.CancelFunc
