@@ -7,6 +7,7 @@ import (
 	"bufio"
 	"bytes"
 	"embed"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -15,8 +16,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/node/capture/snapshot"
 	"example.io/coredump/pkg/node/capture/snapshot/snapshottest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
@@ -95,10 +98,16 @@ type taken struct {
 	core *corefile.Core
 }
 
+// take takes a snapshot. On a busy machine, the threads may not stop within the limit of a stop. The
+// snapshot is then refused, and take tries again.
 func (p *target) take(t *testing.T, o snapshottest.Options) taken {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "core")
 	r, err := snapshottest.Take(t.Context(), p.Process.Pid, path, o)
+	for begin := time.Now(); errors.Is(err, snapshot.ErrBusy) && time.Since(begin) < 3*time.Minute; {
+		t.Logf("trying again: %v", err)
+		r, err = snapshottest.Take(t.Context(), p.Process.Pid, path, o)
+	}
 	must(t, err)
 	return taken{r, path, openCore(t, path)}
 }
