@@ -17,7 +17,7 @@ import (
 	"example.io/coredump/test/scale"
 )
 
-// overloadTime is the time for which large requests run. It exceeds the timeout of a request.
+// overloadTime is the minimum time of the load. It exceeds the timeout of a request.
 const overloadTime = 65 * time.Second
 
 // refusalText matches what the plugin prints if the server refuses a request.
@@ -92,22 +92,23 @@ func (f onCrash) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// besideLargeRequests runs all commands for the largest namespace at once, for overloadTime. It
-// repeats those for a small one meanwhile, and reports the longest time of these.
+// besideLargeRequests runs all commands for the largest namespace at once. Each must end with an
+// answer or a refusal. It repeats those for a small one meanwhile, for at least overloadTime, and
+// reports the longest time of these.
 func (m *model) besideLargeRequests(ctx context.Context, small scale.Namespace) {
-	large, cancel := context.WithTimeout(ctx, overloadTime)
-	defer cancel()
 	var running sync.WaitGroup
-	defer running.Wait()
 	for _, c := range clusterCommands {
 		running.Go(func() {
-			if _, err := c.run(m, large, m.size.Namespaces[0]); large.Err() == nil {
-				m.checkAnswered(c.name[1:], err, true)
-			} else {
-				progress("unfinished: %s", c.name[1:]) // it has many requests
-			}
+			_, err := c.run(m, ctx, m.size.Namespaces[0])
+			m.checkAnswered(c.name[1:], err, true)
 		})
 	}
+	large, ended := context.WithCancel(ctx)
+	defer ended()
+	time.AfterFunc(overloadTime, func() {
+		running.Wait()
+		ended()
+	})
 	var longest time.Duration
 	every(large, 10*time.Second, func() {
 		for _, c := range namespaceCommands {
