@@ -58,7 +58,7 @@ func pages[L any, P interface {
 		r := s.Dumps.CoredumpV1alpha1().RESTClient().Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).
 			VersionedParams(&o, scheme.ParameterCodec).Param("stacks", strconv.FormatBool(!s.WithoutStacks)).
 			SetHeader("Accept", runtime.ContentTypeCBOR+","+runtime.ContentTypeJSON)
-		if namespace == "" && s.gaps != nil && resource != "coredumps" {
+		if namespace == "" && s.gaps != nil {
 			r.Param(v1alpha1.ParamPartial, "true").WarningHandlerWithContext(s.gaps)
 		}
 		page := P(new(L))

@@ -162,7 +162,7 @@ func (c *Cluster) list(w http.ResponseWriter, r *http.Request) {
 	default:
 		err = apierrors.NewNotFound(v1alpha1.Resource(resource), "")
 	}
-	if err == nil && c.TooLarge != "" && r.PathValue("namespace") == "" && r.PathValue("resource") != "coredumps" {
+	if err == nil && c.TooLarge != "" && r.PathValue("namespace") == "" {
 		if r.FormValue(v1alpha1.ParamPartial) == "true" {
 			w.Header().Set("Warning", `299 - "`+v1alpha1.SkippedWarning+c.TooLarge+`: too many records"`)
 		} else {
