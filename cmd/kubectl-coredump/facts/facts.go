@@ -17,8 +17,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/table"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 // Help describes the flag.

@@ -14,10 +14,10 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 // describer writes sections with one field per line.

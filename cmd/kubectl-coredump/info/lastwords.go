@@ -14,8 +14,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/storage/contextarchive"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 // detailTimeout limits the time to read the log, a pod or its Events, because the description is
@@ -35,5 +35,5 @@ func lastWords(ctx context.Context, s *cluster.Session, d *v1alpha1.CoreDump) la
 	if err != nil && !apierrors.IsForbidden(err) {
 		fmt.Fprintln(s.App.ErrOut, "warning: the log cannot be read: "+cli.Line(err.Error()))
 	}
-	return lastwords.Of(&d.Spec.Process, files)
+	return lastwords.Of(&d.Spec.Process, contextarchive.Find(files, contextarchive.LogFile))
 }

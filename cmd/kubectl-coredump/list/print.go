@@ -16,8 +16,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/cmd/kubectl-coredump/facts"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/table"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 // print prints crashes in the format of --output.

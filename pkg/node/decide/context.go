@@ -12,12 +12,12 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage/contextarchive"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 const (

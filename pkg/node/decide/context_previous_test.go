@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage/contextarchive"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 func TestLastWordsOfThePreviousCrashAreNotRepeated(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/storage/contextarchive"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
@@ -74,7 +74,8 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 	return v.page(function+" in "+c.Spec.PodName,
 		class("p", "where", textf("%s in namespace %s", c.Workload(), c.Namespace)), el("h1", nil, text(function)),
 		class("p", "lead", errorLine(why, location, p.SignalName)),
-		hang, v.lastSnapshot(c), remark(p), lastWords(lastwords.Of(p, files)), class("p", "lead", text(when), others),
+		hang, v.lastSnapshot(c), remark(p), lastWords(lastwords.Of(p, contextarchive.Find(files, contextarchive.LogFile))),
+		class("p", "lead", text(when), others),
 		class("div", "columns", el("div", nil,
 			stacks, memoryUsage(c),
 			contextFiles(files, err), otherThreads(&rest)),

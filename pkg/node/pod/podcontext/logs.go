@@ -12,9 +12,9 @@ import (
 	"path"
 	"slices"
 
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/identity"
-	"example.io/coredump/pkg/storage/contextarchive/lastwords"
 )
 
 // searchFactor times Logs.Bytes are read, to find the beginning of a long stack trace.

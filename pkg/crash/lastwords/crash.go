@@ -5,15 +5,14 @@ package lastwords
 
 import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/storage/contextarchive"
 )
 
-// Of returns the last words in the crash context of a process. Only crashes have them.
-func Of(p *v1alpha1.Process, files []contextarchive.File) Words {
+// Of returns the last words in the log of a process. Only crashes have them.
+func Of(p *v1alpha1.Process, log []byte) Words {
 	if !p.HasGroup() {
 		return Words{}
 	}
-	return Find(contextarchive.Find(files, contextarchive.LogFile), p.Time.Time)
+	return Find(log, p.Time.Time)
 }
 
 // Label returns a name for the lines. It contains their age if they may belong to another event.
