@@ -48,7 +48,10 @@ func addKnownTypes(scheme *runtime.Scheme) error {
 }
 
 func types() []runtime.Object {
-	return []runtime.Object{&CoreDump{}, &CoreDumpList{}, &CoreDumpEndpoint{}, &CoreDumpEndpointList{}, &PodCrash{}, &PodCrashList{}, &CrashGroup{}, &CrashGroupList{}, &PresignedURL{}}
+	return []runtime.Object{
+		&CoreDump{}, &CoreDumpList{}, &CoreDumpEndpoint{}, &CoreDumpEndpointList{},
+		&PodCrash{}, &PodCrashList{}, &PodCrashLog{}, &CrashGroup{}, &CrashGroupList{}, &PresignedURL{},
+	}
 }
 
 // AddInternalToScheme also registers the types as the internal types of the group, which the

@@ -9,6 +9,7 @@ import (
 
 // +genclient
 // +genclient:onlyVerbs=get,list,watch
+// +genclient:method=GetLog,verb=get,subresource=log,result=PodCrashLog
 // +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
 
 // PodCrash describes a crash of a process in a pod, or a container that has failed without one. It
@@ -30,6 +31,11 @@ type PodCrash struct {
 type PodCrashStatus struct {
 	// core describes what became of the core.
 	Core CoreStatus `json:"core"`
+	// log is Stored if the node has stored the end of the log, which the subresource log returns
+	// until it expires. Other values say why there is none. It is absent for crashes with a signal,
+	// and without the setting capture.exitLogs.
+	// +optional
+	Log LogState `json:"log,omitempty"`
 	// summary is a summary of the crash with the stack traces.
 	// +optional
 	Summary *CrashSummary `json:"summary,omitempty"`
