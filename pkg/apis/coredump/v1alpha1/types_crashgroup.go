@@ -108,6 +108,12 @@ type CrashGroupStatus struct {
 	// rollback, it is an older one.
 	// +optional
 	EndedWith string `json:"endedWith,omitempty"`
+	// newInDisplayName is the displayName of the version in newIn.
+	// +optional
+	NewInDisplayName string `json:"newInDisplayName,omitempty"`
+	// endedWithDisplayName is the displayName of the version in endedWith.
+	// +optional
+	EndedWithDisplayName string `json:"endedWithDisplayName,omitempty"`
 	// workload describes the workload as it is now. The API server does not read workloads, and
 	// omits it. The kubectl plugin adds it if the user may read them.
 	// +optional
@@ -162,6 +168,11 @@ type CrashDay struct {
 
 // CrashVersion counts the crashes of a version of the workload.
 type CrashVersion struct {
+	// displayName is the name that tables, pages and messages show: the version label, else the
+	// image tag, else the digest. If several versions have that name, it also contains the number
+	// from "kubectl rollout history", as in "1.2.0 (revision 5)", or else the field revision.
+	// +optional
+	DisplayName string `json:"displayName,omitempty"`
 	// image is the container image in the spec of the pod.
 	// +optional
 	Image string `json:"image,omitempty"`

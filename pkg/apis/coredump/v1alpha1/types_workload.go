@@ -16,6 +16,14 @@ type WorkloadStatus struct {
 	// finds that crash new. It is false a week after the rollout.
 	// +optional
 	Introduced bool `json:"introduced,omitempty"`
+	// rolledBack is true if a version that is older than all those that crashed has replaced them,
+	// or has kept its pods.
+	// +optional
+	RolledBack bool `json:"rolledBack,omitempty"`
+	// change describes the rollout with which the crashes began. It is missing if they began long
+	// after a rollout, or if the cluster has deleted that version.
+	// +optional
+	Change *VersionChange `json:"change,omitempty"`
 	// versions contains the versions that the cluster knows, sorted by their first rollout.
 	// +optional
 	// +listType=atomic
@@ -26,6 +34,9 @@ type WorkloadStatus struct {
 type WorkloadVersion struct {
 	// name is the name of the version, as in newIn.
 	Name string `json:"name"`
+	// displayName is the name that tables, pages and messages show, as in status.versions.
+	// +optional
+	DisplayName string `json:"displayName,omitempty"`
 	// revision is the label of the pods that identifies their template.
 	Revision string `json:"revision"`
 	// startTime is the time of the first rollout.
@@ -40,4 +51,35 @@ type WorkloadVersion struct {
 	// running is true if pods of the version exist.
 	// +optional
 	Running bool `json:"running,omitempty"`
+}
+
+// VersionChange compares the first version that has the crashes of a group with the last version
+// without them.
+type VersionChange struct {
+	// version is the displayName of the first version with the crashes.
+	Version string `json:"version"`
+	// revision is the label of its pods that identifies their template.
+	Revision string `json:"revision"`
+	// time is the beginning of its first rollout.
+	Time metav1.Time `json:"time"`
+	// pods is the number of its pods now. It is 0 if that is unknown.
+	// +optional
+	Pods int32 `json:"pods,omitempty"`
+	// previousVersion is the displayName of the last version without the crashes. It is empty if
+	// the cluster knows none.
+	// +optional
+	PreviousVersion string `json:"previousVersion,omitempty"`
+	// summary says how the two pod templates differ, for example "same image; env MODE changed".
+	// It contains no values of variables, arguments, labels or annotations.
+	// +optional
+	Summary string `json:"summary,omitempty"`
+	// commitURL is the https address of the commit that the pod annotations
+	// org.opencontainers.image.source and org.opencontainers.image.revision name.
+	// +optional
+	CommitURL string `json:"commitURL,omitempty"`
+	// undoRevision is the number with which "kubectl rollout undo --to-revision" returns to
+	// previousVersion. It is 0 unless the version has provably introduced the crashes, the current
+	// version still has them, and kubectl can undo the rollout.
+	// +optional
+	UndoRevision int64 `json:"undoRevision,omitempty"`
 }
