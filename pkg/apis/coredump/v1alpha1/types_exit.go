@@ -18,6 +18,9 @@ type ContainerExit struct {
 	// startTime is the time at which this run of the container began.
 	// +optional
 	StartTime *metav1.Time `json:"startTime,omitempty"`
+	// runMilliseconds is the duration of this run, or 0 if it is unknown. Older records lack it.
+	// +optional
+	RunMilliseconds int64 `json:"runMilliseconds,omitempty"`
 	// memoryLimit is the memory limit of the container in bytes, or 0 if it has none.
 	// +optional
 	MemoryLimit int64 `json:"memoryLimit,omitempty"`

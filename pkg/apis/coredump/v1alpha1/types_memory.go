@@ -8,6 +8,8 @@ const (
 	MaxMemorySamples = 32
 	// MaxHeapFunctions is the maximum number of functions of a heap profile.
 	MaxHeapFunctions = 5
+	// MaxHeapVariables is the maximum number of variables of a Python program.
+	MaxHeapVariables = 3
 )
 
 // MemoryUsage describes the memory of a container before its end.
@@ -20,6 +22,9 @@ type MemoryUsage struct {
 	// when the container uses 75 % and 90 % of its limit.
 	// +optional
 	Heap *HeapProfile `json:"heap,omitempty"`
+	// otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set.
+	// +optional
+	OtherHeap *HeapProfile `json:"otherHeap,omitempty"`
 }
 
 // MemorySample is a measurement of the cgroup of a container. It does not count the page cache,
@@ -35,12 +40,24 @@ type MemorySample struct {
 	Shared int64 `json:"shared,omitempty"`
 }
 
-// HeapProfile lists the functions that have allocated the memory that a Go program still uses. The
-// Go runtime estimates the sizes from samples.
+// HeapProfile describes the heap of a process. For Go, it lists the functions that have allocated
+// the memory that is still in use. The Go runtime estimates their sizes from samples.
 type HeapProfile struct {
-	// millisecondsBeforeExit is the time from the reading to the end of the container.
+	// millisecondsBeforeExit is the time from the reading to the end of the container. It is 0 in a
+	// snapshot.
 	MillisecondsBeforeExit int64 `json:"millisecondsBeforeExit"`
-	// disabled is true if the program records no profile. The linker turns it off unless the
+	// language is go, java, javascript or python. More can be added. Older records lack it, and
+	// describe Go.
+	// +optional
+	Language string `json:"language,omitempty"`
+	// limit is the size in bytes to which the runtime lets its heap grow: MaxHeapSize of Java,
+	// --max-old-space-size of Node.js, or GOMEMLIMIT. It is 0 if it is unknown.
+	// +optional
+	Limit int64 `json:"limit,omitempty"`
+	// python describes the variables of a Python program.
+	// +optional
+	Python *PythonHeap `json:"python,omitempty"`
+	// disabled is true if a Go program records no profile. The linker turns it off unless the
 	// program can read it, for example because it imports net/http/pprof.
 	// +optional
 	Disabled bool `json:"disabled,omitempty"`
@@ -64,5 +81,35 @@ type HeapFunction struct {
 	// +optional
 	Line int32 `json:"line,omitempty"`
 	// bytes is the memory that the function has allocated and that is still in use.
+	Bytes int64 `json:"bytes"`
+}
+
+// PythonHeap lists the variables that hold the memory of a Python process. It contains the names of
+// variables and types, but no keys or values.
+type PythonHeap struct {
+	// processBytes is the size of the heap and the stacks of the process.
+	ProcessBytes int64 `json:"processBytes"`
+	// variables are up to 3 variables that hold much of that memory, largest first.
+	// +optional
+	// +listType=atomic
+	Variables []HeapVariable `json:"variables,omitempty"`
+	// incomplete is true if the search stopped at its limit.
+	// +optional
+	Incomplete bool `json:"incomplete,omitempty"`
+}
+
+// HeapVariable is a variable of a Python program.
+type HeapVariable struct {
+	// name is the path from a module or a running function to the variable, such as app.Cache.items.
+	Name string `json:"name"`
+	// type is the type of its value, such as dict.
+	Type string `json:"type"`
+	// entries is the length of the value, if that is a collection such as a list.
+	// +optional
+	Entries int64 `json:"entries,omitempty"`
+	// entryType is the type of the entries, if it is known.
+	// +optional
+	EntryType string `json:"entryType,omitempty"`
+	// bytes is an estimate of the memory that the variable holds.
 	Bytes int64 `json:"bytes"`
 }

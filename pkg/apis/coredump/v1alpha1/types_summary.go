@@ -120,6 +120,10 @@ type CrashSummary struct {
 	// +optional
 	// +listType=atomic
 	Trace []string `json:"trace,omitempty"`
+	// heap describes the heap of the process in a snapshot. It is read after the stacks, while the
+	// process runs.
+	// +optional
+	Heap *HeapProfile `json:"heap,omitempty"`
 	// problems contains at most 4 reasons why functions or stacks are missing, such as a version of
 	// a language that is not supported. The stack of the crashing thread is found first. If it is
 	// incomplete, the dump does not count as a repeat.
