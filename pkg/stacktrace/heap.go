@@ -10,10 +10,16 @@ const GoLibrary = `^(archive|bufio|bytes|cmp|compress|container|context|crypto|d
 	`sort|strconv|strings|structs|sync|syscall|testing|text|time|type|unicode|unique|unsafe|vendor|weak)` +
 	`([/:]|\.[^/]*$|\.[^/]*[[(])`
 
-// Heap describes which functions of a Go program have allocated the memory in use. The sizes are
-// estimates from samples. They include memory that the program has allocated, but never accessed.
+// Heap describes the heap of a running process. For Go, it lists the functions that have allocated
+// the memory in use. Their sizes are estimates from samples. They include memory that the program
+// has allocated, but never accessed.
 type Heap struct {
-	// Disabled is true if the program takes no samples. The other fields are then empty.
+	Language Language `json:"language,omitempty"`
+	// Limit is the size in bytes to which the runtime lets the heap grow, or 0 if it is unknown.
+	Limit int64 `json:"limit,omitempty"`
+	// Python is nil unless the variables of a Python program were searched.
+	Python *PythonHeap `json:"python,omitempty"`
+	// Disabled is true if a Go program takes no samples. The following fields are then empty.
 	Disabled bool `json:"disabled,omitempty"`
 	// Bytes is the sum for all functions.
 	Bytes int64 `json:"bytes,omitempty"`
@@ -28,4 +34,28 @@ type HeapFunction struct {
 	File     string `json:"file,omitempty"`
 	Line     int    `json:"line,omitempty"`
 	Bytes    int64  `json:"bytes"`
+}
+
+// PythonHeap lists the variables that hold the memory of a Python process.
+type PythonHeap struct {
+	// ProcessBytes is the resident anonymous memory of the process.
+	ProcessBytes int64 `json:"processBytes"`
+	// Variables are up to three variables, the largest one first. There are none unless that one
+	// holds a quarter of ProcessBytes. Their sum does not exceed ProcessBytes.
+	Variables []HeapVariable `json:"variables,omitempty"`
+	// Incomplete is true if the search stopped at its limit.
+	Incomplete bool `json:"incomplete,omitempty"`
+}
+
+// HeapVariable is a variable of a Python program. It contains no keys or values.
+type HeapVariable struct {
+	// Name is a path from a module or a running function, such as app.CACHE or main().rows. Each key
+	// or index in it is "[...]".
+	Name string `json:"name"`
+	Type string `json:"type"`
+	// Entries is the length of a collection, and EntryType the type of most of its values, or "".
+	Entries   int64  `json:"entries,omitempty"`
+	EntryType string `json:"entryType,omitempty"`
+	// Bytes is an estimate of the memory that the variable holds.
+	Bytes int64 `json:"bytes"`
 }

@@ -91,6 +91,9 @@ type Report struct {
 	// BuildIDs contains the GNU build ID of each mapped file, in the order in which the files were
 	// passed to the tracer. It is "" if the file has none, or is not the one that was mapped.
 	BuildIDs []string `json:"buildIDs,omitempty"`
+	// Heap describes the heap shortly after the stack traces of a snapshot. It is nil for crashes,
+	// and if it is unknown.
+	Heap *Heap `json:"heap,omitempty"`
 	// Problems are the errors because of which stacks or names are missing.
 	Problems []string `json:"problems,omitempty"`
 	// Gaps describe what else is missing, for example because of a limit. Unlike Problems, they
