@@ -94,6 +94,18 @@ type CrashGroupStatus struct {
 	// reason describes the error of that crash in words, for example null pointer.
 	// +optional
 	Reason string `json:"reason,omitempty"`
+	// title is status.summary.title of that crash. If it is set, tables show it instead of reason.
+	// +optional
+	Title string `json:"title,omitempty"`
+	// details is status.summary.details of that crash.
+	// +optional
+	Details string `json:"details,omitempty"`
+	// ending is spec.process.exit.ending of the crashes, for example LivenessProbe.
+	// +optional
+	Ending Ending `json:"ending,omitempty"`
+	// errorClass is spec.process.exit.errorClass of the crashes, for example ConnectionRefused.
+	// +optional
+	ErrorClass string `json:"errorClass,omitempty"`
 	// frames is the stack of a typical crash, at most 10 frames from the function that caused it.
 	// +optional
 	// +listType=atomic

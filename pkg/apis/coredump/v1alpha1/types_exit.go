@@ -15,6 +15,19 @@ type ContainerExit struct {
 	// also OOMKilled if the container has survived the kill of one of its processes.
 	// +optional
 	Reason string `json:"reason,omitempty"`
+	// ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe,
+	// Kubelet, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks like
+	// a kill after a failed probe, but no Event names the probe. With WorkerKilled, the container
+	// has continued, and code is that of the killed process.
+	// +optional
+	Ending Ending `json:"ending,omitempty"`
+	// init is true for an init container that must succeed before the other containers start.
+	// +optional
+	Init bool `json:"init,omitempty"`
+	// errorClass is the class of the error in the log, for example ConnectionRefused. It comes from
+	// a fixed list, to which more can be added, and never contains text from the log.
+	// +optional
+	ErrorClass string `json:"errorClass,omitempty"`
 	// startTime is the time at which this run of the container began.
 	// +optional
 	StartTime *metav1.Time `json:"startTime,omitempty"`
@@ -30,4 +43,25 @@ type ContainerExit struct {
 	// recordedSince is the time since which the node has recorded such exits without interruption.
 	// +optional
 	RecordedSince *metav1.Time `json:"recordedSince,omitempty"`
+}
+
+// Ending says how a run of a container ended if the program did not end itself.
+type Ending string
+
+const (
+	// EndingLivenessProbe means that the kubelet has reported a kill after a failed liveness probe.
+	EndingLivenessProbe Ending = "LivenessProbe"
+	// EndingStartupProbe means that the kubelet has reported a kill after a failed startup probe.
+	EndingStartupProbe Ending = "StartupProbe"
+	// EndingKubelet means that the end looks like one of those, but no Event names the probe.
+	EndingKubelet Ending = "Kubelet"
+	// EndingStartFailed means that the container runtime could not start the program.
+	EndingStartFailed Ending = "StartFailed"
+	// EndingWorkerKilled means that the container has survived the OOM kill of one of its processes.
+	EndingWorkerKilled Ending = "WorkerKilled"
+)
+
+// ByKubelet reports whether the kubelet has stopped the container because of its health.
+func (e Ending) ByKubelet() bool {
+	return e == EndingLivenessProbe || e == EndingStartupProbe || e == EndingKubelet
 }

@@ -26,6 +26,18 @@ type CrashSummary struct {
 	// ha_panic > haproxy+0x1c6e6f.
 	// +optional
 	Text string `json:"text,omitempty"`
+	// title describes the error of a container that ended without a core dump, for example "exit
+	// code 1: connection refused" or "liveness probe failed". It is empty if code says the same.
+	// +optional
+	Title string `json:"title,omitempty"`
+	// details replaces the crash location of an exit without a stack, for example "431 of 512 MiB
+	// in cache.Put". Older records have it only at the end of text.
+	// +optional
+	Details string `json:"details,omitempty"`
+	// logged is true if the program has caught the error in code and frames, and has logged its
+	// trace just before a failed exit.
+	// +optional
+	Logged bool `json:"logged,omitempty"`
 	// errorKind is the kind of the first error: Abort, StackOverflow, HeapFull, Fault, Trap,
 	// MissingInstruction, Signal, Uncaught, OutOfMemory or Exit. More can be added. Snapshots and
 	// older records lack it.
