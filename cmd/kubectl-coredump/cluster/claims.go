@@ -13,9 +13,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/rollout"
 )
 
 // maxDeleted limits the requests that confirm that workloads have been deleted.

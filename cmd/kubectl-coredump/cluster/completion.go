@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
+	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/storage"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
+	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/storage"
 )
 

@@ -12,10 +12,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )

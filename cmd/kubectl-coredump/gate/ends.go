@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
+	"example.io/coredump/pkg/plugin/rollout"
 )
 
 // findWorkload returns the name of the workload that the argument, or else the selector, stands

@@ -17,8 +17,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/test/required"
 )
 

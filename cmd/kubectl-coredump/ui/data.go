@@ -12,11 +12,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/rollout"
 	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/pages"
+	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
