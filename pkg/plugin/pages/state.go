@@ -12,7 +12,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/util/words"
 )
 
 // state says how urgent a crash group is. The smallest one is the most urgent.
@@ -31,10 +30,6 @@ const (
 var titles = [states]string{"New", "Getting worse", "Suspicious node", "Continuing", "Ended"}
 
 const day = 24 * time.Hour
-
-// worseCount and worseFactor are the least number of crashes since yesterday, and their least ratio
-// to the crashes of such a time before, that make a group worse.
-const worseCount, worseFactor = 10, 3
 
 // assessedGroup is a crash group with what matters about it now.
 type assessedGroup struct {
@@ -73,58 +68,19 @@ func (v View) assess(groups []v1alpha1.CrashGroup) []assessedGroup {
 }
 
 func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
-	s := &g.Status
 	assessment := crashgroup.Assess(g, v.Now)
 	a := assessedGroup{CrashGroup: g, state: continues, label: assessment.Label}
-	a.recent = crashesSince(s.Days, v.yesterday())
-	before := v.before(s)
+	trend := crashgroup.TrendOf(&g.Status, v.Now)
+	a.recent = trend.Recent
 	switch {
 	case assessment.State == crashgroup.Ended:
 		a.state = hasEnded
 	case assessment.State == crashgroup.New:
 		a.state = isNew
-	case a.recent >= worseCount && s.FirstTime.Time.Before(v.yesterday()) && float64(a.recent) >= worseFactor*before:
+	case trend.Worse:
 		a.state = getsWorse
-		a.label = fmt.Sprintf("%.0f × more", float64(a.recent)/max(before, 1))
-		a.text = fmt.Sprintf("Getting worse: %s since yesterday, usually %s in that time.", words.Count(a.recent, "crash"), about(before))
+		a.label = fmt.Sprintf("%.0f × more", float64(a.recent)/max(trend.Usual, 1))
+		a.text = "Getting worse: " + trend.String() + "."
 	}
 	return a
-}
-
-// yesterday returns the beginning of yesterday in UTC.
-func (v View) yesterday() time.Time { return v.Now.UTC().Truncate(day).Add(-day) }
-
-// before returns the number of crashes to expect since yesterday, if the group crashes as often as
-// in the 14 days before.
-func (v View) before(s *v1alpha1.CrashGroupStatus) float64 {
-	const days = 14
-	end := v.yesterday()
-	begin := end.Add(-days * day)
-	n := crashesSince(s.Days, begin) - crashesSince(s.Days, end)
-	if first := s.FirstTime.Truncate(day); first.After(begin) {
-		begin = first
-	}
-	if !begin.Before(end) {
-		return 0
-	}
-	return float64(n) * float64(v.Now.Sub(end)) / float64(end.Sub(begin))
-}
-
-func about(n float64) string {
-	if n < 1 {
-		return "fewer than 1"
-	}
-	return fmt.Sprintf("about %.0f", n)
-}
-
-// crashesSince returns the number of crashes since the beginning of a day.
-func crashesSince(days []v1alpha1.CrashDay, begin time.Time) (n int64) {
-	date := begin.Format(time.DateOnly)
-	for _, d := range slices.Backward(days) {
-		if d.Date < date {
-			break
-		}
-		n += d.Count
-	}
-	return n
 }
