@@ -46,19 +46,23 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.CrashVersion{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_CrashVersion(ref),
 		v1alpha1.HeapFunction{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_HeapFunction(ref),
 		v1alpha1.HeapProfile{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref),
+		v1alpha1.HeapVariable{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref),
 		v1alpha1.MemorySample{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_MemorySample(ref),
 		v1alpha1.MemoryUsage{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_MemoryUsage(ref),
 		v1alpha1.OwnerReference{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_OwnerReference(ref),
 		v1alpha1.PodCrash{}.OpenAPIModelName():               schema_pkg_apis_coredump_v1alpha1_PodCrash(ref),
 		v1alpha1.PodCrashList{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_PodCrashList(ref),
+		v1alpha1.PodCrashLog{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_PodCrashLog(ref),
 		v1alpha1.PodCrashStatus{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref),
 		v1alpha1.PresignedURL{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_PresignedURL(ref),
 		v1alpha1.PresignedURLStatus{}.OpenAPIModelName():     schema_pkg_apis_coredump_v1alpha1_PresignedURLStatus(ref),
 		v1alpha1.Process{}.OpenAPIModelName():                schema_pkg_apis_coredump_v1alpha1_Process(ref),
+		v1alpha1.PythonHeap{}.OpenAPIModelName():             schema_pkg_apis_coredump_v1alpha1_PythonHeap(ref),
 		v1alpha1.SnapshotStatus{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_SnapshotStatus(ref),
 		v1alpha1.StoredContext{}.OpenAPIModelName():          schema_pkg_apis_coredump_v1alpha1_StoredContext(ref),
 		v1alpha1.ThreadPlace{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_ThreadPlace(ref),
 		v1alpha1.ThreadStack{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_ThreadStack(ref),
+		v1alpha1.VersionChange{}.OpenAPIModelName():          schema_pkg_apis_coredump_v1alpha1_VersionChange(ref),
 		v1alpha1.WorkloadStatus{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_WorkloadStatus(ref),
 		v1alpha1.WorkloadVersion{}.OpenAPIModelName():        schema_pkg_apis_coredump_v1alpha1_WorkloadVersion(ref),
 		resource.Quantity{}.OpenAPIModelName():               schema_apimachinery_pkg_api_resource_Quantity(ref),
@@ -230,10 +234,38 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 							Format:      "",
 						},
 					},
+					"ending": {
+						SchemaProps: spec.SchemaProps{
+							Description: "ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe, Kubelet, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks like a kill after a failed probe, but no Event names the probe. With WorkerKilled, the container has continued, and code is that of the killed process.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"init": {
+						SchemaProps: spec.SchemaProps{
+							Description: "init is true for an init container that must succeed before the other containers start.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
+					"errorClass": {
+						SchemaProps: spec.SchemaProps{
+							Description: "errorClass is the class of the error in the log, for example ConnectionRefused. It comes from a fixed list, to which more can be added, and never contains text from the log.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"startTime": {
 						SchemaProps: spec.SchemaProps{
 							Description: "startTime is the time at which this run of the container began.",
 							Ref:         ref(v1.Time{}.OpenAPIModelName()),
+						},
+					},
+					"runMilliseconds": {
+						SchemaProps: spec.SchemaProps{
+							Description: "runMilliseconds is the duration of this run, or 0 if it is unknown. Older records lack it.",
+							Type:        []string{"integer"},
+							Format:      "int64",
 						},
 					},
 					"memoryLimit": {
@@ -1254,6 +1286,34 @@ func schema_pkg_apis_coredump_v1alpha1_CrashGroupStatus(ref common.ReferenceCall
 							Format:      "",
 						},
 					},
+					"title": {
+						SchemaProps: spec.SchemaProps{
+							Description: "title is status.summary.title of that crash. If it is set, tables show it instead of reason.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"details": {
+						SchemaProps: spec.SchemaProps{
+							Description: "details is status.summary.details of that crash.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"ending": {
+						SchemaProps: spec.SchemaProps{
+							Description: "ending is spec.process.exit.ending of the crashes, for example LivenessProbe.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"errorClass": {
+						SchemaProps: spec.SchemaProps{
+							Description: "errorClass is spec.process.exit.errorClass of the crashes, for example ConnectionRefused.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"frames": {
 						VendorExtensible: spec.VendorExtensible{
 							Extensions: spec.Extensions{
@@ -1282,6 +1342,20 @@ func schema_pkg_apis_coredump_v1alpha1_CrashGroupStatus(ref common.ReferenceCall
 					"endedWith": {
 						SchemaProps: spec.SchemaProps{
 							Description: "endedWith is the version whose rollout ended the crashes, with a name as in newIn. After a rollback, it is an older one.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"newInDisplayName": {
+						SchemaProps: spec.SchemaProps{
+							Description: "newInDisplayName is the displayName of the version in newIn.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"endedWithDisplayName": {
+						SchemaProps: spec.SchemaProps{
+							Description: "endedWithDisplayName is the displayName of the version in endedWith.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -1552,6 +1626,27 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 							Format:      "",
 						},
 					},
+					"title": {
+						SchemaProps: spec.SchemaProps{
+							Description: "title describes the error of a container that ended without a core dump, for example \"exit code 1: connection refused\" or \"liveness probe failed\". It is empty if code says the same.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"details": {
+						SchemaProps: spec.SchemaProps{
+							Description: "details replaces the crash location of an exit without a stack, for example \"431 of 512 MiB in cache.Put\". Older records have it only at the end of text.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"logged": {
+						SchemaProps: spec.SchemaProps{
+							Description: "logged is true if the program has caught the error in code and frames, and has logged its trace just before a failed exit.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
 					"errorKind": {
 						SchemaProps: spec.SchemaProps{
 							Description: "errorKind is the kind of the first error: Abort, StackOverflow, HeapFull, Fault, Trap, MissingInstruction, Signal, Uncaught, OutOfMemory or Exit. More can be added. Snapshots and older records lack it.\n\nAbort includes failed assertions, uncaught C++ exceptions and panics of Go. StackOverflow includes an abort below more than 10,000 calls. HeapFull applies to Java and JavaScript. Fault includes null pointers and a full /dev/shm. Trap is a failed check of the program, and Signal a signal that was sent, as with kill. Uncaught is a panic or an exception with its trace in the log, OutOfMemory a kill by the kernel, and Exit an exit code without another cause.\n\nspec.process.signal is the signal that ended the process. It differs from the first error if a signal handler has reported that, and for abort in the first process of a container, which ends with SIGSEGV. The first signal is unknown if a runtime such as .NET has turned it into an exception.",
@@ -1747,6 +1842,12 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 							},
 						},
 					},
+					"heap": {
+						SchemaProps: spec.SchemaProps{
+							Description: "heap describes the heap of the process in a snapshot. It is read after the stacks, while the process runs.",
+							Ref:         ref(v1alpha1.HeapProfile{}.OpenAPIModelName()),
+						},
+					},
 					"problems": {
 						VendorExtensible: spec.VendorExtensible{
 							Extensions: spec.Extensions{
@@ -1770,7 +1871,7 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.CrashFrame{}.OpenAPIModelName(), v1alpha1.CrashGroupKey{}.OpenAPIModelName(), v1alpha1.CrashModule{}.OpenAPIModelName(), v1alpha1.ThreadPlace{}.OpenAPIModelName(), v1alpha1.ThreadStack{}.OpenAPIModelName()},
+			v1alpha1.CrashFrame{}.OpenAPIModelName(), v1alpha1.CrashGroupKey{}.OpenAPIModelName(), v1alpha1.CrashModule{}.OpenAPIModelName(), v1alpha1.HeapProfile{}.OpenAPIModelName(), v1alpha1.ThreadPlace{}.OpenAPIModelName(), v1alpha1.ThreadStack{}.OpenAPIModelName()},
 	}
 }
 
@@ -1781,6 +1882,13 @@ func schema_pkg_apis_coredump_v1alpha1_CrashVersion(ref common.ReferenceCallback
 				Description: "CrashVersion counts the crashes of a version of the workload.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
+					"displayName": {
+						SchemaProps: spec.SchemaProps{
+							Description: "displayName is the name that tables, pages and messages show: the version label, else the image tag, else the digest. If several versions have that name, it also contains the number from \"kubectl rollout history\", as in \"1.2.0 (revision 5)\", or else the field revision.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"image": {
 						SchemaProps: spec.SchemaProps{
 							Description: "image is the container image in the spec of the pod.",
@@ -1892,20 +2000,40 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "HeapProfile lists the functions that have allocated the memory that a Go program still uses. The Go runtime estimates the sizes from samples.",
+				Description: "HeapProfile describes the heap of a process. For Go, it lists the functions that have allocated the memory that is still in use. The Go runtime estimates their sizes from samples.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"millisecondsBeforeExit": {
 						SchemaProps: spec.SchemaProps{
-							Description: "millisecondsBeforeExit is the time from the reading to the end of the container.",
+							Description: "millisecondsBeforeExit is the time from the reading to the end of the container. It is 0 in a snapshot.",
 							Default:     0,
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
 					},
+					"language": {
+						SchemaProps: spec.SchemaProps{
+							Description: "language is go, java, javascript or python. More can be added. Older records lack it, and describe Go.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"limit": {
+						SchemaProps: spec.SchemaProps{
+							Description: "limit is the size in bytes to which the runtime lets its heap grow: MaxHeapSize of Java, --max-old-space-size of Node.js, or GOMEMLIMIT. It is 0 if it is unknown.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"python": {
+						SchemaProps: spec.SchemaProps{
+							Description: "python describes the variables of a Python program.",
+							Ref:         ref(v1alpha1.PythonHeap{}.OpenAPIModelName()),
+						},
+					},
 					"disabled": {
 						SchemaProps: spec.SchemaProps{
-							Description: "disabled is true if the program records no profile. The linker turns it off unless the program can read it, for example because it imports net/http/pprof.",
+							Description: "disabled is true if a Go program records no profile. The linker turns it off unless the program can read it, for example because it imports net/http/pprof.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},
@@ -1940,7 +2068,59 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.HeapFunction{}.OpenAPIModelName()},
+			v1alpha1.HeapFunction{}.OpenAPIModelName(), v1alpha1.PythonHeap{}.OpenAPIModelName()},
+	}
+}
+
+func schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "HeapVariable is a variable of a Python program.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"name": {
+						SchemaProps: spec.SchemaProps{
+							Description: "name is the path from a module or a running function to the variable, such as app.Cache.items.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"type": {
+						SchemaProps: spec.SchemaProps{
+							Description: "type is the type of its value, such as dict.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"entries": {
+						SchemaProps: spec.SchemaProps{
+							Description: "entries is the length of the value, if that is a collection such as a list.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"entryType": {
+						SchemaProps: spec.SchemaProps{
+							Description: "entryType is the type of the entries, if it is known.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"bytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "bytes is an estimate of the memory that the variable holds.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+				},
+				Required: []string{"name", "type", "bytes"},
+			},
+		},
 	}
 }
 
@@ -2009,6 +2189,12 @@ func schema_pkg_apis_coredump_v1alpha1_MemoryUsage(ref common.ReferenceCallback)
 					"heap": {
 						SchemaProps: spec.SchemaProps{
 							Description: "heap is the last heap profile of a Go program that was killed for lack of memory. It is read when the container uses 75 % and 90 % of its limit.",
+							Ref:         ref(v1alpha1.HeapProfile{}.OpenAPIModelName()),
+						},
+					},
+					"otherHeap": {
+						SchemaProps: spec.SchemaProps{
+							Description: "otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set.",
 							Ref:         ref(v1alpha1.HeapProfile{}.OpenAPIModelName()),
 						},
 					},
@@ -2165,6 +2351,76 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashList(ref common.ReferenceCallback
 	}
 }
 
+func schema_pkg_apis_coredump_v1alpha1_PodCrashLog(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "PodCrashLog is the end of the log of a container that ended without a core. The subresource log of a PodCrash returns it. If the crash has repeats, it is the log of the first run. The container controls the texts: they can contain secrets and control characters.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"kind": {
+						SchemaProps: spec.SchemaProps{
+							Description: "Kind is a string value representing the REST resource this object represents. Servers may infer this from the endpoint the client submits requests to. Cannot be updated. In CamelCase. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"apiVersion": {
+						SchemaProps: spec.SchemaProps{
+							Description: "APIVersion defines the versioned schema of this representation of an object. Servers should convert recognized schemas to the latest internal value, and may reject unrecognized values. More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"metadata": {
+						SchemaProps: spec.SchemaProps{
+							Default: map[string]interface{}{},
+							Ref:     ref(v1.ObjectMeta{}.OpenAPIModelName()),
+						},
+					},
+					"text": {
+						SchemaProps: spec.SchemaProps{
+							Description: "text is the end of the log. Each line begins with its time and its stream, stdout or stderr.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"lines": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "lines contains up to three lines that probably say why the container ended, the best one first. They have no time and no stream, and can be older than text.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Type:   []string{"string"},
+										Format: "",
+									},
+								},
+							},
+						},
+					},
+					"millisecondsBeforeExit": {
+						SchemaProps: spec.SchemaProps{
+							Description: "millisecondsBeforeExit is the time from these lines to the end of the container.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+				},
+				Required: []string{"text"},
+			},
+		},
+		Dependencies: []string{
+			v1.ObjectMeta{}.OpenAPIModelName()},
+	}
+}
+
 func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallback) common.OpenAPIDefinition {
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
@@ -2177,6 +2433,14 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallba
 							Description: "core describes what became of the core.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.CoreStatus{}.OpenAPIModelName()),
+						},
+					},
+					"log": {
+						SchemaProps: spec.SchemaProps{
+							Description: "log is Stored if the node has stored the end of the log, which the subresource log returns until it expires. Other values say why there is none. It is absent for crashes with a signal, and without the setting capture.exitLogs.\n\nPossible enum values:\n - `\"Empty\"` means that the node has found no line of the log.\n - `\"Refused\"` means that the store has accepted the record, but not the log.\n - `\"Skipped\"` means that the container crashes in a loop, which stores about one log an hour.\n - `\"Stored\"` means that the node has stored the log. It may have expired since.",
+							Type:        []string{"string"},
+							Format:      "",
+							Enum:        []interface{}{"Empty", "Refused", "Skipped", "Stored"},
 						},
 					},
 					"summary": {
@@ -2439,6 +2703,55 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 		},
 		Dependencies: []string{
 			v1alpha1.ContainerExit{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
+	}
+}
+
+func schema_pkg_apis_coredump_v1alpha1_PythonHeap(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "PythonHeap lists the variables that hold the memory of a Python process. It contains the names of variables and types, but no keys or values.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"processBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "processBytes is the size of the heap and the stacks of the process.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"variables": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "variables are up to 3 variables that hold much of that memory, largest first.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Ref: ref(v1alpha1.HeapVariable{}.OpenAPIModelName()),
+									},
+								},
+							},
+						},
+					},
+					"incomplete": {
+						SchemaProps: spec.SchemaProps{
+							Description: "incomplete is true if the search stopped at its limit.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
+				},
+				Required: []string{"processBytes"},
+			},
+		},
+		Dependencies: []string{
+			v1alpha1.HeapVariable{}.OpenAPIModelName()},
 	}
 }
 
@@ -2745,6 +3058,79 @@ func schema_pkg_apis_coredump_v1alpha1_ThreadStack(ref common.ReferenceCallback)
 	}
 }
 
+func schema_pkg_apis_coredump_v1alpha1_VersionChange(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "VersionChange compares the first version that has the crashes of a group with the last version without them.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"version": {
+						SchemaProps: spec.SchemaProps{
+							Description: "version is the displayName of the first version with the crashes.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"revision": {
+						SchemaProps: spec.SchemaProps{
+							Description: "revision is the label of its pods that identifies their template.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"time": {
+						SchemaProps: spec.SchemaProps{
+							Description: "time is the beginning of its first rollout.",
+							Ref:         ref(v1.Time{}.OpenAPIModelName()),
+						},
+					},
+					"pods": {
+						SchemaProps: spec.SchemaProps{
+							Description: "pods is the number of its pods now. It is 0 if that is unknown.",
+							Type:        []string{"integer"},
+							Format:      "int32",
+						},
+					},
+					"previousVersion": {
+						SchemaProps: spec.SchemaProps{
+							Description: "previousVersion is the displayName of the last version without the crashes. It is empty if the cluster knows none.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"summary": {
+						SchemaProps: spec.SchemaProps{
+							Description: "summary says how the two pod templates differ, for example \"same image; env MODE changed\". It contains no values of variables, arguments, labels or annotations.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"commitURL": {
+						SchemaProps: spec.SchemaProps{
+							Description: "commitURL is the https address of the commit that the pod annotations org.opencontainers.image.source and org.opencontainers.image.revision name.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"undoRevision": {
+						SchemaProps: spec.SchemaProps{
+							Description: "undoRevision is the number with which \"kubectl rollout undo --to-revision\" returns to previousVersion. It is 0 unless the version has provably introduced the crashes, the current version still has them, and kubectl can undo the rollout.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+				},
+				Required: []string{"version", "revision", "time"},
+			},
+		},
+		Dependencies: []string{
+			v1.Time{}.OpenAPIModelName()},
+	}
+}
+
 func schema_pkg_apis_coredump_v1alpha1_WorkloadStatus(ref common.ReferenceCallback) common.OpenAPIDefinition {
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
@@ -2764,6 +3150,19 @@ func schema_pkg_apis_coredump_v1alpha1_WorkloadStatus(ref common.ReferenceCallba
 							Description: "introduced is true if the current version crashes in the group, and \"kubectl coredump gate\" finds that crash new. It is false a week after the rollout.",
 							Type:        []string{"boolean"},
 							Format:      "",
+						},
+					},
+					"rolledBack": {
+						SchemaProps: spec.SchemaProps{
+							Description: "rolledBack is true if a version that is older than all those that crashed has replaced them, or has kept its pods.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
+					"change": {
+						SchemaProps: spec.SchemaProps{
+							Description: "change describes the rollout with which the crashes began. It is missing if they began long after a rollout, or if the cluster has deleted that version.",
+							Ref:         ref(v1alpha1.VersionChange{}.OpenAPIModelName()),
 						},
 					},
 					"versions": {
@@ -2788,7 +3187,7 @@ func schema_pkg_apis_coredump_v1alpha1_WorkloadStatus(ref common.ReferenceCallba
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.WorkloadVersion{}.OpenAPIModelName()},
+			v1alpha1.VersionChange{}.OpenAPIModelName(), v1alpha1.WorkloadVersion{}.OpenAPIModelName()},
 	}
 }
 
@@ -2803,6 +3202,13 @@ func schema_pkg_apis_coredump_v1alpha1_WorkloadVersion(ref common.ReferenceCallb
 						SchemaProps: spec.SchemaProps{
 							Description: "name is the name of the version, as in newIn.",
 							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"displayName": {
+						SchemaProps: spec.SchemaProps{
+							Description: "displayName is the name that tables, pages and messages show, as in status.versions.",
 							Type:        []string{"string"},
 							Format:      "",
 						},

@@ -139,6 +139,11 @@ func (in HeapProfile) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in HeapVariable) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.HeapVariable"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in MemorySample) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.MemorySample"
 }
@@ -164,6 +169,11 @@ func (in PodCrashList) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in PodCrashLog) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.PodCrashLog"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in PodCrashStatus) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.PodCrashStatus"
 }
@@ -184,6 +194,11 @@ func (in Process) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in PythonHeap) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.PythonHeap"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in SnapshotStatus) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.SnapshotStatus"
 }
@@ -201,6 +216,11 @@ func (in ThreadPlace) OpenAPIModelName() string {
 // OpenAPIModelName returns the OpenAPI model name for this type.
 func (in ThreadStack) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.ThreadStack"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
+func (in VersionChange) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.VersionChange"
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.

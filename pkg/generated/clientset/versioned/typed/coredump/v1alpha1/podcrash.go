@@ -26,6 +26,8 @@ type PodCrashInterface interface {
 	Get(ctx context.Context, name string, opts v1.GetOptions) (*coredumpv1alpha1.PodCrash, error)
 	List(ctx context.Context, opts v1.ListOptions) (*coredumpv1alpha1.PodCrashList, error)
 	Watch(ctx context.Context, opts v1.ListOptions) (watch.Interface, error)
+	GetLog(ctx context.Context, podCrashName string, options v1.GetOptions) (*coredumpv1alpha1.PodCrashLog, error)
+
 	PodCrashExpansion
 }
 
@@ -46,4 +48,18 @@ func newPodCrashes(c *CoredumpV1alpha1Client, namespace string) *podCrashes {
 			func() *coredumpv1alpha1.PodCrashList { return &coredumpv1alpha1.PodCrashList{} },
 		),
 	}
+}
+
+// GetLog takes name of the podCrash, and returns the corresponding coredumpv1alpha1.PodCrashLog object, and an error if there is any.
+func (c *podCrashes) GetLog(ctx context.Context, podCrashName string, options v1.GetOptions) (result *coredumpv1alpha1.PodCrashLog, err error) {
+	result = &coredumpv1alpha1.PodCrashLog{}
+	err = c.GetClient().Get().
+		Namespace(c.GetNamespace()).
+		Resource("podcrashes").
+		Name(podCrashName).
+		SubResource("log").
+		VersionedParams(&options, scheme.ParameterCodec).
+		Do(ctx).
+		Into(result)
+	return
 }

@@ -6,9 +6,13 @@
 package fake
 
 import (
+	context "context"
+
 	v1alpha1 "example.io/coredump/pkg/apis/coredump/v1alpha1"
 	coredumpv1alpha1 "example.io/coredump/pkg/generated/clientset/versioned/typed/coredump/v1alpha1"
+	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	gentype "k8s.io/client-go/gentype"
+	testing "k8s.io/client-go/testing"
 )
 
 // fakePodCrashes implements PodCrashInterface
@@ -34,4 +38,16 @@ func newFakePodCrashes(fake *FakeCoredumpV1alpha1, namespace string) coredumpv1a
 		),
 		fake,
 	}
+}
+
+// GetLog takes name of the podCrash, and returns the corresponding podCrashLog object, and an error if there is any.
+func (c *fakePodCrashes) GetLog(ctx context.Context, podCrashName string, options v1.GetOptions) (result *v1alpha1.PodCrashLog, err error) {
+	emptyResult := &v1alpha1.PodCrashLog{}
+	obj, err := c.Fake.
+		Invokes(testing.NewGetSubresourceActionWithOptions(c.Resource(), c.Namespace(), "log", podCrashName, options), emptyResult)
+
+	if obj == nil {
+		return emptyResult, err
+	}
+	return obj.(*v1alpha1.PodCrashLog), err
 }
