@@ -76,6 +76,8 @@ func (s sample) grade(trace *logtrace.Trace) (grade, text string) {
 	switch all := strings.Join(places, "\n"); {
 	case strings.Contains(all, "SECRET"): // the messages of the programs contain it
 		return "leaked", text
+	case strings.HasSuffix(s.name, "-handled-silent"): // the exit follows at once, without a word
+		return "marked", text
 	case all == "SIGQUIT" && s.kind == "uncaught": // the label names a goroutine that only waits
 	case s.kind == "none" || !strings.Contains(all, s.want):
 		return "wrong", text
