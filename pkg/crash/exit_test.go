@@ -21,7 +21,7 @@ import (
 func traceOf(log string) *logtrace.Trace {
 	var f logtrace.Finder
 	for line := range strings.SplitSeq(log, "\n") {
-		f.Add(1, []byte(line))
+		f.Add(1, []byte(line), logtrace.Window)
 	}
 	return f.Trace()
 }

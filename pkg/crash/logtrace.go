@@ -38,7 +38,7 @@ func NeedsLogTrace(s *v1alpha1.CrashSummary, r *stacktrace.Report) bool {
 // inherits the past of that one. The stack of the runtime becomes the first of the other stacks.
 func AddLogTrace(c *v1alpha1.PodCrash, r *stacktrace.Report, trace *logtrace.Trace) {
 	s := c.Status.Summary
-	if trace == nil || !NeedsLogTrace(s, r) {
+	if trace == nil || trace.Logged || !NeedsLogTrace(s, r) {
 		return
 	}
 	if trace.Language != stacktrace.DotNet && trace.Language != stacktrace.Ruby {

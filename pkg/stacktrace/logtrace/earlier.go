@@ -36,7 +36,6 @@ var unread = []struct {
 	{lines: goOtherPlace, except: goPlace},
 	{lines: newPattern(`  File "`, `  File ".*, in `), except: newPattern("", `, in [\w<>. ]+$`)},
 	{lines: newPattern("    ", `    (?:\+-\+-|\| The above exception|\| During handling)`)},
-	{lines: newPattern(boxBegin, `^`), instead: "-"},
 	{lines: newPattern("    at ", `^ +at `), except: newPattern("", nodeCall.expression.String()+`|^ {13,}at \S+$`), instead: "  "},
 	{lines: nodeProperty, instead: "  "},
 	{lines: newPattern("/", `^/[^:]* [^:]*:\d+(?:$|:in |: \[BUG)`), instead: "-"},
@@ -74,7 +73,7 @@ func (e *earlierSearch) add(stream int, content []byte, line string, skip skippe
 
 // compare sets Earlier and Missed of a trace.
 func (e *earlierSearch) compare(t *Trace) {
-	earlier := e.trace()
+	earlier := traceOf(e.fatal)
 	if earlier == nil {
 		t.Missed = true
 		return

@@ -23,8 +23,8 @@ var (
 	javaMain    = newPattern(`Exception in thread "main" `, `Exception in thread "main" `+className+`(?::|$)`)
 	javaCause   = newPattern("Caused by: ", `^Caused by: `+className+`(?::|$)`)
 	javaCall    = newPattern("\tat ", `^\tat (?:[\w.@-]*/){0,2}([^\s(]+)\((?:([\pL\pM\pN_$ -]+\.\w+)(?::(\d+))?|[\w :]+)\)`)
-	javaAnyCall = newPattern("\tat ", `^\tat [^\s(:\d][^\s(:]*[.(]`) // a class, unlike a word of a message
-	javaMore    = newPattern(" more", `^\t\.\.\. (\d+) more$`)
+	javaAnyCall = newPattern("\tat ", `^\tat [^\s(:\d][^\s(:]*[.(]`)                      // a class, unlike a word of a message
+	javaMore    = newPattern("\t... ", `^\t\.\.\. (\d+) (?:more|common frames omitted)$`) // the latter of Logback
 	// javaHeap matches what HotSpot prints with -XX:+ExitOnOutOfMemoryError or
 	// -XX:+CrashOnOutOfMemoryError, or if it has no memory to print the trace.
 	javaHeap = newPattern("OutOfMemoryError", `^(?:(?:Terminating|Aborting) due to (java\.lang\.OutOfMemoryError):`+

@@ -3,9 +3,9 @@
 
 // Package logtrace finds the stack trace with which a program ended in the output of its container.
 //
-// It returns only fatal traces: their text shows that the runtime wrote them for an uncaught error.
-// Programs also log errors that they have handled, and a false cause would stay in the history of
-// the groups.
+// A trace is fatal if its text shows that the runtime wrote it for an uncaught error. Programs also
+// log errors that they have caught. Such a trace counts only if the program ends right after it,
+// because a false cause would stay in the history of the groups; see logged.go.
 //
 // Tenants write the logs, and more users can read a trace than the log. So a Trace contains no
 // message, argument or source code, and the memory does not depend on the input.
@@ -25,9 +25,14 @@ package logtrace
 import (
 	"bytes"
 	"regexp"
+	"slices"
+	"time"
 
 	"example.io/coredump/pkg/stacktrace"
 )
+
+// Window is the longest time from a trace to the exit. Python waits for its other threads.
+const Window = time.Minute
 
 const (
 	// maxGap is the number of other lines that can be between two lines of a trace: those of a long
@@ -37,7 +42,7 @@ const (
 	lineHead, lineTail = 2 << 10, 256
 )
 
-// Trace describes an uncaught error.
+// Trace describes the error with which a program ended.
 type Trace struct {
 	Language stacktrace.Language
 	// Error is the name of a type, such as "KeyError", or a fixed text, such as "Go panic: index
@@ -47,6 +52,9 @@ type Trace struct {
 	// none. A frame can lack its function or its file. It lacks both if its line has an unknown
 	// format.
 	Frames []stacktrace.Frame
+	// Logged is true if the program, or one of its workers, printed the trace just before the end.
+	// It explains only an exit that the program chose itself, with a code other than 0.
+	Logged bool `json:",omitempty"`
 	// Earlier is the trace that release 5eb836a2 found in the same log, if that was another one.
 	// Missed is true if that release found none.
 	Earlier *Trace `json:",omitempty"`
@@ -76,7 +84,6 @@ type runtime struct {
 var runtimes = [...]runtime{
 	{begin: beginGo, starts: []string{"panic: ", "fatal error: ", "SIG"}, others: []string{goNextThread}},
 	{begin: beginPython, starts: []string{"  + Exception Group ", pythonBegin, `  File "`}},
-	{begin: beginBox, starts: []string{boxBegin}},
 	{begin: beginNode, words: []string{"node:", ".js:", ".mjs:", ".cjs:", ".ts:", "Error", "Exception"}},
 	{begin: beginJava, starts: []string{`Exception in thread "main"`, "Terminating due to ", "Aborting due to "},
 		others: []string{"UncaughtExceptionHandler"}},
@@ -86,26 +93,38 @@ var runtimes = [...]runtime{
 	{begin: beginRubyBug, words: []string{": [BUG] "}, others: []string{"[BUG] "}},
 }
 
-// Finder finds the last fatal trace in the lines of a log. The zero value is ready for use.
+// Finder finds the trace in the lines of a log. The zero value is ready for use.
 type Finder struct {
 	current search
 	earlier earlierSearch
+	logged  loggedSearch
 	// skimmed counts the bytes that Skim has passed to each runtime.
 	skimmed [len(runtimes)]int
 }
 
 // Add examines the next line of stdout (0) or stderr (1), without its time and line feed.
-func (f *Finder) Add(stream int, content []byte) { f.add(stream, content, skipped{}) }
+// age is the time from the line to the end of the program.
+func (f *Finder) Add(stream int, content []byte, age time.Duration) {
+	f.logged.add(stream, f.add(stream, content, skipped{}), age)
+}
 
-func (f *Finder) add(stream int, content []byte, skip skipped) {
+// add passes a line to the searches for fatal traces, and returns its visible text.
+func (f *Finder) add(stream int, content []byte, skip skipped) string {
 	line := visible(content, controlSequence)
 	f.current.add(stream, line, skip, true)
 	f.earlier.add(stream, content, line, skip)
+	return line
 }
 
-// Trace returns the last fatal trace, or nil.
+// Trace returns the last fatal trace, or else a logged one, or nil. The trace of a worker replaces
+// that of its supervisor.
 func (f *Finder) Trace() *Trace {
-	t := f.current.trace()
+	t := traceOf(f.current.fatal)
+	unexplained := t == nil || slices.Contains(supervisors, t.Error)
+	if unexplained && f.logged.last.isCause() {
+		t = traceOf(f.logged.last)
+		t.Logged = true
+	}
 	if t != nil {
 		f.earlier.compare(t)
 	}

@@ -5,16 +5,18 @@ package logtrace
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
 
 // Package podcontext tests the logs of real programs.
 
+// find returns the fatal trace of a log. Its lines are too old for a logged one.
 func find(log string) *Trace {
 	var f Finder
 	for line := range strings.SplitSeq(log, "\n") {
-		f.Add(1, []byte(line))
+		f.Add(1, []byte(line), Window)
 	}
 	return f.Trace()
 }
@@ -122,12 +124,12 @@ func FuzzTraceIsLimited(f *testing.F) {
 		f.Add(log)
 		f.Add(strings.ReplaceAll("\n"+log, "\n", "\n03:04:05 web | "))
 	}
-	for _, c := range unusual {
+	for _, c := range slices.Concat(unusual, loggedTraces) {
 		f.Add(c[0])
 	}
 	f.Add("╭─ Traceback (most recent call last) ─╮\n│ a.py:1 in │\n│ f │\n╰─╯\nKeyError")
 	f.Fuzz(func(t *testing.T, log string) {
-		trace := find(log)
+		trace := findAtExit(log)
 		if trace != nil && (trace.Error == "" || len(trace.Frames) > maxFrames) {
 			t.Errorf("the trace has the error %q and %d frames, want an error and at most %d", trace.Error, len(trace.Frames), maxFrames)
 		}

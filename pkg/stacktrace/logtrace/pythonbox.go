@@ -11,11 +11,9 @@ import (
 
 // The package rich, which Typer uses, prints the calls of a traceback in a box; see
 // rich/traceback.py. Typer omits the main module, so the text does not show whether the error was
-// caught. A box therefore counts only at the end of stderr. Loggers indent it or use stdout.
+// caught. A box therefore counts as a logged trace, and only on stderr.
 const (
 	boxBegin = "╭─"
-	// maxAfterBox is the number of lines that can follow the error, such as those of its message.
-	maxAfterBox = 10
 	// maxCallLines limits the lines of one call.
 	maxCallLines = 5
 )
@@ -29,11 +27,11 @@ type boxTrace struct {
 	call []string
 }
 
-func beginBox(line string) parser {
-	if !isBoxTitle(line) {
-		return nil
+func beginBox(stream int, line string) (loggedParser, string) {
+	if stream == 0 || !isBoxTitle(line) {
+		return nil, ""
 	}
-	return &boxTrace{pythonTrace: pythonTrace{next: replaces, errors: &pythonError}}
+	return &boxTrace{pythonTrace: pythonTrace{next: replaces, errors: &pythonError, fatal: true}}, ""
 }
 
 func isBoxTitle(line string) bool {
@@ -72,8 +70,4 @@ func (b *boxTrace) readCall(text string) {
 		b.current.add(frame(m[3], m[1], m[2]))
 		b.call = nil
 	}
-}
-
-func (b *boxTrace) result() (Trace, bool) {
-	return Trace{Language: stacktrace.Python, Error: b.err, Frames: b.frames}, b.err != ""
 }

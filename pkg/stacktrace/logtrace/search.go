@@ -10,9 +10,6 @@ type search struct {
 	// open contains the traces that can continue, for stdout and stderr.
 	open  [2][len(runtimes)]candidates
 	fatal parser
-	// box replaces fatal if at most maxAfterBox lines follow it. afterBox counts them.
-	box      parser
-	afterBox int
 }
 
 // candidates are the traces of a runtime in one stream.
@@ -54,7 +51,6 @@ func (c *candidate) add(r *runtime, line string) bool {
 // add examines a line. If anywhere is true, a trace can also begin after other text. Such a trace
 // is read separately, so that a message which mentions a panic cannot interrupt a plain trace.
 func (s *search) add(stream int, line string, skip skipped, anywhere bool) {
-	s.afterBox++
 	for i := range runtimes {
 		if skip[i] {
 			continue
@@ -62,10 +58,10 @@ func (s *search) add(stream int, line string, skip skipped, anywhere bool) {
 		open := &s.open[stream][i]
 		plain := open.plain.add(&runtimes[i], line) && open.plain.fatal
 		if plain {
-			s.found(stream, open.plain.parser)
+			s.fatal = open.plain.parser
 		}
 		if anywhere && open.prefixed.add(&runtimes[i], line, plain) && open.prefixed.fatal && !s.quotes(stream, i) {
-			s.found(stream, open.prefixed.parser)
+			s.fatal = open.prefixed.parser
 		}
 	}
 }
@@ -80,23 +76,8 @@ func (s *search) quotes(stream, runtime int) bool {
 	return false
 }
 
-// found notes that the last line belongs to a fatal trace.
-func (s *search) found(stream int, p parser) {
-	if _, isBox := p.(*boxTrace); !isBox {
-		s.fatal = p
-		s.box = nil
-	} else if stream == 1 {
-		s.box = p
-		s.afterBox = 0
-	}
-}
-
-// trace returns the last fatal trace, or nil.
-func (s *search) trace() *Trace {
-	p := s.fatal
-	if s.box != nil && s.afterBox <= maxAfterBox {
-		p = s.box
-	}
+// traceOf returns a copy of the result of a parser, which can be nil.
+func traceOf(p parser) *Trace {
 	if p == nil {
 		return nil
 	}

@@ -24,7 +24,7 @@ const (
 type skipped [len(runtimes)]bool
 
 // Skim is like Add, but the work of the parsers is limited for any number of lines. It misses a
-// trace that follows maxSkimmed bytes which resemble traces of the same runtime.
+// trace that follows maxSkimmed bytes which resemble traces of the same runtime, and logged ones.
 func (f *Finder) Skim(stream int, content []byte) {
 	var skip skipped
 	line := shortened(content)
@@ -42,8 +42,6 @@ func (f *Finder) Skim(stream int, content []byte) {
 	}
 	if slices.Contains(skip[:], false) {
 		f.add(stream, content, skip)
-	} else {
-		f.current.afterBox++
 	}
 }
 

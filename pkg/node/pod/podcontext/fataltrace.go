@@ -24,8 +24,6 @@ const (
 	// maxTraceLog limits the bytes that FatalTrace reads. The error is at the beginning of a trace,
 	// and that of Go has 12 MB for 10,000 goroutines with GOTRACEBACK=system.
 	maxTraceLog = 16 << 20
-	// traceWindow is the longest time from a trace to the exit. Python waits for its other threads.
-	traceWindow = time.Minute
 	// maxTraceLine limits a line in bytes. Of the rest, only the last traceLineEnd bytes are kept,
 	// because a trace can follow a long progress bar.
 	maxTraceLine, traceLineEnd = 64 << 10, 1 << 10
@@ -59,12 +57,11 @@ func (l Logs) FatalTrace(ctx context.Context, id cgroup.ID, c identity.Container
 		free -= n
 		parts = append([]io.Reader{io.NewSectionReader(f, size-n, n)}, parts...)
 	}
-	return findTrace(ctx, io.MultiReader(parts...), maxTraceLog-free, exit.Add(-traceWindow))
+	return findTrace(ctx, io.MultiReader(parts...), maxTraceLog-free, exit)
 }
 
-// findTrace returns the last fatal trace in the lines of a log since a time. size is the
-// number of its bytes.
-func findTrace(ctx context.Context, log io.Reader, size int64, since time.Time) (*logtrace.Trace, error) {
+// findTrace returns the trace in a log that explains an exit. size is the number of its bytes.
+func findTrace(ctx context.Context, log io.Reader, size int64, exit time.Time) (*logtrace.Trace, error) {
 	var finder logtrace.Finder
 	var partial [2][]byte
 	unread := &io.LimitedReader{R: log, N: size}
@@ -80,7 +77,7 @@ func findTrace(ctx context.Context, log io.Reader, size int64, since time.Time) 
 		head, content, stream, more, ok := splitCRILine(raw)
 		stamp, _, _ := bytes.Cut(head, []byte(" "))
 		var written time.Time
-		if !ok || written.UnmarshalText(stamp) != nil || written.Before(since) {
+		if !ok || written.UnmarshalText(stamp) != nil || exit.Sub(written) > logtrace.Window {
 			continue
 		}
 		partial[stream] = append(partial[stream], content...)
@@ -93,7 +90,7 @@ func findTrace(ctx context.Context, log io.Reader, size int64, since time.Time) 
 		case unread.N+int64(lines.Buffered()) > logtrace.Tail:
 			finder.Skim(stream, partial[stream])
 		default:
-			finder.Add(stream, partial[stream])
+			finder.Add(stream, partial[stream], exit.Sub(written))
 		}
 		partial[stream] = partial[stream][:0]
 	}

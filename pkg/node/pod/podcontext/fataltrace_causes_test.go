@@ -26,7 +26,7 @@ func TestCausesOfSamples(t *testing.T) {
 		if s.kind != "uncaught" {
 			continue
 		}
-		trace, err := findTrace(t.Context(), bytes.NewReader(s.log), int64(len(s.log)), s.exit.Add(-traceWindow))
+		trace, err := findTrace(t.Context(), bytes.NewReader(s.log), int64(len(s.log)), s.exit)
 		must(t, err)
 		c := &v1alpha1.PodCrash{}
 		c.Spec.ContainerName = "app"

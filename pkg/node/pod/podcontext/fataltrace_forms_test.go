@@ -15,8 +15,8 @@ import (
 	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
-// printed returns the output of a program that was written for these tests. Only dotnet10-fatal is
-// not a recording: it follows public examples.
+// printed returns the output of a program that was written for these tests. Only dotnet10-fatal and
+// spring-boot are not recordings: they follow public examples.
 func printed(t *testing.T, name string) string {
 	t.Helper()
 	data, err := os.ReadFile("testdata/traces/" + name + ".log")
@@ -39,7 +39,7 @@ func criLog(stream, text string) string {
 
 func traceIn(t *testing.T, log string) *logtrace.Trace {
 	t.Helper()
-	trace, err := findTrace(t.Context(), strings.NewReader(log), int64(len(log)), time.Time{})
+	trace, err := findTrace(t.Context(), strings.NewReader(log), int64(len(log)), time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))
 	must(t, err)
 	return trace
 }
@@ -89,6 +89,8 @@ func TestTracesAsProgramsPrintThem(t *testing.T) {
 		"bad_app":            {"KeyError, __getitem__, culprit"},
 		"group_with_context": {"KeyError, culprit, job", "KeyError, culprit, _aexit"},
 		"nested_group":       {"KeyError, culprit, _aexit", "ExceptionGroup, _aexit, __aexit__"},
+		"gunicorn1":          {"KeyError, __getitem__, culprit", "none"},
+		"spring-boot":        {"java.lang.NullPointerException, com.example.Prices.culprit, org.springframework.boot.SpringApplication.run", "none"},
 		"typer_app":          {"KeyError, culprit, main", "none"},
 		"typer-wrapped":      {"KeyError, culprit, main", "none"},
 		"dotnet10-fatal":     {"System.AccessViolationException, Shop.Native.Culprit, Program.Main", "none"},
@@ -173,8 +175,11 @@ func TestFormOfOutputDoesNotChangeTheTrace(t *testing.T) {
 func TestBoxOfHandledErrorIsNoTrace(t *testing.T) {
 	box := printed(t, "typer_app")
 	for name, log := range map[string]string{
-		"on stdout":         criLog("stdout", box),
-		"before other work": criLog("stderr", box+strings.Repeat("\nGET /health 200", 20)),
+		"on stdout":               criLog("stdout", box),
+		"before one line of work": criLog("stderr", box+"\nloaded 3 carts"),
+		"before another error":    criLog("stderr", box+"\nthe configuration is missing"),
+		"long before the exit":    strings.ReplaceAll(criLog("stderr", box), ":05Z", ":01Z"),
+		"before other work":       criLog("stderr", box+strings.Repeat("\nGET /health 200", 20)),
 	} {
 		if got := traceIn(t, log); got != nil {
 			t.Errorf("%s: found %s, want no trace", name, outline(got))

@@ -76,7 +76,7 @@ func (s sample) grade(trace *logtrace.Trace) (grade, text string) {
 	switch all := strings.Join(places, "\n"); {
 	case strings.Contains(all, "SECRET"): // the messages of the programs contain it
 		return "leaked", text
-	case strings.HasSuffix(s.name, "-handled-silent"): // the exit follows at once, without a word
+	case trace.Logged && strings.HasSuffix(s.name, "-handled-silent"): // the exit follows at once, without a word
 		return "marked", text
 	case all == "SIGQUIT" && s.kind == "uncaught": // the label names a goroutine that only waits
 	case s.kind == "none" || !strings.Contains(all, s.want):
@@ -95,7 +95,7 @@ func TestFatalTracesOfSamples(t *testing.T) {
 		var results strings.Builder
 		counts := map[string]int{}
 		for _, s := range readSamples(t, "testdata/"+name+".tar.zst") {
-			trace, err := findTrace(t.Context(), bytes.NewReader(s.log), int64(len(s.log)), s.exit.Add(-traceWindow))
+			trace, err := findTrace(t.Context(), bytes.NewReader(s.log), int64(len(s.log)), s.exit)
 			grade, text := s.grade(trace)
 			if err != nil || grade == "leaked" {
 				t.Errorf("%s has the trace %s and the error %v, want neither a message nor an error", s.name, text, err)

@@ -1,0 +1,158 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package logtrace
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// justBefore is the longest time from a logged trace to the exit, or to the line in which the
+	// program gives up. After that line, it has shutdownTime, as the workers of gunicorn do.
+	justBefore, shutdownTime = 2 * time.Second, 35 * time.Second
+	// maxAfterGivingUp is the number of ordinary lines that other threads can still write.
+	maxAfterGivingUp = 3
+	// maxMessage limits the lines between an error and its calls.
+	maxMessage = 10
+)
+
+// These lists contain parts of lines in lower case. The heading of a trace is the text before it.
+var (
+	// survived matches the headings of errors that end only a request, a thread or an attempt.
+	survived = []string{"warn", "debug", "retry", "ignor", "in thread", "never retrieved", "handling request",
+		"exception on /", "in asgi application", "internal server error", "servlet.service()"}
+	// final matches the headings of errors that end the program.
+	final = []string{"fatal", "critical", "run failed", "startup failed", "failed to start", "cannot start",
+		"terminated unexpectedly", "exception in worker process"}
+	// givesUp matches the lines after a trace that end the program without another reason.
+	givesUp = []string{"worker exiting", "failed to boot", "startup failed. exiting", "no app loaded"}
+	// aftermath matches the lines of supervisors and package managers, and those that SQLAlchemy
+	// appends to a message.
+	aftermath = []string{"worker (pid:", "worker with pid", "shutting down: master", "npm err", "npm notice",
+		"command failed with exit code", "yarnpkg.com", "[sql: ", "[parameters: ", "(background on this error"}
+	// shutdown matches the lines of an orderly end, unless they also match ownReason.
+	shutdown  = []string{"shutdown", "shutting down", "closing", "stopping", "stopped", "exiting", "cleaning up"}
+	ownReason = []string{"error", "fatal", "fail", "cannot", "missing", "lost", "signal", "sigterm"}
+)
+
+// supervisors are the errors that only say that another process has failed.
+var supervisors = []string{"gunicorn.errors.HaltServer", "subprocess.CalledProcessError"}
+
+func mentions(line string, parts []string) bool {
+	line = strings.ToLower(line)
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(line, part) })
+}
+
+// loggedSearch finds a trace that the program has logged itself, and after which it did no more
+// work. An age is the time from a line to the exit.
+type loggedSearch struct {
+	open [2][len(loggedFormats)]*loggedTrace
+	// previous is the last line of each stream that is not empty.
+	previous    [2]string
+	previousAge [2]time.Duration
+	last        *loggedTrace
+}
+
+type loggedTrace struct {
+	loggedParser
+	// gap counts the lines since its last one, which has that age.
+	gap int
+	age time.Duration
+	// survived and final are true if the log says that the program continues, or gives up.
+	survived, final bool
+	// work counts the ordinary lines after it.
+	work int
+}
+
+func (s *loggedSearch) add(stream int, line string, age time.Duration) {
+	if age > shutdownTime || strings.Trim(line, " \t}") == "" {
+		return
+	}
+	inTrace := false
+	for i := range loggedFormats {
+		if t := s.read(stream, i, line, age); t != nil {
+			inTrace = s.advance(t, age) || inTrace
+		}
+	}
+	if s.last != nil && !inTrace {
+		s.last.follow(s.previous[stream], line, age)
+	}
+	s.previous[stream] = line
+	s.previousAge[stream] = age
+}
+
+// read returns the trace of a format that a line continues or begins, or nil.
+func (s *loggedSearch) read(stream, format int, line string, age time.Duration) *loggedTrace {
+	f := &loggedFormats[format]
+	t := s.open[stream][format]
+	p, heading := f.begin(stream, line)
+	if t != nil {
+		_, frames := t.soFar()
+		ended := t.gap > 0 && (frames.known() || p != nil || t.gap > maxMessage)
+		if (f.linked || !ended) && t.gap <= maxGap && t.read(line) {
+			t.gap = 0
+			return t
+		}
+		if !indented(line) {
+			t.gap++
+		}
+	}
+	if p == nil {
+		return nil
+	}
+	if heading == "" && s.previousAge[stream]-age < justBefore {
+		heading = s.previous[stream]
+	}
+	t = &loggedTrace{loggedParser: p, survived: mentions(heading, survived), final: mentions(heading, final)}
+	s.open[stream][format] = t
+	return t
+}
+
+// advance notes a line of a trace, and reports whether it is certain to be one.
+func (s *loggedSearch) advance(t *loggedTrace, age time.Duration) bool {
+	err, frames := t.soFar()
+	if err == "" || !frames.known() {
+		return err == "" // Python names the error last
+	}
+	t.age = age
+	t.work = 0
+	consequence := s.last.isCause() && s.last.final && s.last.age-age < justBefore
+	if !t.survived && !consequence && !slices.Contains(supervisors, err) {
+		s.last = t
+	}
+	return true
+}
+
+// follow examines a line after the trace.
+func (t *loggedTrace) follow(previous, line string, age time.Duration) {
+	switch {
+	case indented(line):
+		if !strings.ContainsAny(previous, " \t") { // a field in a message of pydantic
+			t.work = max(t.work-1, 0)
+		}
+	case strings.Contains(line, ` HTTP/1.1"`):
+		t.work += maxGap
+	case mentions(line, givesUp):
+		if t.age-age < justBefore && t.work < maxGap { // the lines before it belong to the message
+			t.final = true
+			t.work = 0
+		}
+	case mentions(line, aftermath), mentions(line, shutdown) && !mentions(line, ownReason):
+	default:
+		t.work++
+	}
+}
+
+// isCause reports whether the trace, which can be nil, explains an exit after the lines so far.
+func (t *loggedTrace) isCause() bool {
+	if t != nil && t.final {
+		return t.work <= maxAfterGivingUp
+	}
+	return t != nil && t.work == 0 && t.age < justBefore
+}
+
+// indented ignores one space, with which loggers align their levels.
+func indented(line string) bool { return strings.HasPrefix(line, "  ") || line[0] == '\t' }
