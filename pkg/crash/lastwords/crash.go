@@ -12,6 +12,9 @@ func Of(p *v1alpha1.Process, log []byte) Words {
 	if !p.HasGroup() {
 		return Words{}
 	}
+	if p.Exit != nil {
+		return OfExit(log, p.Exit.Code, p.Time.Time)
+	}
 	return Find(log, p.Time.Time)
 }
 

@@ -1,12 +1,15 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package lastwords finds the lines of a log in which a program says why it ends, such as a failed
-// assertion. Logs have the format of contextarchive.LogFile. They can contain secrets, so the
-// results are only for users who may download dumps.
+// Package lastwords chooses the lines of a log in which a program says why it ends, and the class
+// of that error. Logs have the format of contextarchive.LogFile. The lines can contain secrets, so
+// they are only for users who may read the log. Any process of the container can have written them.
 //
-// These are the last fatal error in the 15 seconds before the crash, or else a sentence from its
-// moment. Any process of the container can have written them.
+// A signal can interrupt a program at any time, so Find accepts only the last fatal error before a
+// dump, or a sentence from its moment. A program chooses its exit, so OfExit accepts any error
+// after which it did no more work. docs/reference/error-classes.md has the rules.
+//
+// The package reads no file and no clock. Tenants write the logs, so it examines only their ends.
 package lastwords
 
 import (
@@ -29,8 +32,10 @@ const (
 type Words struct {
 	// Lines contains at most three lines without time and stream. They can contain any characters.
 	Lines []string
-	// Before is the time from the last of them to the crash, in whole seconds.
+	// Before is the time from them to the crash, in whole seconds.
 	Before time.Duration
+	// Class is the kind of the error. It is empty for a dump, and if it is uncertain.
+	Class Class
 }
 
 // Find returns the last words before a crash. They contain no line twice, and none of an earlier
@@ -68,7 +73,7 @@ func lastSentence(lines []line, crash time.Time) []int {
 		switch {
 		case crash.Sub(l.time) >= 2*pause:
 			return nil
-		case routine.MatchString(l.text()), !l.stderr && !complaint.MatchString(l.text()):
+		case routine.MatchString(l.text()), l.stream == stdout && !complaint.MatchString(l.text()):
 		case l.sentence():
 			return []int{i}
 		default:

@@ -11,11 +11,14 @@ import (
 	"unicode"
 )
 
+// stdout is the stream of ordinary output. An unknown stream counts as stderr.
+const stdout = "stdout"
+
 // line is a line of a log.
 type line struct {
 	index   int
 	time    time.Time
-	stderr  bool
+	stream  string
 	content []byte
 }
 
@@ -25,7 +28,7 @@ func parse(log [][]byte) (lines []line) {
 		stamp, rest, _ := bytes.Cut(raw, []byte(" "))
 		stream, content, _ := bytes.Cut(rest, []byte(" "))
 		if at, err := time.Parse(time.RFC3339Nano, string(stamp)); err == nil {
-			lines = append(lines, line{i, at, string(stream) == "stderr", content})
+			lines = append(lines, line{i, at, string(stream), content})
 		}
 	}
 	return lines

@@ -13,6 +13,9 @@ import (
 // previousCrash is the line that Separate adds. A program cannot write it, because it has no time.
 const previousCrash = "(an earlier crash ended here)\n"
 
+// maxDumpLog is the number of bytes at the end of a log that Find reads.
+const maxDumpLog = 8 << 20
+
 // relayTime is the time that a supervisor can need to report a crash.
 const relayTime = pause / 4
 
@@ -46,7 +49,7 @@ func sincePrevious(log []byte, crash time.Time) []line {
 	if _, rest, marked := bytes.Cut(log, []byte("\n"+previousCrash)); marked {
 		log = rest
 	}
-	lines := parse(bytes.Split(log, []byte("\n")))
+	lines := lastLines(log, maxDumpLog)
 	for _, end := range slices.Backward(lines) {
 		if end.time.Before(crash) && end.reportsCrash() {
 			return slices.DeleteFunc(lines, func(l line) bool { return l.time.Before(crash) && l.time.Sub(end.time) < relayTime })

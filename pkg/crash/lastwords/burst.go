@@ -1,0 +1,172 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package lastwords
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// burstPause is the longest time between two errors of one failure. Programs retry each second.
+	burstPause = 1500 * time.Millisecond
+	// sameWrite is the longest time between the lines of one message.
+	sameWrite = 100 * time.Millisecond
+	// classTime is the longest time from a line to the exit for which it determines the class.
+	classTime = 5 * time.Second
+	// maxWork is the number of ordinary lines that can follow the cause of an exit.
+	maxWork = 2
+)
+
+var (
+	complaints = newPhrases(`errors|fatal|panic|panicked|unable|invalid|unknown|unrecognized|unsupported|unexpected,
+		denied|missing|must|failed|failure|aborted|aborting|illegal|bad|refusing|undefined|malformed, no such,
+		can|could|did|do|does|should|is|was|wo not, not found|set|allowed|supported, is required, giving up`)
+	// tolerated matches the errors that a program survives, and counters without errors.
+	tolerated = newPhrases(`retrying|ignoring|ignored|continuing|skipping|deprecated, will retry, falling back,
+		using default|defaults, 0|no failed|errors, not delete|remove * no such file`)
+	hints  = newPhrases(`--help, for help|usage, for more information|details, hint, run with, complete log`)
+	ending = newPhrases(`shutdown|closing|closed|stopping|stopped|exit|exiting|exited|terminating|terminated|aborting,
+		cleaning|removing|releasing|flushing|draining|bye|goodbye|done|reason, shut|shutting down, giving up`)
+
+	usage   = regexp.MustCompile(`^\s*(?i:usage)( of \S+)?:`)
+	request = regexp.MustCompile(`(GET|POST|PUT|DELETE|HEAD|PATCH) +"?/\S*( HTTP/[\d.]+)?"? \d{3}\b`)
+	clock   = regexp.MustCompile(`:\d\d:\d\d`)
+)
+
+// weak is the weight of a warning. It says why only if the program has nothing better to say.
+const weak = 1
+
+// weight returns 0 for a line that is no error. A known cause outweighs any level.
+func (m *message) weight() (weight int) {
+	complains := m.level >= errorLevel || complaints.in(m.words) || slices.ContainsFunc(m.words, isException)
+	switch {
+	case m.class == "" && !complains, m.class == "" && m.indented(), m.class == "" && m.level == infoLevel:
+		return 0
+	case m.level == infoLevel, m.level == warningLevel, m.level != fatalLevel && tolerated.in(m.words):
+		return weak
+	case m.class.precise():
+		weight = 8
+	case m.class != "":
+		weight = 4
+	}
+	if m.level == fatalLevel {
+		return weight + 3
+	}
+	if complains {
+		return weight + 2
+	}
+	return weight
+}
+
+// continues reports whether the line can be a further one of another message.
+func (m *message) continues(first *message) bool {
+	return m.level == noLevel && m.time.Sub(first.time) < sameWrite && !clock.MatchString(m.header())
+}
+
+func (m *message) isRequest() bool {
+	return m.level < errorLevel && strings.Contains(m.shown, "/") && request.MatchString(m.shown)
+}
+
+// suspect is an error in a burst.
+type suspect struct {
+	*message
+	weight int
+}
+
+// burst contains errors that follow each other without a pause or ordinary work.
+type burst struct {
+	errors []suspect
+	// work counts the ordinary lines after the last error.
+	work int
+	// doubted is the number of errors after which the program went on. They determine no class.
+	doubted int
+	// fatal is true after a recent fatal error. A server still finishes its requests after one.
+	fatal bool
+}
+
+// lastBurst returns the errors with which a program ended. It returns none if the program went on
+// with its work after them.
+func lastBurst(all []*message, end time.Time) (b burst) {
+	var help *message // the last line of a usage text
+	for _, m := range all {
+		inHelp := help != nil && m.continues(help)
+		endsHelp := !m.indented() && (m.class != "" || strings.Contains(m.shown, "error: "))
+		switch weight := m.weight(); {
+		case end.Sub(m.time) > reportTime:
+		case usage.MatchString(m.shown):
+			help = m
+			b.addError(suspect{m, weak})
+		case inHelp && !endsHelp:
+			help = m
+		case m.isRequest():
+			b.work += maxWork + 1
+			b.doubted = len(b.errors)
+		case weight > 0:
+			b.addError(suspect{m, weight})
+			if m.level == fatalLevel && end.Sub(m.time) <= classTime {
+				b.fatal = true
+			}
+		case len(b.errors) > 0:
+			b.addOther(m)
+		}
+	}
+	onlyWeak := !slices.ContainsFunc(b.errors, func(s suspect) bool { return s.weight > weak })
+	if warned := onlyWeak && b.work > 0; warned || b.survived() {
+		return burst{}
+	}
+	return b
+}
+
+func (b *burst) survived() bool { return b.work > maxWork && !b.fatal }
+
+func (b *burst) addError(s suspect) {
+	if len(b.errors) > 0 {
+		last := b.errors[len(b.errors)-1]
+		gap := s.time.Sub(last.time)
+		ownReason := s.weight > weak && (s.class != "" || !ending.in(s.words))
+		switch {
+		case b.survived(), ownReason && gap > burstPause && !b.fatal:
+			*b = burst{}
+		case gap > burstPause, s.level == fatalLevel && gap > sameWrite:
+			b.doubted = len(b.errors)
+		}
+	}
+	b.errors = append(b.errors, s)
+	if s.weight > weak {
+		b.work = 0
+	}
+}
+
+// addOther examines a line after an error.
+func (b *burst) addOther(m *message) {
+	last := b.errors[len(b.errors)-1]
+	isDetail := m.continues(last.message) // or buffered output, which arrives at the exit
+	switch {
+	case m.indented(), ending.in(m.words), hints.in(m.words), strings.HasSuffix(m.shown, "?"):
+	case isDetail && !strings.Contains(m.shown, " "):
+	case isDetail:
+		b.doubted = len(b.errors)
+	default:
+		b.doubted = len(b.errors)
+		b.work++
+	}
+}
+
+// class returns the class of the best error if it is certain enough to name the exit.
+func (b *burst) class(best *message, end time.Time) (class Class) {
+	for i, s := range b.errors {
+		final := i >= b.doubted || s.level == fatalLevel
+		switch {
+		case !final, s.weight == weak, end.Sub(s.time) > classTime:
+		case s.class == best.class:
+			class = s.class
+		case s.class.precise(), s.class == timeout: // a consequence, or the real cause
+			class = ""
+		}
+	}
+	return class
+}

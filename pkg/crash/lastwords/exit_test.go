@@ -1,0 +1,150 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package lastwords
+
+import (
+	"os"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.io/coredump/test/required"
+)
+
+func stderr(text string) string { return logOf(0, "stderr", text) }
+
+const (
+	refused   = "ERROR cache: connection refused"
+	traceback = "Traceback (most recent call last):\n  File \"a.py\", line 1, in <module>\n    raise ValueError(text)\n"
+	requests  = "\"GET / HTTP/1.1\" 200\n\"GET /error HTTP/1.1\" 404"
+)
+
+// exits contains logs, and their class with their lines.
+var exits = [][2]string{
+	{stderr("FATAL: DATABASE_URL is not set"), "MissingSetting|FATAL: DATABASE_URL is not set"},
+	{stderr("2026/01/02 03:04:05 DATABASE_URL is not set"), "MissingSetting|2026/01/02 03:04:05 DATABASE_URL is not set"},
+	{stderr("FATAL no postgres: connect ECONNREFUSED"), "ConnectionRefused|FATAL no postgres: connect ECONNREFUSED"},
+	{stderr(`ERROR column "sku" already exists`), `DatabaseSchema|ERROR column "sku" already exists`},
+	{stderr("the ledger is off by one"), "|the ledger is off by one"},
+	{logOf(0, "stdout", " warn --- config file - /a\n warn --- invalid address - a"), "|warn --- invalid address - a"},
+	{stderr("10%\r20%\r\x1b[31mdisk is full\x1b[0m\r"), "DiskFull|disk is full"},
+	{stderr(`{"level":50,"pid":1,"err":{"message":"EACCES","stack":"a"},"msg":"no start"}`), "PermissionDenied|no start: EACCES"},
+	{stderr("usage: a [-h]\n  -x  stop on error\na: error: unrecognized arguments: -y"), "InvalidFlag|a: error: unrecognized arguments: -y"},
+	// The message of an exception outranks earlier errors.
+	{stderr(refused + "\n" + traceback + "ValueError: cart 7\nhas no owner"), "|ValueError: cart 7|has no owner"},
+	{logOf(40, "stderr", traceback+"KeyError: 'DB_URL'"), "MissingSetting|KeyError: 'DB_URL'"},
+	{stderr(refused + "\npanic: cart 7\n\ngoroutine 1 [running]:\nmain.main()\n\ta.go:1 +0x1"), "|panic: cart 7"},
+	{stderr("thread 'main' panicked at a.rs:1:2:\ncart 7\nnote: run with"), "|thread 'main' panicked at a.rs:1:2:|cart 7"},
+	{stderr("Exception in thread \"main\" a.B: b\n\tat A.f(A.java:1)\nCaused by: a.C: c\n\t... 1 more"), "|Caused by: a.C: c"},
+	// The program has survived the error, or may have.
+	{stderr(refused + "\n" + requests), ""},
+	{stderr(refused + "\nINFO a\nINFO b\nINFO c"), ""},
+	{stderr(refused + "\nINFO serving"), "|" + refused},
+	{logOf(8, "stderr", refused), "|" + refused},
+	{logOf(20, "stderr", refused), ""},
+	{stderr(refused + ", continuing"), "|" + refused + ", continuing"},
+	{stderr("WARN connection refused\nFATAL cart 7"), "|FATAL cart 7|WARN connection refused"},
+	{logOf(3, "stderr", refused) + stderr("FATAL cart 7"), "|FATAL cart 7"},
+	{logOf(1, "stderr", refused) + stderr("FATAL cart 7"), "|" + refused + "|FATAL cart 7"},
+	{stderr(refused + "\nthe ledger is off by one"), "|" + refused + "|the ledger is off by one"},
+	{stderr(refused + "\nERROR disk is full"), "|" + refused + "|ERROR disk is full"},
+	{logOf(2, "stderr", "FATAL disk is full") + stderr(requests), "DiskFull|FATAL disk is full"},
+}
+
+func TestOfExitChoosesLinesAndClass(t *testing.T) {
+	for _, c := range exits {
+		w := OfExit([]byte(c[0]), 1, crashed)
+		if got := strings.Join(slices.Insert(w.Lines, 0, string(w.Class)), "|"); got != c[1] {
+			t.Errorf("the words of %q are %q, want %q", c[0], got, c[1])
+		}
+		for _, code := range []int32{137, 143} {
+			if got := OfExit([]byte(c[0]), code, crashed); !reflect.DeepEqual(got, Words{}) {
+				t.Errorf("the words after exit code %d are %+v, want none", code, got)
+			}
+		}
+	}
+}
+
+func TestEndReturnsTheLastLines(t *testing.T) {
+	if got, want := End([]byte(stderr("a\nb\n\nc\nd\n--"))), []string{"b", "c", "d"}; !slices.Equal(got, want) {
+		t.Errorf("the end is %q, want %q", got, want)
+	}
+}
+
+func TestDocumentHasAnExampleOfEachClass(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/error-classes.md")
+	required.NoError(t, err)
+	for _, class := range Classes() {
+		_, rest, _ := strings.Cut(string(page), "| "+class.Text()+" | `"+string(class)+"` | `")
+		if example, _, _ := strings.Cut(rest, "`"); ClassOf(example) != class {
+			t.Errorf("the example %q has the class %q, want %s", example, ClassOf(example), class)
+		}
+	}
+}
+
+func TestSimilarWordsHaveNoClass(t *testing.T) {
+	for _, text := range []string{
+		"KeyError: 'price'", "KeyError: 'EUR'", "user 7: not found", "cannot read /etc/eacces", "name is required",
+		"syntax error at or near SELECT", "invalid value for timeout", "ENOSPC: limit of file watchers reached",
+	} {
+		if got := ClassOf(text); got != "" {
+			t.Errorf("%q has the class %s, want none", text, got)
+		}
+	}
+}
+
+// costly contains lines that make much work.
+var costly = map[string]string{
+	"short":   "x error",
+	"phrases": strings.Repeat("file not must error ", 50),
+	"traces":  "x " + strings.Repeat("/a", 100) + ".js:Error:in ': : [BUG] ",
+	"JSON":    strings.Repeat(`{"err":`, 5000) + "1" + strings.Repeat("}", 5000),
+}
+
+func filled(text string, size int) []byte {
+	return []byte(strings.Repeat(stderr(text), size/len(stderr(text))))
+}
+
+// Each line that is examined allocates, so this also limits the time without a clock.
+func TestMemoryDoesNotGrowWithTheLog(t *testing.T) {
+	const limit = 32 << 20
+	log := filled(costly["JSON"], 16<<20)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	OfExit(log, 1, crashed)
+	runtime.ReadMemStats(&after)
+	if got := after.TotalAlloc - before.TotalAlloc; got > limit {
+		t.Errorf("16 MiB of log allocate %d bytes, want at most %d", got, limit)
+	}
+}
+
+func BenchmarkOfExit(b *testing.B) {
+	for name, text := range costly {
+		log := filled(text, 16<<20)
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				OfExit(log, 1, crashed)
+			}
+		})
+	}
+}
+
+func FuzzOfExit(f *testing.F) {
+	for _, c := range exits {
+		f.Add(c[0], c[1])
+	}
+	f.Fuzz(func(t *testing.T, log, text string) {
+		w := OfExit([]byte(log+stderr(text)), 1, crashed)
+		invalid := func(l string) bool { return l == "" || len(l) > maxLine+len("...") || strings.Contains(l, "\n") }
+		if len(w.Lines) > maxLines || slices.ContainsFunc(w.Lines, invalid) || w.Before < 0 {
+			t.Errorf("the words are %+v, want at most three short lines", w)
+		}
+		if w.Class != "" && w.Class.Text() == "" {
+			t.Errorf("the class is %q, want one of the list", w.Class)
+		}
+		End(FromAPI([]byte(log)))
+	})
+}
