@@ -136,4 +136,11 @@ const (
 	WaitPythonLock  = "a threading.Lock"
 	WaitPythonRLock = "a threading.RLock"
 	WaitMonitor     = "a Java monitor"
+
+	WaitData      = "data"
+	WaitSpace     = "space to write"
+	WaitChild     = "a child process"
+	WaitFileLock  = "a file lock"
+	WaitSemaphore = "a semaphore"
+	WaitMessage   = "a message"
 )

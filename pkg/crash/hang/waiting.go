@@ -13,7 +13,10 @@ import (
 
 // answers are the values of stacktrace.Wait.For with which a thread depends on another process.
 // Timers, signals and events are missing, because each idle program waits for them.
-var answers = []string{"data", "space to write", "a child process", "a file lock", "a semaphore", "a message"}
+var answers = []string{
+	stacktrace.WaitData, stacktrace.WaitSpace, stacktrace.WaitChild, stacktrace.WaitFileLock, stacktrace.WaitSemaphore,
+	stacktrace.WaitMessage,
+}
 
 // waiting returns the first stack in which a function of the program waits for the network, or else
 // the main thread if it waits for another process. It returns nil if there is neither.

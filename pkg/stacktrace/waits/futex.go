@@ -29,7 +29,7 @@ const (
 	mutex     = stacktrace.WaitMutex
 	rwlock    = stacktrace.WaitRWLock
 	condition = "a condition variable"
-	semaphore = "a semaphore"
+	semaphore = stacktrace.WaitSemaphore
 	// other is the text for all other waits in futex(2).
 	other = "another thread"
 )

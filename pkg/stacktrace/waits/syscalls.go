@@ -30,21 +30,24 @@ type systemCall struct {
 const noCall = -1
 
 var systemCalls = []systemCall{
-	{202, 98, ""},                                       // futex
-	{0, 63, "data"}, {19, 65, "data"}, {17, 67, "data"}, // read, readv, pread64
-	{45, 207, "data"}, {47, 212, "data"}, {299, 243, "data"}, // recvfrom, recvmsg, recvmmsg
-	{1, 64, "space to write"}, {20, 66, "space to write"}, // write, writev
-	{44, 206, "space to write"}, {46, 211, "space to write"}, {307, 269, "space to write"}, // sendto, sendmsg, sendmmsg
+	{202, 98, ""}, // futex
+
+	{0, 63, stacktrace.WaitData}, {19, 65, stacktrace.WaitData}, {17, 67, stacktrace.WaitData}, // read, readv, pread64
+	{45, 207, stacktrace.WaitData}, {47, 212, stacktrace.WaitData}, // recvfrom, recvmsg
+	{299, 243, stacktrace.WaitData},                               // recvmmsg
+	{1, 64, stacktrace.WaitSpace}, {20, 66, stacktrace.WaitSpace}, // write, writev
+	{44, 206, stacktrace.WaitSpace}, {46, 211, stacktrace.WaitSpace}, // sendto, sendmsg
+	{307, 269, stacktrace.WaitSpace},                                                 // sendmmsg
 	{42, 203, "a connection"}, {43, 202, "a connection"}, {288, 242, "a connection"}, // connect, accept, accept4
 	{7, noCall, "an event"}, {271, 73, "an event"}, {23, noCall, "an event"}, {270, 72, "an event"}, // poll, ppoll, select, pselect6
 	{232, noCall, "an event"}, {281, 22, "an event"}, {441, 441, "an event"}, // epoll_wait, epoll_pwait, epoll_pwait2
 	{426, 426, "an event"}, {208, 4, "an event"}, // io_uring_enter, io_getevents
 	{35, 101, "a timer"}, {230, 115, "a timer"}, // nanosleep, clock_nanosleep
-	{61, 260, "a child process"}, {247, 95, "a child process"}, // wait4, waitid
-	{73, 32, "a file lock"}, {72, 25, "a file lock"}, // flock, fcntl
+	{61, 260, stacktrace.WaitChild}, {247, 95, stacktrace.WaitChild}, // wait4, waitid
+	{73, 32, stacktrace.WaitFileLock}, {72, 25, stacktrace.WaitFileLock}, // flock, fcntl
 	{34, noCall, "a signal"}, {130, 133, "a signal"}, {128, 137, "a signal"}, // pause, rt_sigsuspend, rt_sigtimedwait
-	{65, 193, "a semaphore"}, {220, 192, "a semaphore"}, // semop, semtimedop
-	{70, 188, "a message"}, {243, 183, "a message"}, // msgrcv, mq_timedreceive
+	{65, 193, stacktrace.WaitSemaphore}, {220, 192, stacktrace.WaitSemaphore}, // semop, semtimedop
+	{70, 188, stacktrace.WaitMessage}, {243, 183, stacktrace.WaitMessage}, // msgrcv, mq_timedreceive
 }
 
 func (f *Finder) amd64() bool { return f.process.Machine == elf.EM_X86_64 }
