@@ -56,9 +56,9 @@ func reason(signal string, c cause.Crash) string {
 		}
 		return withDetail(signal, s.Code)
 	case v1alpha1.ErrorAbort:
-		return cmp.Or(reported(before), abortReason(before, blamed))
+		return cmp.Or(reported[frames.Reported(before)], abortReason(before, blamed))
 	case v1alpha1.ErrorTrap:
-		return cmp.Or(reported(before), signals["SIGTRAP"])
+		return cmp.Or(reported[frames.Reported(before)], signals["SIGTRAP"])
 	}
 	return faultReason(signal, c)
 }
