@@ -40,7 +40,13 @@ func CausedIn(blamed []v1alpha1.CrashFrame) string {
 
 // GroupCrashedIn is like CrashedIn, for a group.
 func GroupCrashedIn(g *v1alpha1.CrashGroup) string {
-	return cmp.Or(CausedIn(g.Status.Frames), text.ExitDetails(g.Status.Text, g.Status.Frames))
+	return cmp.Or(CausedIn(g.Status.Frames), cause.ExitDetails(example(g)))
+}
+
+// example returns what a group contains of the summary of its typical crash.
+func example(g *v1alpha1.CrashGroup) *v1alpha1.CrashSummary {
+	s := &g.Status
+	return &v1alpha1.CrashSummary{Text: s.Text, Title: s.Title, Details: s.Details, Frames: s.Frames}
 }
 
 // FormatReport formats the stack traces of all threads like a debugger.

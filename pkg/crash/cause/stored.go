@@ -9,10 +9,12 @@ import (
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/frames"
 )
 
 // Released programs store these values, and their records have no other field with the same fact.
-// So they are a part of the format of records, and cannot be reworded.
+// So they are a part of the format of records, and cannot be reworded. Only this file decodes the
+// texts of records.
 const (
 	// SentByKill, SentByTkill, ByKernel and NoPage are values of CrashSummary.Code for cores.
 	SentByKill  = sentBy + "kill"
@@ -85,3 +87,33 @@ func IsExit(s *v1alpha1.CrashSummary) bool {
 	withoutCore := s.Architecture == "" && strings.HasPrefix(s.Text, s.Code)
 	return s.ErrorKind == ExitKind(s.Code) || withoutCore
 }
+
+// ExitDetails returns what replaces the location of an exit without a stack, or "". Released
+// programs drop the title and the details, which then remain only at the end of the text.
+func ExitDetails(s *v1alpha1.CrashSummary) string {
+	if s.Title != "" || s.Details != "" || !frames.LacksStack(s.Frames) {
+		return s.Details
+	}
+	return strings.TrimPrefix(strings.TrimPrefix(s.Text, strings.Trim(s.Frames[0].Function, "<>")), ": ")
+}
+
+// HadFullHeap reports whether the heap of Java or JavaScript was full in the crashes of a group.
+func HadFullHeap(s *v1alpha1.CrashGroupStatus) bool { return strings.HasSuffix(s.Reason, HeapFull) }
+
+// HadNullPointer reports whether the typical crash of a group has used a null pointer.
+func HadNullPointer(s *v1alpha1.CrashGroupStatus) bool {
+	return strings.Contains(s.Reason, NullPointer)
+}
+
+// HangTitle returns the hang in a few words, or "". For records of release 21d51f4, it shortens the
+// sentence.
+func HangTitle(s *v1alpha1.CrashSummary) string {
+	m := releasedHang.FindStringSubmatch(s.Hang)
+	if s.HangTitle != "" || m == nil {
+		return s.HangTitle
+	}
+	return map[string]string{"Deadlock": "Deadlock", "Only": "Running", "": "Blocked"}[m[1]] + m[2]
+}
+
+// releasedHang matches the kind and the first function in the sentences of release 21d51f4.
+var releasedHang = regexp.MustCompile(`^(Deadlock|Only|).*? (?:waits?|runs,)( in .+?)??(?: for (?:a |the end |sync\.)|$)`)

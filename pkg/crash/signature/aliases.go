@@ -7,7 +7,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
@@ -31,7 +30,7 @@ const (
 // Alias returns the alias of a group of an earlier rule, or "" if it has none. That of a stack
 // overflow consists of its outer frames, because the inner ones can be outside the recursion.
 func Alias(g *v1alpha1.CrashGroup) string {
-	if g.Status.Rule < int32(frames.Third) && strings.HasSuffix(g.Status.Reason, cause.HeapFull) {
+	if g.Status.Rule < int32(frames.Third) && cause.HadFullHeap(&g.Status) {
 		return alias(g.Spec.Program, g.Spec.SignalName, cause.HeapFull)
 	}
 	if g.Status.Rule > 1 {
@@ -41,7 +40,7 @@ func Alias(g *v1alpha1.CrashGroup) string {
 	switch {
 	case stack.Contains(frames.GoSignalHandler):
 		return alias(g.Spec.Program, g.Spec.SignalName, anyThread)
-	case len(stack) < v1alpha1.MaxGroupFrames || strings.Contains(g.Status.Reason, cause.NullPointer):
+	case len(stack) < v1alpha1.MaxGroupFrames || cause.HadNullPointer(&g.Status):
 		return ""
 	}
 	return alias(g.Spec.Program, g.Spec.SignalName, stack[len(stack)-aliasCalls:].CallNames()...)

@@ -6,11 +6,9 @@ package text
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/crash/hang"
 	"example.io/coredump/pkg/stacktrace"
@@ -130,16 +128,3 @@ func describe(stacks []*stacktrace.Stack, verb string) string {
 	}
 	return fmt.Sprintf("%d %s %s%s", count, noun, verb, strings.Join(places, " and"))
 }
-
-// HangTitle returns the hang in a few words, or "". For records of release 21d51f4, it shortens the
-// sentence.
-func HangTitle(s *v1alpha1.CrashSummary) string {
-	m := releasedHang.FindStringSubmatch(s.Hang)
-	if s.HangTitle != "" || m == nil {
-		return s.HangTitle
-	}
-	return map[string]string{"Deadlock": "Deadlock", "Only": "Running", "": "Blocked"}[m[1]] + m[2]
-}
-
-// releasedHang matches the kind and the first function in the sentences of release 21d51f4.
-var releasedHang = regexp.MustCompile(`^(Deadlock|Only|).*? (?:waits?|runs,)( in .+?)??(?: for (?:a |the end |sync\.)|$)`)

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"path"
 	"slices"
-	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
@@ -32,10 +31,11 @@ func Place(c cause.Crash, n int) string {
 	blamed := c.Cause()
 	place := Calls(blamed.Plain(), n)
 	if place == "" {
-		place = formatUnnamed(blamed)
+		var outerFirst bool
+		place, outerFirst = formatUnnamed(blamed)
 		switch i := len(before) - 1; {
 		case place == "" || i < 0 || before[i].Omitted > 0 || !saysWhere(before[i]):
-		case strings.Contains(place, callArrow):
+		case outerFirst:
 			place += callArrow + formatCall(before[i].CrashFrame)
 		default:
 			place = formatCall(before[i].CrashFrame) + ", called from " + place
@@ -48,13 +48,13 @@ func Place(c cause.Crash, n int) string {
 }
 
 // formatUnnamed describes a first frame without a name. If a near caller has one, the result begins
-// with that, as in "parse > server+0x1c6e6f", unless it only dispatches. It is "" if there are no
-// frames.
-func formatUnnamed(stack frames.Stack) string {
+// with that, as in "parse > server+0x1c6e6f", unless it only dispatches; outerFirst is then true.
+// place is "" if there are no frames.
+func formatUnnamed(stack frames.Stack) (place string, outerFirst bool) {
 	if len(stack) == 0 {
-		return ""
+		return "", false
 	}
-	place := formatCall(stack[0].CrashFrame)
+	place = formatCall(stack[0].CrashFrame)
 	if stack[0].Module != "" {
 		place = path.Base(stack[0].Module) + "+" + stack[0].Offset
 	}
@@ -63,16 +63,16 @@ func formatUnnamed(stack frames.Stack) string {
 		switch dispatches := host || stack[i].Is(frames.Dispatcher); {
 		case !saysWhere(stack[i]):
 		case dispatches && i == 1:
-			return place + ", called from " + formatCall(stack[i].CrashFrame)
+			return place + ", called from " + formatCall(stack[i].CrashFrame), false
 		case dispatches:
-			return place + ", reached through " + formatCall(stack[i].CrashFrame)
+			return place + ", reached through " + formatCall(stack[i].CrashFrame), false
 		case i == 1:
-			return formatCall(stack[i].CrashFrame) + callArrow + place
+			return formatCall(stack[i].CrashFrame) + callArrow + place, true
 		default:
-			return formatCall(stack[i].CrashFrame) + callArrow + "..." + callArrow + place
+			return formatCall(stack[i].CrashFrame) + callArrow + "..." + callArrow + place, true
 		}
 	}
-	return place
+	return place, false
 }
 
 // saysWhere reports whether a function has a name that is not on the stacks of most programs, as
@@ -92,11 +92,11 @@ func CrashedIn(s *v1alpha1.CrashSummary) string {
 	blamed := cause.Of(s).Cause()
 	switch {
 	case !cause.IsSnapshot(s):
-		return cmp.Or(CausedIn(blamed), ExitDetails(s.Text, s.Frames))
+		return cmp.Or(CausedIn(blamed), cause.ExitDetails(s))
 	case cause.IndexOwn(blamed) < 0:
-		return cmp.Or(HangTitle(s), "Snapshot")
+		return cmp.Or(cause.HangTitle(s), "Snapshot")
 	}
-	return cmp.Or(HangTitle(s), "Snapshot in "+CausedIn(blamed))
+	return cmp.Or(cause.HangTitle(s), "Snapshot in "+CausedIn(blamed))
 }
 
 // CausedIn is like CrashedIn, for the frames from the cause on.
@@ -111,15 +111,8 @@ func CausedIn(blamed frames.Stack) string {
 	case blamed[0].Is(frames.Named):
 		return Calls(first, 1)
 	case blamed[0].Module != "" || blamed.Contains(frames.Named):
-		return formatUnnamed(blamed)
+		place, _ := formatUnnamed(blamed)
+		return place
 	}
 	return ""
-}
-
-// ExitDetails returns the details in the text of an exit without a stack, or "".
-func ExitDetails(text string, stack []v1alpha1.CrashFrame) string {
-	if !frames.LacksStack(stack) {
-		return ""
-	}
-	return strings.TrimPrefix(strings.TrimPrefix(text, strings.Trim(stack[0].Function, "<>")), ": ")
 }
