@@ -43,6 +43,12 @@ func GroupCrashedIn(g *v1alpha1.CrashGroup) string {
 	return cmp.Or(CausedIn(g.Status.Frames), cause.ExitDetails(example(g)))
 }
 
+// GroupReason is like Reason, for a group. It returns "" if only the signal is known.
+func GroupReason(g *v1alpha1.CrashGroup) string { return cmp.Or(g.Status.Title, g.Status.Reason) }
+
+// GroupText is like Text, for a group.
+func GroupText(g *v1alpha1.CrashGroup) string { return text.Titled(example(g)) }
+
 // example returns what a group contains of the summary of its typical crash.
 func example(g *v1alpha1.CrashGroup) *v1alpha1.CrashSummary {
 	s := &g.Status

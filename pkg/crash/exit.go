@@ -8,6 +8,9 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
@@ -24,10 +27,10 @@ const (
 )
 
 // ExitError returns the error of a container without a trace in its log. The reason OOMKilled
-// remains after the kill of any process, so it does not explain SIGTERM. The runtime can lose it,
-// but SIGKILL alone proves nothing: it also follows a failed probe.
+// remains after the kill of any process, so it does not explain SIGTERM or a success. The runtime
+// can lose it, but SIGKILL alone proves nothing: it also follows a failed probe.
 func ExitError(code int32, reason string) string {
-	if reason == "OOMKilled" && code != terminated {
+	if reason == "OOMKilled" && code != terminated && code != 0 {
 		return OutOfMemory
 	}
 	return fmt.Sprint(cause.ExitCode, code)
@@ -35,20 +38,44 @@ func ExitError(code int32, reason string) string {
 
 // SetExit completes the record of a container that ended without a core: its status with the
 // summary and the group, and its executable. The spec must have the container name and
-// process.exit. trace is the fatal trace in the log, or nil. It does not count if a signal has
-// ended the container.
-//
-// The errorKind of the summary is Uncaught, OutOfMemory or Exit. For the last two, callers can
-// append a colon, a space and details to the text; CrashedIn returns them.
+// process.exit, from which SetExit removes an ending or a class that does not explain the end.
+// trace is the fatal trace in the log, or nil. The errorKind is Uncaught, OutOfMemory or Exit.
 func SetExit(c *v1alpha1.PodCrash, trace *logtrace.Trace) {
-	exit := c.Spec.Process.Exit
-	if trace == nil || exit.Code == killed || exit.Code == terminated {
-		trace = &logtrace.Trace{Error: ExitError(exit.Code, exit.Reason)}
-	}
+	trace = exitCause(c.Spec.Process.Exit, trace)
 	c.Spec.Process.Executable = c.Spec.ContainerName // the program is unknown after its end
 	c.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CoreMissing, Reason: "exited", Message: "the container ended without a core dump"}
-	c.Status.Summary = &v1alpha1.CrashSummary{}
+	c.Status.Summary = &v1alpha1.CrashSummary{Logged: trace.Logged}
 	setTraceAndGroup(c, trace)
+	c.Status.Summary.Title, c.Status.Summary.Text = text.Exit(c)
+}
+
+// exitCause returns the trace if it explains an exit, and otherwise an error without frames. It
+// removes the facts from the exit that a more certain one outranks.
+func exitCause(e *v1alpha1.ContainerExit, trace *logtrace.Trace) *logtrace.Trace {
+	plain := &logtrace.Trace{Error: ExitError(e.Code, e.Reason)}
+	oom := plain.Error == OutOfMemory
+	signaled := e.Code == killed || e.Code == terminated
+	interrupted := oom || signaled || e.Ending.ByKubelet() // errors in the log are then consequences
+	if interrupted || lastwords.Class(e.ErrorClass).Text() == "" {
+		e.ErrorClass = ""
+	}
+	if oom && e.Ending.ByKubelet() {
+		e.Ending = ""
+	}
+	switch {
+	case trace == nil, signaled, e.Code == 0, trace.Logged && interrupted:
+		return plain
+	}
+	return trace
+}
+
+// SetDetails adds what replaces the location of an exit without a stack, after SetExit. CrashedIn
+// returns it. Empty details change nothing.
+func SetDetails(s *v1alpha1.CrashSummary, details string) {
+	if details != "" && frames.LacksStack(s.Frames) {
+		s.Details = details
+		s.Text += ": " + details
+	}
 }
 
 // GroupExitKind returns Uncaught, OutOfMemory or Exit for a group of containers that ended without

@@ -19,6 +19,15 @@ func (g *Group) setExample(c *v1alpha1.PodCrash) {
 	}
 	g.Status.Text = summary.Text
 	g.Status.Reason = crash.Reason(c)
+	if summary.Title != "" {
+		g.Status.Reason = summary.Code // released programs know the kind of an exit from it
+	}
+	g.Status.Title = summary.Title
+	g.Status.Details = summary.Details
+	if e := c.Spec.Process.Exit; e != nil {
+		g.Status.Ending = e.Ending
+		g.Status.ErrorClass = e.ErrorClass
+	}
 	cause := crash.GroupCause(c)
 	for _, f := range cause[:min(len(cause), v1alpha1.MaxGroupFrames)] {
 		if f.Function != "" { // otherwise, the module and the offset identify the function
@@ -28,7 +37,11 @@ func (g *Group) setExample(c *v1alpha1.PodCrash) {
 		}
 		g.Status.Frames = append(g.Status.Frames, f)
 	}
-	g.Example = fmt.Sprintf("%d %s %s", quality(cause), g.Status.FirstTime.UTC().Format(time.RFC3339), c.Name)
+	points := quality(cause)
+	if g.Status.Ending.ByKubelet() && summary.Details != "" { // not each run has a snapshot
+		points++
+	}
+	g.Example = fmt.Sprintf("%d %s %s", points, g.Status.FirstTime.UTC().Format(time.RFC3339), c.Name)
 }
 
 // quality rates a stack: a complete one with names is better than a newer one without.

@@ -5,6 +5,7 @@ package crashgroup
 
 import (
 	"cmp"
+	"path"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,39 @@ import (
 // time before it is no evidence that a version lacked such a bug.
 
 func isExit(g *v1alpha1.CrashGroup) bool { return crash.GroupExitKind(g) != "" }
+
+func isUncaught(g *v1alpha1.CrashGroup) bool { return crash.GroupExitKind(g) == v1alpha1.ErrorUncaught }
+
+// isRefined reports whether a group depends on a fact that release 5eb836a2 did not record.
+func isRefined(g *v1alpha1.CrashGroup) bool {
+	return g.Status.Ending != "" || g.Status.ErrorClass != ""
+}
+
+// variants returns the indexes of the groups that share their past with g. A known exception is no
+// new bug with another class, and neither is a failing probe when the kubelet omits its Events.
+func variants(g *v1alpha1.CrashGroup, all []*v1alpha1.CrashGroup) (found []int) {
+	if !isRefined(g) {
+		return nil
+	}
+	s := &g.Status
+	for i, other := range all {
+		o := &other.Status
+		if !alike(g, other) || len(s.Frames) == 0 || len(o.Frames) == 0 {
+			continue
+		}
+		differs := s.ErrorClass != o.ErrorClass || s.Ending != o.Ending
+		sameError := isUncaught(g) && s.Reason == o.Reason && differs && sameFunction(&s.Frames[0], &o.Frames[0])
+		sameProbe := s.Ending == v1alpha1.EndingKubelet && o.Ending.ByKubelet() && !isUncaught(g) && !isUncaught(other)
+		if sameError || sameProbe {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+func sameFunction(a, b *v1alpha1.CrashFrame) bool {
+	return a.Function == b.Function && path.Base(a.File) == path.Base(b.File)
+}
 
 // recordedSince returns the time since which the node of a crash has recorded exits, or nil if it
 // is unknown or cannot be right.

@@ -56,6 +56,8 @@ func showsBug(g, old *v1alpha1.CrashGroup) bool {
 		return true // a log explains the core
 	case isExit(g) && g.Status.Reason != old.Status.Reason: // the old type covers several new ones
 		return false
+	case isRefined(g) && !isUncaught(g): // so does an exit code
+		return false
 	case upgrade && other[0].Dependency != "": // each caller of a dependency is a bug
 		return stack[0].Name() == other[0].Name()
 	}

@@ -50,6 +50,10 @@ func Limit(groups []*Group, most int) []*Group {
 	g.Example = mergedName
 	g.Earlier = nil
 	g.Status.Reason = ""
+	g.Status.Title = ""
+	g.Status.Details = ""
+	g.Status.Ending = ""
+	g.Status.ErrorClass = ""
 	g.Status.Versions = nil
 	groups = append(groups[:most-1], g)
 	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.Name, b.Name) })

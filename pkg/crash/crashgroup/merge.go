@@ -44,8 +44,13 @@ func (c *counter) add(g *Group) {
 		c.Example = g.Example
 		s.Text = o.Text
 		s.Reason = o.Reason
+		s.Details = o.Details
 		s.Frames = o.Frames
 	}
+	// These do not depend on the example, which lacks them after a run of a released gc.
+	s.Title = max(s.Title, o.Title)
+	s.Ending = max(s.Ending, o.Ending)
+	s.ErrorClass = max(s.ErrorClass, o.ErrorClass)
 	if s.Count == 0 {
 		s.FirstTime = o.FirstTime
 		s.LastTime = o.LastTime

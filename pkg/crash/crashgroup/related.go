@@ -55,7 +55,7 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 			chosen = kin[possible]
 			groups[i].Status.PastUncertain = slices.ContainsFunc(chosen, func(j int) bool { return dependsOn(g, counted[j]) })
 		}
-		for _, j := range chosen {
+		for _, j := range append(chosen, variants(groups[i], groups)...) {
 			if i != j && !slices.Contains(related[i], counted[j]) {
 				related[i] = append(related[i], counted[j])
 				related[j] = append(related[j], g)

@@ -39,7 +39,7 @@ func Group(rule frames.Rule, c *v1alpha1.PodCrash) string {
 	r := newRecord(rule, c)
 	program := frames.WithoutVersion(path.Base(r.process.Executable))
 	if cause.IsExit(r.CrashSummary) {
-		return digest(append([]string{program, r.Code}, r.exitFaulty()...))
+		return digest(append([]string{program}, r.exit()...))
 	}
 	return digest(slices.Concat([]string{program, r.signal()}, r.faulty(), r.hung()))
 }
@@ -84,6 +84,19 @@ func (r record) faulty() []string {
 		return r.unnamed(b.Stack[b.First:])
 	}
 	return r.unnamed(own)
+}
+
+// exit returns what identifies the bug of a summary that comes from an exit or a log.
+func (r record) exit() []string {
+	parts := append([]string{r.Code}, r.exitFaulty()...)
+	switch e := r.process.Exit; {
+	case e == nil, r.Rule < frames.Third, e.Ending == "" && e.ErrorClass == "":
+		return parts
+	case e.Ending.ByKubelet() && r.kind == v1alpha1.ErrorExit: // the code only shows how fast it stopped
+		return []string{string(e.Ending)}
+	default:
+		return append(parts, string(e.Ending), e.ErrorClass)
+	}
 }
 
 // exitFaulty is like faulty, for a summary that comes from an exit or a log.

@@ -22,7 +22,7 @@ var CrashGroupColumns = []Column[group]{
 	{"Name", "Name of the group.", Always, func(g group) any { return name(g.Name) }},
 	{"Workload", "Controller of the pods.", Wide, func(g group) any { return g.Spec.Workload }},
 	{"Signal", "Signal that ended the processes.", Wide, func(g group) any { return g.Spec.SignalName }},
-	{"Error", "First error of a typical crash.", Always, func(g group) any { return cmp.Or(g.Status.Reason, g.Spec.SignalName) }},
+	{"Error", "First error of a typical crash.", Always, func(g group) any { return cmp.Or(crash.GroupReason(g), g.Spec.SignalName) }},
 	{"Crashed In", "Function that crashed, and its line.", Always, func(g group) any { return crash.GroupCrashedIn(g) }},
 	{"Count", "Number of crashes.", Always, func(g group) any { return g.Status.Count }},
 	{"First", "Time since the first crash.", Always, func(g group) any { return &g.Status.FirstTime }},

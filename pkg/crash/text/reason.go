@@ -34,7 +34,7 @@ func Reason(signal string, s *v1alpha1.CrashSummary) string {
 func reason(signal string, c cause.Crash) string {
 	s := c.CrashSummary
 	if cause.IsExit(s) {
-		return s.Code
+		return cmp.Or(s.Title, s.Code)
 	}
 	kind := c.Kind(signal)
 	maybeSent := kind == v1alpha1.ErrorFault && s.Code == "" && s.Address == ""

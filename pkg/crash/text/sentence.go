@@ -35,7 +35,7 @@ func Sentence(signal string, s *v1alpha1.CrashSummary) string {
 	if place := Place(c, textCalls); place != "" && c.Kind(signal) != "" {
 		return reason(signal, c) + " in " + place
 	}
-	return s.Text
+	return Titled(s)
 }
 
 // Stored returns the text for the rest of a summary. It returns "" if the core has no threads.

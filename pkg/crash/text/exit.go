@@ -1,0 +1,71 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package text
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/lastwords"
+)
+
+// endings explain the ends that a program has not chosen.
+var endings = map[v1alpha1.Ending]string{
+	v1alpha1.EndingLivenessProbe: "liveness probe failed",
+	v1alpha1.EndingStartupProbe:  "startup probe failed",
+	v1alpha1.EndingKubelet:       "stopped by the kubelet",
+	v1alpha1.EndingStartFailed:   "cannot start",
+	v1alpha1.EndingWorkerKilled:  "worker out of memory",
+}
+
+// Exit returns the title and the text for the summary of an exit. The title is "" if the code says
+// the same. The text still begins with the code, from which released programs know the kind.
+func Exit(c *v1alpha1.PodCrash) (title, stored string) {
+	s := c.Status.Summary
+	e := c.Spec.Process.Exit
+	ending := endings[e.Ending]
+	class := lastwords.Class(e.ErrorClass).Text()
+	if e.Ending == v1alpha1.EndingStartFailed {
+		class = cmp.Or(class, e.Reason)
+	}
+	remarks := join(", ", ending, class)
+	if s.Logged {
+		remarks = join(", ", remarks, "logged")
+	}
+	title = s.Code
+	stored = s.Text
+	if s.ErrorKind != v1alpha1.ErrorUncaught {
+		title = join(": ", cmp.Or(ending, s.Code), class)
+		stored = join(": ", s.Code, ending, class)
+	} else if remarks != "" {
+		title += " (" + remarks + ")"
+	}
+	if e.Init {
+		title = "init container " + c.Spec.ContainerName + ": " + title
+	}
+	if title == s.Code {
+		return "", stored
+	}
+	return title, stored
+}
+
+// Titled is like Sentence, for a summary of which only the title, the details, the text and the
+// frames from the cause on are known. Without a title, it returns the text.
+func Titled(s *v1alpha1.CrashSummary) string {
+	switch {
+	case s.Title == "":
+		return s.Text
+	case frames.LacksStack(s.Frames):
+		return join(": ", s.Title, s.Details)
+	}
+	return join(" in ", s.Title, Calls(s.Frames, textCalls))
+}
+
+// join joins the parts that are not empty.
+func join(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
