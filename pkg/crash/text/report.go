@@ -28,10 +28,10 @@ func Report(r *stacktrace.Report) string {
 	stacks := slices.Concat(r.Stacks, r.Goroutines)
 	first := min(1, len(stacks))
 	for i, s := range slices.Concat(stacks[:first], h.Sort(r, stacks[first:])) {
-		threads := ThreadStack(r, h, &s)
-		title := Threads(&threads)
+		stack := ThreadStack(r, h, &s)
+		title := Threads(&stack)
 		if i == 0 && !snapshot {
-			title = "Crashing thread" + strings.TrimPrefix(title, "Thread")
+			title = threads("Crashing thread", &stack)
 		}
 		fmt.Fprintf(&b, "%s:\n%s\n\n", title, strings.Join(Frames(frames.Convert(s.Frames)), "\n"))
 	}

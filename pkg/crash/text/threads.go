@@ -45,6 +45,11 @@ func Threads(s *v1alpha1.ThreadStack) string {
 	if s.Count > 1 {
 		title += "s"
 	}
+	return threads(title, s)
+}
+
+// threads is like Threads, with the words before the IDs.
+func threads(title string, s *v1alpha1.ThreadStack) string {
 	for _, id := range s.ThreadIDs {
 		title += fmt.Sprintf(" %d", id)
 	}
