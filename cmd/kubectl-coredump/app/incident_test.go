@@ -191,7 +191,7 @@ func TestWorkloadWithPodsIsNotDeleted(t *testing.T) {
 	c.expect("recent new, only in 1.1.0")
 }
 
-func TestListOfGroupsFits120Columns(t *testing.T) {
+func TestListOfGroupsFitsTheTerminal(t *testing.T) {
 	c := newIncident(t)
 	c.crash("checkout-110-9", "1.1.0", time.Minute)
 	c.Crashes[len(c.Crashes)-1].Status.Summary.Frames[0].Function = "shop::pricing::detail::CurrencyConverter::convert_with_rounding"
@@ -199,10 +199,20 @@ func TestListOfGroupsFits120Columns(t *testing.T) {
 		c.Crashes[i].Status.Summary.Code = "address not mapped"
 		c.Crashes[i].Status.Summary.Address = "0x18"
 	}
-	c.Expect(0, []string{" null pointer  ", "::convert_with_rounding  ", "parse (http.c:212)"}, "list", "--group")
-	for line := range strings.SplitSeq(c.Out.String(), "\n") {
-		if len(line) > 120 {
-			t.Errorf("got %d columns, want at most 120: %s", len(line), line)
+	const whole = "shop::pricing::detail::CurrencyConverter::convert_with_rounding (http.c:212)"
+	for width, want := range map[int][]string{
+		0:   {whole, "field at offset 24", "FIRST"}, // a pipe
+		250: {whole, "field at offset 24", "FIRST"},
+		180: {whole, "field at offset 24", "no space for FIRST;"},
+		120: {"field at offset 24", "::convert_with_rounding  ", "parse (http.c:212)", "new, only in 1.1.0"},
+		80:  {" null pointer", "with_rounding  ", "no space for FIRST, LAST, STATE, HISTORY;"},
+	} {
+		c.TerminalWidth = width
+		c.Expect(0, want, "list", "--group")
+		for line := range strings.SplitSeq(c.Out.String(), "\n") {
+			if width > 0 && len(line) > width {
+				t.Errorf("got %d columns, want at most %d: %s", len(line), width, line)
+			}
 		}
 	}
 	c.Expect(0, []string{"convert_with_rounding (http.c:212)", "deployment/checkout"}, "list", "--group", "-o", "wide")

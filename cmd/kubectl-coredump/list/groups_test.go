@@ -85,6 +85,8 @@ func TestGroupsFitIfVersionsAreCommits(t *testing.T) {
 	g.Spec.Workload = "cronjob/checkout"
 	g.Status.FirstTime = g.Status.LastTime
 	g.Status.Versions[0].Version = "3f1c9a7be042d5a6c8e1b0f79d24a6c3e58b7d10"
+	c.Expect(0, []string{g.Status.Versions[0].Version}, "list", "--group")
+	c.TerminalWidth = 120
 	c.Expect(0, []string{"parse_header (http.c:212)", "new, only in 3f1c9a7b...\n"}, "list", "--group")
 	c.Expect(0, []string{g.Status.Versions[0].Version}, "list", "--group", "-o", "wide")
 }

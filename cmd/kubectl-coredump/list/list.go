@@ -43,6 +43,7 @@ type lister struct {
 	firstWithoutDump time.Time
 	onlyDumps        bool // not crashes without a dump
 	table            *tableWriter
+	omittedColumns   *[]string // nil before the first group
 	resolver         *symbols.Resolver
 	gaps             *cluster.Gaps
 	noted            map[string]bool // see noteOnce

@@ -117,24 +117,12 @@ func printRows[T runtime.Object](l *lister, names []string, list runtime.Object,
 		switch list := list.(type) {
 		case *v1alpha1.CrashGroupList:
 			l.markGroups(rows, list.Items)
-			table.FitGroups(rows, l.groupsWidth(list))
+			l.fitGroups(rows, list.Items)
 		case *v1alpha1.PodCrashList:
 			l.addCounts(rows, list.Items)
 		}
 	}
 	return l.table.print(rows)
-}
-
-// groupsWidth returns the width for the columns of groups: 120 or that of a wider terminal, without
-// the column of the namespaces.
-func (l *lister) groupsWidth(groups *v1alpha1.CrashGroupList) int {
-	namespaces := 0
-	if l.namespace == "" {
-		for _, g := range groups.Items {
-			namespaces = max(namespaces, len("NAMESPACE   "), len(g.Namespace+"   "))
-		}
-	}
-	return max(120, l.App.TerminalWidth(l.App.Out)) - namespaces
 }
 
 // tableWriter prints the rows of a table. Only the first ones have a header.

@@ -17,7 +17,7 @@ import (
 )
 
 // maxCell is the maximum length of a cell in bytes. "kubectl get -o yaml" prints the whole value.
-const maxCell = 128
+const maxCell = 1024
 
 // None is the text for an unknown value.
 const None = "<none>"

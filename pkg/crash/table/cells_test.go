@@ -16,7 +16,7 @@ func TestCells(t *testing.T) {
 	for _, test := range [][2]string{
 		{Text(""), None}, {Text("plain text ~"), "plain text ~"},
 		{Text("\x1b[2J\n\t\u00e9\u202e\x7f\xff"), `\x1b[2J\n\t\u00e9\u202e\x7f\xff`},
-		{Text(strings.Repeat("x", 1000)), strings.Repeat("x", maxCell-3) + "..."},
+		{Text(strings.Repeat("x", 2*maxCell)), strings.Repeat("x", maxCell-3) + "..."},
 		{cell(name(strings.Repeat("x", 1000)), now), strings.Repeat("x", 1000)},
 		{cell(bytes(1024), now), "1.0Ki"}, {cell("\n", now), `\n`}, {cell(true, now), "true"},
 		{cell((*metav1.Time)(nil), now), None}, {cell(&metav1.Time{Time: now.Add(-time.Hour)}, now), "60m"},

@@ -29,11 +29,11 @@ func TestGroupsOfAWorkloadNeverHaveEqualRows(t *testing.T) {
 	}
 	for width, want := range map[int][]string{
 		500: {"abort|get [from load]", "abort|main [load]", "abort|parse [00002]", "builtins.KeyError|run (load.py:0), inside orm", "Error: load EIO|"},
-		1:   {"abort|get [00000]", "abort|main [load]", "abort|parse [00002]", "KeyError|run [00003]", "load EIO|"},
+		1:   {"abort|get [00000]", "abort|main [load]", "abort|parse [00002]", "KeyError|run [00003]", "Error: lo...|"},
 	} {
 		table, err := New(list, nil, CrashGroupColumns, time.Now())
 		required.NoError(t, err)
-		FitGroups(table, width)
+		FitGroups(table, width, ExcessColumns(table, width))
 		for i, row := range table.Rows[:len(want)] {
 			if got := fmt.Sprint(row.Cells[groupColumn("Error")], "|", row.Cells[groupColumn("Crashed In")]); !strings.HasPrefix(got, want[i]) {
 				t.Errorf("in %d columns, a row is %q, want %q", width, got, want[i])
