@@ -43,7 +43,7 @@ func (l *lister) listGroups(ctx context.Context) error {
 			a := crashgroup.Assess(&g, l.App.Now())
 			state := fmt.Sprint(g.Status.Count, a.Activity(), a.Label)
 			tooOld := g.Status.LastTime.Time.Before(l.first) && !l.repeatsWait(g.Status.RepeatsDueTime)
-			skip := printed[name] == state || tooOld
+			skip := printed[name] == state || tooOld || !l.selects(a)
 			printed[name] = state
 			return skip
 		})
@@ -51,7 +51,8 @@ func (l *lister) listGroups(ctx context.Context) error {
 			return cmp.Or(groupOrder[l.sortBy](a, b), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 		})
 		l.resolver.Groups(ctx, l.Session, groups)
-		fatal = l.printGroups(groups)
+		fatal = l.printGroups(l.activeFirst(groups))
+		l.printTotals(groups)
 		l.resolver.Warn()
 		return l.reportGaps(), fatal
 	})

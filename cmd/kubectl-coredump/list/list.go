@@ -25,6 +25,9 @@ type options struct {
 	filter        cluster.Filter
 	since         string
 	sortBy        string
+	ownOrder      bool // --sort-by is set
+	onlyNew       bool
+	onlyActive    bool
 	output        facts.Output
 	group         bool
 	watch         bool
@@ -92,7 +95,9 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringVar(&o.since, "since", "",
 		"only crashes within this duration (90m, 7d, 1d12h), or since this date (2026-12-23, in UTC) or time (RFC 3339)")
 	f.StringVar(&o.sortBy, "sort-by", "time", "sort by time, size, name or pod; with --group by time, count or name")
-	f.BoolVar(&o.group, "group", false, "list groups of crashes that probably have the same cause, most recent first")
+	f.BoolVar(&o.group, "group", false, "list groups of crashes that probably have the same cause; a table begins with those that crash now")
+	f.BoolVar(&o.onlyNew, "new", false, "with --group, only groups that are new")
+	f.BoolVar(&o.onlyActive, "active", false, "with --group, only groups that crash now")
 	f.BoolVarP(&o.watch, "watch", "w", false, "after the list, print new crashes, or the groups that change, until interrupted")
 	o.output.AddFlags(cmd, "wide", "name")
 	o.symbols.Add(f)
@@ -104,7 +109,10 @@ func (o *options) validate(cmd *cobra.Command, _ []string) error {
 	keys := cli.SortedKeys(cluster.SortKeys)
 	if o.group {
 		keys = cli.SortedKeys(groupOrder)
+	} else if o.onlyNew || o.onlyActive {
+		return cli.Usagef("--new and --active select groups; add --group")
 	}
+	o.ownOrder = cmd.Flags().Changed("sort-by")
 	if o.watch && o.output.Objects() && o.output.Format != "custom-columns" {
 		return cli.Usagef("--watch does not support --output=%s; use name or custom-columns", o.output.Format)
 	}

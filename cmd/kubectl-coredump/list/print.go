@@ -77,7 +77,7 @@ func (l *lister) printNone(objects string) {
 		where = "in namespace " + l.namespace
 	}
 	matching := ""
-	if !l.first.IsZero() || l.filter.Labels+l.filter.Fields != "" {
+	if !l.first.IsZero() || l.filter.Labels+l.filter.Fields != "" || l.onlyNew || l.onlyActive {
 		matching = "matching "
 	}
 	fmt.Fprintf(l.App.ErrOut, "No %s%s %s%s.\n", matching, objects, cli.Enclose("of ", l.target.Name(), " "), where)
