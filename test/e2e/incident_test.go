@@ -52,7 +52,7 @@ func TestIncidentOnTheFirstDay(t *testing.T) {
 	q.expect(t, scene{
 		crashes: crashes, code: 8, gate: `3 of 3 new pods crash in duty \(quotes\.c:\d+\), first seen .* ago, only in 1\.1\.0`,
 		list:   row + `active +new, only in 1\.1\.0$`,
-		groups: `9 crashes in 1 group .* New duty .* only in 1\.1\.0`,
+		groups: `9 crashes in 1 group .* Crashing now duty .* only in 1\.1\.0`,
 		group:  `First seen .* ago, only in 1\.1\.0\..* Version 1\.1\.0 runs now`,
 	})
 

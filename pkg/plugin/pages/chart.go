@@ -6,38 +6,11 @@ package pages
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )
-
-// sparkline returns a small chart with the crashes of each of the last 14 days. Its bars are a
-// single path, because a page can have many of them.
-func (v View) sparkline(days []v1alpha1.CrashDay) node {
-	const n, height = 14, 30
-	begin := v.Now.UTC().Truncate(day).Add(-(n - 1) * day)
-	counts := make([]int64, n)
-	highest := int64(1)
-	for _, d := range days {
-		date, err := time.Parse(time.DateOnly, d.Date)
-		if i := int(date.Sub(begin) / day); err == nil && !date.Before(begin) && i < n {
-			counts[i] += d.Count
-			highest = max(highest, counts[i])
-		}
-	}
-	var path strings.Builder
-	for i, c := range counts {
-		if c > 0 {
-			h := max(2, height*c/highest)
-			fmt.Fprintf(&path, "M%d %dh8v%dh-8z", i*10+1, height-h, h)
-		}
-	}
-	return el("svg", attributes{"viewBox", fmt.Sprintf("0 0 %d %d", n*10, height), "preserveAspectRatio", "none", "aria-hidden", "true"},
-		el("path", attributes{"d", path.String()}))
-}
 
 // chart is a column chart of crashes over time.
 type chart struct {
@@ -98,6 +71,7 @@ func (c chart) columns(highest int64) node {
 // rollouts returns a line for each mark, with its label if there is space. Newer marks come first.
 func (c chart) rollouts() node {
 	var nodes []node
+	var phone phoneLayout
 	free := slices.Repeat([]float64{100}, labelRows) // the rows are empty to the left of these positions
 	for _, m := range slices.Backward(c.marks) {
 		x := c.position(m.at)
@@ -118,7 +92,7 @@ func (c chart) rollouts() node {
 			if right <= free[row] && x <= slices.Min(free[row:]) { // the line crosses no label below it
 				free[row] = left
 				top = 16 + 14*row
-				nodes = append(nodes, label(x, top-5, anchor, m.label))
+				nodes = append(nodes, phone.label(x, top-5, anchor, m.label))
 				break
 			}
 		}
@@ -136,10 +110,11 @@ func (c chart) labels(highest int64) node {
 	if end.Before(c.now) {
 		last = duration.Words(c.now.Sub(end)) + " ago"
 	}
-	labels := []node{label(100, chartHeight-5, "end", last)}
+	var phone phoneLayout
+	labels := []node{phone.label(100, chartHeight-5, "end", last)}
 	for t := c.begin.Truncate(c.tick); c.position(t) < 100-space-letterWidth*float64(len(last))/2; t = t.Add(c.tick) {
 		if x := c.position(t); x > space/2 {
-			labels = append(labels, label(x, chartHeight-5, "middle", t.Format(c.format)))
+			labels = append(labels, phone.label(x, chartHeight-5, "middle", t.Format(c.format)))
 		}
 	}
 	middle := func(i int) float64 { return (float64(i) + 0.5) * c.width() }

@@ -6,10 +6,7 @@ package pages
 import (
 	"fmt"
 	"slices"
-	"strings"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/util/words"
 )
@@ -23,25 +20,27 @@ const (
 	maxText      = 80
 )
 
-// row is a line in a section: a crash group, or all groups of a suspicious node.
-type row struct{ groups []assessedGroup }
-
 // firstPage returns the page with all groups, which are the result of assess, and the snapshots. It
 // shows only those that contain all words of the filter.
 func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter string) []byte {
 	var sections [states][]row
 	crashes := int64(0)
 	found := 0
+	totals := table.Totals{}
+	v.firstDay = !slices.ContainsFunc(groups, func(g assessedGroup) bool { return v.Now.Sub(g.Status.FirstTime.Time) >= day })
 	for _, g := range groups {
 		if !matches(g, filter) {
 			continue
 		}
 		crashes += g.Status.Count
 		found++
+		totals.Add(g.CrashGroup, g.assessment)
 		rows := &sections[g.state]
 		i := -1
 		if g.state == onOneNode {
 			i = slices.IndexFunc(*rows, func(r row) bool { return r.groups[0].node == g.node })
+		} else if g.assessment.Active {
+			rows = &sections[crashesNow]
 		}
 		if i >= 0 {
 			(*rows)[i].groups = append((*rows)[i].groups, g)
@@ -71,33 +70,9 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 				"type", "search", "name", "filter", "id", "filter", "value", filter,
 				"aria-label", "Filter", "placeholder", "Function, workload, version, node …",
 			}),
-			el("button", nil, text("Filter")), class("span", "dim", text(summary))),
-		crashTable, v.snapshots(snapshots))
-}
-
-// matches reports whether a group contains all words of a filter.
-func matches(g assessedGroup, filter string) bool {
-	if filter == "" {
-		return true
-	}
-	texts := []string{g.Namespace, g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.label, titles[g.state]}
-	for _, f := range g.Status.Frames {
-		texts = append(texts, f.Function, f.File)
-	}
-	for _, version := range g.Status.Versions {
-		texts = append(texts, version.Image, version.Version)
-	}
-	for _, n := range g.Status.Nodes {
-		texts = append(texts, n.Name)
-	}
-	return containsWords(filter, texts...)
-}
-
-// containsWords reports whether the texts contain all words of a filter.
-func containsWords(filter string, texts ...string) bool {
-	wanted := strings.Fields(strings.ToLower(filter))
-	all := strings.ToLower(strings.Join(texts, "\n"))
-	return !slices.ContainsFunc(wanted, func(w string) bool { return !strings.Contains(all, w) })
+			el("button", nil, text("Filter")),
+			v.filterLink(onlyActive, "Only active"), v.filterLink(onlyNew, "Only new"), class("span", "dim", text(summary))),
+		crashTable, v.snapshots(snapshots), v.namespaces(totals))
 }
 
 func (v View) sections(sections [states][]row, found int, filter string) node {
@@ -122,7 +97,11 @@ func (v View) sections(sections [states][]row, found int, filter string) node {
 			bodies[state] = v.section(state, shown, len(rows)-len(shown))
 		}
 	}
-	headings := []string{"Crashed in", "Workload", "History", "Last 14 days", "Since yesterday", "Total", "Last crash"}
+	period := "Last 14 days"
+	if v.firstDay {
+		period = "First to last crash in 24 hours"
+	}
+	headings := []string{"Crashed in", "Workload", "History", period, "Since yesterday", "Total", "Last crash"}
 	return class("table", "crashes", el("thead", nil, el("tr", nil, each(headings, func(s string) node {
 		return el("th", attributes{"scope", "col"}, text(s))
 	}))), all(bodies...))
@@ -139,60 +118,3 @@ func (v View) section(s int, rows []row, more int) node {
 		el("tr", nil, el("th", attributes{"colspan", 7, "scope", "rowgroup"}, el("h2", nil, text(titles[s])))),
 		each(rows, v.row), rest)
 }
-
-func (v View) row(r row) node {
-	g := r.groups[0]
-	last := g.Status.LastTime.Time
-	recent := int64(0)
-	total := int64(0)
-	var days []v1alpha1.CrashDay
-	for _, g := range r.groups {
-		days = append(days, g.Status.Days...)
-		recent += g.recent
-		total += g.Status.Count
-		if g.Status.LastTime.After(last) {
-			last = g.Status.LastTime.Time
-		}
-	}
-	numbers := all(cell(v.sparkline(days)), cell(text(words.Number(recent))), cell(text(words.Number(total))), cell(text(table.Age(last, v.Now))))
-	if g.state == onOneNode {
-		crashes := el("small", nil, text("Suspect the machine, not the programs. These functions crash on no other node: "), v.links(r.groups))
-		return el("tr", nil, cell(el("b", nil, text(g.node)), crashes), cell(text("several")),
-			cell(tag(g.state, words.Count(len(r.groups), "function"))), numbers)
-	}
-	function, location := groupPlace(g.CrashGroup)
-	why := join(" · ", groupReason(g.CrashGroup), shorten(location))
-	var first node
-	if s := &g.Status; g.state == isNew || g.state == hasEnded && v.Now.Sub(s.FirstTime.Time) < 7*day {
-		first = el("small", nil, text(shorten(crashgroup.FirstSeen(g.CrashGroup, v.Now))))
-	}
-	return el("tr", nil,
-		cell(v.link(GroupPath(g.Namespace, g.Name), shorten(function)), el("small", nil, text(why))),
-		cell(text(shorten(name(g.Spec.Workload))), el("small", nil, text(g.Namespace))),
-		cell(tag(g.state, shorten(g.label)), first), numbers)
-}
-
-// links returns links to the groups of a suspicious node.
-func (v View) links(groups []assessedGroup) node {
-	shown := groups[:min(len(groups), maxLinks)]
-	var links []node
-	for i, g := range shown {
-		separator := ", "
-		if i == 0 {
-			separator = ""
-		}
-		function, _ := groupPlace(g.CrashGroup)
-		links = append(links, text(separator), v.link(GroupPath(g.Namespace, g.Name), shorten(function)),
-			text(" in "+shorten(name(g.Spec.Workload))))
-	}
-	if more := len(groups) - len(shown); more > 0 {
-		links = append(links, textf(" and %d more", more))
-	}
-	return all(links...)
-}
-
-// tag returns a short text in the color of a state.
-func tag(s state, label string) node { return class("span", fmt.Sprint("tag t", int(s)), text(label)) }
-
-// name returns the name of a workload without its kind.
-func name(workload string) string { return workload[strings.IndexByte(workload, '/')+1:] }

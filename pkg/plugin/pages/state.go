@@ -18,7 +18,9 @@ import (
 type state int
 
 const (
-	isNew state = iota
+	// crashesNow is only a section of the first page. Its groups keep their own states.
+	crashesNow state = iota
+	isNew
 	getsWorse
 	onOneNode
 	continues
@@ -27,14 +29,15 @@ const (
 )
 
 // titles are the headings of the sections on the first page.
-var titles = [states]string{"New", "Getting worse", "Suspicious node", "Continuing", "Ended"}
+var titles = [states]string{"Crashing now", "New", "Getting worse", "Suspicious node", "Continuing", "Ended"}
 
 const day = 24 * time.Hour
 
 // assessedGroup is a crash group with what matters about it now.
 type assessedGroup struct {
 	*v1alpha1.CrashGroup
-	state state
+	state      state
+	assessment crashgroup.Assessment
 	// label explains the state in a few words. text adds a sentence to those of
 	// crashgroup.Describe, if the state is getsWorse or onOneNode.
 	label, text string
@@ -69,7 +72,7 @@ func (v View) assess(groups []v1alpha1.CrashGroup) []assessedGroup {
 
 func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
 	assessment := crashgroup.Assess(g, v.Now)
-	a := assessedGroup{CrashGroup: g, state: continues, label: assessment.Label}
+	a := assessedGroup{CrashGroup: g, assessment: assessment, state: continues, label: assessment.Label}
 	trend := crashgroup.TrendOf(&g.Status, v.Now)
 	a.recent = trend.Recent
 	switch {

@@ -32,6 +32,7 @@ type View struct {
 	Now time.Time
 
 	warnings []string // see Groups
+	firstDay bool     // all groups began in the last 24 hours
 }
 
 // ContentSecurityPolicy returns a policy that allows the style sheet and the script of the pages,

@@ -59,8 +59,9 @@ func TestCrashesAreSortedByUrgency(t *testing.T) {
 	c := shop()
 	page := save(t, "groups.html", groupsPage(c.groups, Snapshots{}, ""))
 	contains(t, page, "1,857 crashes in 19 groups",
-		">New<", "shop::Cart::total", "null pointer, field at offset 24 · cart.cpp:118", "checkout", "new in 1.14.2", "359", "score_average", "new in 7.1",
-		">Getting worse<", "index::Segment::merge", "8 × more",
+		">Crashing now<", "shop::Cart::total", "null pointer, field at offset 24 · cart.cpp:118", "checkout", "new in 1.14.2", "359",
+		"index::Segment::merge", "8 × more",
+		">New<", "score_average", "new in 7.1",
 		">Suspicious node<", "worker-09", "route_match", "10 functions",
 		">Continuing<", "scale_avx512", "for 11 days", "dnsd+0x1f2c",
 		">Ended<", "main.(*Account).Post", "ended with 2.8.0")
