@@ -5,6 +5,7 @@ package crashgroup
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -57,7 +58,7 @@ func newComputed(version, claimed string, p part, groups []*v1alpha1.CrashGroup,
 		c.objects = append(c.objects, groupObject(ns, g, data))
 	}
 	data, err := direct.Marshal(groups)
-	c.groups = encoder.EncodeAll(data, nil)
+	c.groups = slices.Clone(encoder.EncodeAll(data, nil)) // which has the capacity of data
 	return c, err
 }
 
