@@ -5,6 +5,7 @@ package scale
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -38,6 +39,9 @@ func (b *Bucket) CheckDumps(ctx context.Context) error {
 		for _, k := range b.dumps(l) {
 			age := b.Now().Sub(k.Time())
 			_, err := b.Stat(ctx, k.Record())
+			if err != nil && !errors.Is(err, storage.ErrNotFound) {
+				return err
+			}
 			if removed := err != nil; removed != (age > Month) {
 				return fmt.Errorf("the dump %s has the age %s: removed is %t, want %t", k.Record(), age, removed, !removed)
 			}
