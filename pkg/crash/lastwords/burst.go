@@ -32,7 +32,7 @@ var (
 	ending = newPhrases(`shutdown|closing|closed|stopping|stopped|exit|exiting|exited|terminating|terminated|aborting,
 		cleaning|removing|releasing|flushing|draining|bye|goodbye|done|reason, shut|shutting down, giving up`)
 
-	usage   = regexp.MustCompile(`^\s*(?i:usage)( of \S+)?:`)
+	usage   = regexp.MustCompile(`^\s*(?i:usage|use)( of \S+)?:`)
 	request = regexp.MustCompile(`(GET|POST|PUT|DELETE|HEAD|PATCH) +"?/\S*( HTTP/[\d.]+)?"? \d{3}\b`)
 	clock   = regexp.MustCompile(`:\d\d:\d\d`)
 )
@@ -147,7 +147,7 @@ func (b *burst) addOther(m *message) {
 	isDetail := m.continues(last.message) // or buffered output, which arrives at the exit
 	switch {
 	case m.indented(), ending.in(m.words), hints.in(m.words), strings.HasSuffix(m.shown, "?"):
-	case isDetail && !strings.Contains(m.shown, " "):
+	case isDetail && !strings.Contains(m.shown, " "), isDetail && last.class == wrongProcessor: // bash adds a line
 	case isDetail:
 		b.doubted = len(b.errors)
 	default:

@@ -14,6 +14,7 @@ type Class string
 
 // The rules refer to these classes.
 const (
+	wrongProcessor       Class = "WrongProcessor"
 	missingSetting       Class = "MissingSetting"
 	commandNotFound      Class = "CommandNotFound"
 	timeout              Class = "Timeout"
@@ -27,7 +28,7 @@ var classes = []struct {
 	text    string
 	phrases phrases
 }{
-	{"WrongProcessor", "wrong processor", newPhrases(`exec format error, wrong elf class, cpu does not support`)},
+	{wrongProcessor, "wrong processor", newPhrases(`exec format error, wrong elf class, cpu does not support`)},
 	{"MissingModule", "missing module", newPhrases(`shared object file no such, error loading shared library,
 		no module named, not|to import|find module|gem|package, not find or load main class, not load such file,
 		the module * was not found, not locate * in inc, failed opening required,
@@ -61,16 +62,17 @@ var classes = []struct {
 	{"InvalidFlag", "invalid flag", newPhrases(`unknown|unrecognized|invalid flag, unknown long|short|shorthand flag,
 		flag provided but not, unrecognized arguments`)},
 	{missingSetting, "missing setting", newPhrases(`unbound variable, parameter not set, parameter null or not set,
-		not resolve placeholder, must be set|specified, please specify|set, arguments are required,
+		not resolve placeholder, must be set|specified, please specify|set, you must set|specify, arguments are required,
 		missing environment|env, missing required environment|env|setting|configuration|config|option|flag,
 		environment variable * missing|required, variable|flag * not set`)},
 	{timeout, "timeout", newPhrases(`timed out, deadline exceeded, i/o timeout,
 		etimedout|timeouterror|timeoutexception`)},
 	{invalidConfiguration, "invalid configuration", newPhrases(`unknown|unrecognized|invalid directive,
-		invalid|bad|parse|parsing|decode config|configuration, unknown configuration, config|configuration error,
+		invalid|bad|parse|parsing|decode config|configuration, unknown|unrecognized configuration,
+		unknown keyword * section, config|configuration error,
 		config|configuration file error, error|errors|invalid * in config|configuration, parsing yaml file`)},
 	{"DamagedData", "damaged data", newPhrases(`is|are corrupt|corrupted, corrupt|corrupted file|data|database,
-		checksum mismatch, disk image is malformed`)},
+		checksum mismatch, disk image is malformed, file is not a database, eof in archive`)},
 }
 
 // shapes are the errors that words alone do not show. Each pattern needs one of its words.

@@ -27,7 +27,8 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 	var ranked, last []*message
 	// The first of equals is the best, because later errors are its consequences.
 	for _, s := range slices.SortedStableFunc(slices.Values(b.errors), func(x, y suspect) int { return y.weight - x.weight }) {
-		if ranked == nil || s.weight > weak || s.class != "" {
+		addsCause := ranked != nil && ranked[0].class == "" && s.class != ""
+		if ranked == nil || s.weight > weak || addsCause {
 			ranked = append(ranked, s.message)
 		}
 		if s.weight > weak && (last == nil || s.index > last[0].index) {
@@ -36,7 +37,9 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 	}
 	if m := messageOf(traceIn(lines, end), all); m != nil {
 		last = slices.DeleteFunc(last, func(l *message) bool { return l.index < m.index || l.indented() })
-		return choose(end, m.class, []*message{m}, details(all, m), last)
+		// A program can log the reason, and then panic with a general message.
+		reasons := slices.DeleteFunc(ranked, func(r *message) bool { return m.class != "" || r.class == "" })
+		return choose(end, m.class, []*message{m}, details(all, m), reasons, last)
 	}
 	if ranked == nil {
 		return choose(end, "", lastRemarks(all, end))

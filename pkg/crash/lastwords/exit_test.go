@@ -34,9 +34,9 @@ var exits = [][2]string{
 	{stderr(`{"level":50,"pid":1,"err":{"message":"EACCES","stack":"a"},"msg":"no start"}`), "PermissionDenied|no start: EACCES"},
 	{stderr("usage: a [-h]\n  -x  stop on error\na: error: unrecognized arguments: -y"), "InvalidFlag|a: error: unrecognized arguments: -y"},
 	// The message of an exception outranks earlier errors.
-	{stderr(refused + "\n" + traceback + "ValueError: cart 7\nhas no owner"), "|ValueError: cart 7|has no owner"},
+	{stderr(refused + "\n" + traceback + "ValueError: cart 7\nhas no owner"), "|ValueError: cart 7|has no owner|" + refused},
 	{logOf(40, "stderr", traceback+"KeyError: 'DB_URL'"), "MissingSetting|KeyError: 'DB_URL'"},
-	{stderr(refused + "\npanic: cart 7\n\ngoroutine 1 [running]:\nmain.main()\n\ta.go:1 +0x1"), "|panic: cart 7"},
+	{stderr(refused + "\npanic: cart 7\n\ngoroutine 1 [running]:\nmain.main()\n\ta.go:1 +0x1"), "|panic: cart 7|" + refused},
 	{stderr("thread 'main' panicked at a.rs:1:2:\ncart 7\nnote: run with"), "|thread 'main' panicked at a.rs:1:2:|cart 7"},
 	{stderr("Exception in thread \"main\" a.B: b\n\tat A.f(A.java:1)\nCaused by: a.C: c\n\t... 1 more"), "|Caused by: a.C: c"},
 	// The program has survived the error, or may have.

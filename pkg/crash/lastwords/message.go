@@ -26,9 +26,10 @@ const (
 	fatalLevel
 )
 
-// levelNames includes the letters of klog and MongoDB, and the numbers of pino and bunyan.
+// levelNames includes the letters of klog and MongoDB, and the numbers of pino and bunyan. It lacks
+// LOG, which PostgreSQL also uses for errors.
 var levelNames = [...]phrases{
-	infoLevel:    newPhrases("trace|debug|dbg|info|inf|information|note|notice|log|d|i|10|20|30"),
+	infoLevel:    newPhrases("trace|debug|dbg|info|inf|information|note|notice|d|i|10|20|30"),
 	warningLevel: newPhrases("warning|warn|wrn|w|40"),
 	errorLevel:   newPhrases("error|err|eror|severe|fail|e|50"),
 	fatalLevel:   newPhrases("fatal|ftl|emerg|panic|crit|critical|alert|f|60"),

@@ -117,7 +117,8 @@ func TestExitsOfRealProgramsAreExplained(t *testing.T) {
 		},
 	}
 	for name, want := range map[string]score{
-		"open": {failures: 81, right: 78, silent: 12, blamed: 1, rightClass: 60, wrongClass: 1},
+		"open":  {failures: 81, right: 81, silent: 12, blamed: 1, rightClass: 70, wrongClass: 1},
+		"other": {failures: 19, right: 19, silent: 1, blamed: 1, rightClass: 10},
 	} {
 		samples := readSamples(t, name)
 		for reader, words := range readers {
