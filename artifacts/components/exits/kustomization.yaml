@@ -9,3 +9,7 @@ patches:
     # The node handler reads the memory of containers from their cgroups.
     - {op: add, path: /spec/template/spec/containers/0/volumeMounts/-, value: {name: cgroups, mountPath: /host/sys/fs/cgroup, readOnly: true}}
     - {op: add, path: /spec/template/spec/volumes/-, value: {name: cgroups, hostPath: {path: /sys/fs/cgroup, type: Directory}}}
+# Only the Events of a pod show that a failed probe has ended one of its containers.
+- target: {kind: ClusterRole, name: coredump-nodehandler}
+  patch: |
+    - {op: add, path: /rules/-, value: {apiGroups: [""], resources: [events], verbs: [list]}}

@@ -43,5 +43,6 @@ func (o *options) newSampler(ctx context.Context, w *exits.Watcher) *memoryusage
 	if err != nil {
 		klog.FromContext(ctx).Info("Failed to open --cgroup-root; recording OOM kills without the memory before them", "err", err)
 	}
+	w.Memory = s
 	return s
 }

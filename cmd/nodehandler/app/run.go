@@ -154,7 +154,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		Spool: dumps, Node: pods.Node, Resolver: pods.resolver, ClusterUID: pods.ClusterUID, Admitter: admitter, Gather: gatherer.Gather,
 		Copier: copier, Trace: decide.NewTracer(corestack.PathFor(o.kernel.Corepipe)).Trace, Reporter: reporter, Recorder: recorder,
 		Offer: pool.Offer, StoreModules: modules.Add, DecideTest: kernel.DecideTest, Interval: spoolInterval,
-		Exits: watcher, Memory: sampler, FatalTrace: o.context.Logs.FatalTrace,
+		Exits: watcher, Memory: sampler, FatalTrace: o.context.Logs.FatalTrace, LogEnd: o.context.Logs.End,
 		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize,
 	})
 	probes.Observe(pool, files, crashes)

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"slices"
 	"sync"
 	"time"
 
@@ -23,11 +22,7 @@ import (
 // errNoCrash ends the steps of an exit that needs no record.
 var errNoCrash = errors.New("the end of the container is no further crash")
 
-// stopErrors are the errors that runtimes print after a stop signal: Python and Ruby after SIGINT,
-// Go after SIGQUIT, and Ruby after others.
-var stopErrors = []string{"KeyboardInterrupt", "Interrupt", "SIGQUIT", "SignalException"}
-
-// Exited returns the attempt that runs the steps for a container that has failed. It is the
+// Exited returns the attempt that runs the steps for a container that has ended. It is the
 // argument of exits.Watcher.Run.
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
 	j := &job{Crash: publish.NewExit(e)}
@@ -74,6 +69,9 @@ func released(c *publish.Crash) (id cgroup.ID, at time.Time, ok bool) {
 // skipDumped ends the steps if the kernel has reported a crash in the container just before its
 // end. That crash has the record, which is hidden if the process was privileged.
 func (h *Handler) skipDumped(_ context.Context, j *job) error {
+	if j.Exit.Ending == v1alpha1.EndingWorkerKilled {
+		return nil
+	}
 	recent := func(at time.Time) bool { return j.Exit.Finished.Sub(at) < echoTime }
 	// In this order, an entry cannot be missed: noteCrash precedes its removal.
 	names, err := h.opts.Spool.EntriesOf(j.Exit.PodUID)
@@ -99,29 +97,6 @@ func (h *Handler) skipDumped(_ context.Context, j *job) error {
 		return errNoCrash
 	}
 	return nil
-}
-
-// classify ends the steps if an exit is an ordinary stop, or the result of a task. Uncaught errors,
-// except for stopErrors, and OOM kills are always crashes.
-func (h *Handler) classify(ctx context.Context, j *job) error {
-	if !j.Container.Verified {
-		return errNoCrash
-	}
-	s := j.PodCrash().Status.Summary
-	plain := s.ErrorKind == v1alpha1.ErrorExit
-	if !plain && !slices.Contains(stopErrors, s.Code) {
-		return nil
-	}
-	// A task that fails after an OOM kill can have failed because of it.
-	result := plain && !j.Container.Restarts && j.Exit.Reason != exits.OOMKilled
-	if j.Container.Terminating || result {
-		return errNoCrash
-	}
-	stopped, err := h.opts.Exits.Stopped(ctx, j.Exit)
-	if stopped {
-		return errNoCrash
-	}
-	return err
 }
 
 // addMemory adds the samples of the memory to an exit.

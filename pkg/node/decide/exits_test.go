@@ -28,7 +28,15 @@ const promised = 10 * time.Second
 
 func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 	type change func(*fixture, *fakeRuntime)
-	job := func(f *fixture, _ *fakeRuntime) { f.identity.result.Restarts = false }
+	task := func(f *fixture, r *fakeRuntime) { // its sandbox stops before the status shows why
+		f.identity.result.Restarts = false
+		r.stopped = time.Now()
+		r.completed = time.Now().Add(5 * time.Second)
+	}
+	job := func(f *fixture, r *fakeRuntime) {
+		task(f, r)
+		r.role.MustSucceed = true
+	}
 	deleted := func(f *fixture, _ *fakeRuntime) { f.identity.result.Terminating = true }
 	evicted := func(_ *fixture, r *fakeRuntime) { r.stopped = time.Now().Add(2 * time.Second) }
 	slowSidecar := func(_ *fixture, r *fakeRuntime) {
@@ -41,12 +49,17 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 		change               change
 	}{
 		"success":                  {0, "OOMKilled", "KeyError", "", nil},
-		"failed start":             {128, "StartError", "", "", nil},
+		"failed start":             {128, "StartError", "", "cannot start: StartError", nil},
 		"restart of the node":      {255, "Unknown", "", "", nil},
 		"exit code":                {3, "Error", "", "exit code 3", nil},
 		"exception":                {1, "Error", "KeyError", "KeyError in render", nil},
 		"OOM kill":                 {137, "OOMKilled", "", "out of memory", nil},
-		"result of a Job":          {3, "Error", "", "", job},
+		"result of a single pod":   {3, "Error", "", "", task},
+		"Ctrl+C in a single pod":   {130, "Error", "KeyboardInterrupt", "", task},
+		"logged in a single pod":   {1, "Error", "caught KeyError", "KeyError (logged) in render", task},
+		"logged during a stop":     {1, "Error", "caught KeyError", "", deleted},
+		"failure of a Job":         {3, "Error", "", "exit code 3", job},
+		"success of a Job":         {0, "Completed", "", "", job},
 		"exception of a Job":       {1, "Error", "KeyError", "KeyError in render", job},
 		"OOM kill of a Job":        {137, "OOMKilled", "", "out of memory", job},
 		"stop":                     {143, "Error", "", "", deleted},
@@ -59,6 +72,22 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 		"late identity":            {3, "Error", "", "exit code 3", func(f *fixture, _ *fakeRuntime) { f.identity.errs = []error{identity.ErrUnavailable} }},
 		"contradictory identities": {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { f.identity.err = identity.ReasonContradiction }},
 		"before the setting":       {1, "Error", "KeyError", "", func(_ *fixture, r *fakeRuntime) { r.statuses[0].FinishedAt-- }},
+		"Job that is deleted after its failure": {3, "Error", "", "exit code 3", func(f *fixture, r *fakeRuntime) {
+			job(f, r)
+			deleted(f, r)
+		}},
+		"evicted Job": {143, "Error", "", "", func(f *fixture, r *fakeRuntime) {
+			job(f, r)
+			r.completed = time.Time{}
+		}},
+		"sidecar of a Job": {1, "Error", "caught KeyError", "", func(f *fixture, r *fakeRuntime) {
+			task(f, r)
+			r.role.Helper = true
+		}},
+		"init container": {1, "Error", "", "init container app: exit code 1: missing setting", func(_ *fixture, r *fakeRuntime) {
+			r.role.Init = true
+			r.log = "FATAL: DATABASE_URL is not set"
+		}},
 		"restart before an eviction": {3, "Error", "", "exit code 3", func(f *fixture, r *fakeRuntime) {
 			r.end("shop", "app", 0, "Completed")
 			r.stopped = time.Now().Add(-time.Second)

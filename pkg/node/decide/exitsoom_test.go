@@ -41,7 +41,7 @@ func (c *cgroups) kill(processes int) {
 }
 
 // sampleCgroups starts a Sampler for a version of cgroups.
-func sampleCgroups(t *testing.T, version int) (*cgroups, *memoryusage.Sampler) {
+func sampleCgroups(t *testing.T, version, earlierKills int) (*cgroups, *memoryusage.Sampler) {
 	t.Helper()
 	id, err := cgroup.Parse(newMeta().Cgroup)
 	must(t, err)
@@ -51,7 +51,7 @@ func sampleCgroups(t *testing.T, version int) (*cgroups, *memoryusage.Sampler) {
 	c.write("../../../memory.limit_in_bytes", "0")
 	c.write("../../../cgroup.controllers", "memory")
 	c.use(1)
-	c.kill(0)
+	c.kill(earlierKills)
 	if version == 2 {
 		root += "/memory"
 	}
@@ -86,7 +86,7 @@ func TestOnlyAnOOMKillAtTheEndExplainsAnExit(t *testing.T) {
 		for version, want := range map[int]string{1: test.v1, 2: test.v2} {
 			t.Run(fmt.Sprintf("v%d %s %d", version, test.history, test.code), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					c, sampler := sampleCgroups(t, version)
+					c, sampler := sampleCgroups(t, version, 0)
 					f := newFixture(t)
 					f.identity.result.Restarts = !strings.Contains(test.history, "Job")
 					r := &fakeRuntime{}

@@ -74,13 +74,15 @@ type Options struct {
 	// Gather returns the files of the crash context that come from Kubernetes and the container
 	// runtime. With an error, it returns the files that are available.
 	Gather func(ctx context.Context, id cgroup.ID, c identity.Container) ([]contextarchive.File, error)
-	// Exits is nil if failed containers are not recorded. FatalTrace is then not called.
+	// Exits is nil if failed containers are not recorded. FatalTrace and LogEnd are then not called.
 	Exits *exits.Watcher
 	// Memory has the memory of containers before their exit.
 	Memory *memoryusage.Sampler
 	// FatalTrace returns the last fatal trace in the log of a container, or nil.
 	FatalTrace func(ctx context.Context, id cgroup.ID, c identity.Container, end time.Time) (*logtrace.Trace, error)
-	Copier     *podcopy.Copier
+	// LogEnd returns the last lastwords.Window bytes of the log of a container.
+	LogEnd func(id cgroup.ID, c identity.Container) ([]byte, error)
+	Copier *podcopy.Copier
 	// Trace finds the stack traces of a core if corepipe has not; see Tracer.
 	Trace    func(ctx context.Context, core *os.File, files []corestack.File) (*stacktrace.Report, error)
 	Reporter Reporter

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/spool"
@@ -28,6 +29,9 @@ func (h *Handler) linkSnapshot(ctx context.Context, j *job) error {
 	if s := j.PodCrash().Status.Summary; s != nil {
 		snapshot.Hang = s.Hang
 		snapshot.HangTitle = s.HangTitle
+		if crash.NamesBug(crash.SummaryCause(s)) {
+			snapshot.Location = crash.CrashedIn(s)
+		}
 	}
 	if err := h.opts.Exits.AddSnapshot(id.ContainerID, snapshot); err != nil {
 		klog.FromContext(ctx).Error(err, "[coredump] Failed to save a snapshot; the crash of its container may not name it", "dump", j.Entry)

@@ -4,12 +4,14 @@
 package decide
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/publish"
@@ -20,7 +22,8 @@ import (
 const logTimeout = 30 * time.Second
 
 // readLog finds the fatal trace in the log of the container, once: for an exit, and for a core that
-// only has the frames of a runtime. The crash is also recorded without it.
+// only has the frames of a runtime. For an exit, it also keeps the end of the log. The crash is
+// also recorded without them.
 func (h *Handler) readLog(ctx context.Context, j *job) error {
 	if h.opts.Exits == nil || !j.Container.Verified || j.Suppressed() == spool.ReasonOptedOut || j.logRead {
 		return nil
@@ -47,8 +50,13 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 	j.Identify(j.Container)
 	if j.Exit == nil {
 		err = errors.Join(err, j.SaveLogTrace(j.entry))
+	} else {
+		log, logErr := h.opts.LogEnd(id, c)
+		j.SetLog(log)
+		err = cmp.Or(err, logErr)
 	}
-	if err != nil {
+	neverRan := j.Exit != nil && j.Exit.Ending == v1alpha1.EndingStartFailed
+	if err != nil && !neverRan {
 		klog.FromContext(ctx).Info("[coredump] Failed to get the stack trace from the log of a container; the crash may lack its cause",
 			"namespace", c.Namespace, "pod", c.Pod, "container", c.Container, "err", err)
 	}

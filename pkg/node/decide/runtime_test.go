@@ -12,8 +12,11 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -35,6 +38,14 @@ type fakeRuntime struct {
 	deleted time.Time
 	// silent is true if the kubelet updates no status.
 	silent bool
+	// completed is the time at which the status shows that a pod has ended by itself, or zero.
+	completed time.Time
+	role      podexit.Role
+	// log is the last line of each container, or "".
+	log           string
+	events        []corev1.Event
+	eventError    error
+	eventRequests int
 }
 
 // end adds a container that has just ended. The first one has the cgroup of newMeta.
@@ -74,11 +85,18 @@ func (r *fakeRuntime) SandboxStopped(context.Context, string) (bool, error) {
 // End reports an end after a second. Like the kubelet, it reports none while the pod is stopping.
 func (r *fakeRuntime) End(_ exits.Container, finished time.Time) identity.End {
 	return identity.End{
-		Requested: !r.requested.IsZero() && time.Now().After(r.requested),
-		Reported:  !r.silent && time.Since(finished) > time.Second && time.Now().After(r.stopped),
-		Deleting:  !r.deleted.IsZero() && time.Now().After(r.deleted),
-		Grace:     5 * time.Minute,
+		Requested:   !r.requested.IsZero() && time.Now().After(r.requested),
+		Reported:    !r.silent && time.Since(finished) > time.Second && time.Now().After(r.stopped) && time.Now().After(r.completed),
+		Deleting:    !r.deleted.IsZero() && time.Now().After(r.deleted),
+		Undisturbed: !r.completed.IsZero() && time.Now().After(r.completed),
+		Role:        r.role,
+		Grace:       5 * time.Minute,
 	}
+}
+
+func (r *fakeRuntime) Events(context.Context, exits.Container) ([]corev1.Event, error) {
+	r.eventRequests++
+	return r.events, r.eventError
 }
 
 // RestartsAll is true for all failures in the namespace training.
@@ -105,11 +123,19 @@ func (f *fixture) recordExits(t *testing.T, r *fakeRuntime, logged string, chang
 	must(t, err)
 	f.restart(t, append([]func(*Options){func(o *Options) {
 		o.Exits = exits.NewWatcher(r, ledger)
+		o.LogEnd = func(cgroup.ID, identity.Container) ([]byte, error) {
+			if r.log == "" {
+				return nil, nil
+			}
+			end := time.Unix(0, r.statuses[len(r.statuses)-1].FinishedAt)
+			return []byte(end.UTC().Format(time.RFC3339Nano) + " stderr " + r.log + "\n"), nil
+		}
 		o.FatalTrace = func(context.Context, cgroup.ID, identity.Container, time.Time) (*logtrace.Trace, error) {
 			if logged == "" {
 				return nil, nil
 			}
-			return &logtrace.Trace{Language: stacktrace.DotNet, Error: logged, Frames: []stacktrace.Frame{{Function: "render"}}}, nil
+			name, caught := strings.CutPrefix(logged, "caught ")
+			return &logtrace.Trace{Language: stacktrace.DotNet, Error: name, Logged: caught, Frames: []stacktrace.Frame{{Function: "render"}}}, nil
 		}
 	}}, changes...)...)
 	f.recorder = recorder
@@ -124,7 +150,7 @@ func (f *fixture) watch(t *testing.T, d time.Duration) (texts []string) {
 	f.opts.Exits.Run(ctx, f.Handler.Exited)
 	for _, c := range f.reports {
 		if c.Exit != nil {
-			texts = append(texts, c.PodCrash().Status.Summary.Text)
+			texts = append(texts, crash.Text("", c.PodCrash().Status.Summary))
 		}
 	}
 	return texts

@@ -50,6 +50,7 @@ var steps = []struct {
 	{(*Handler).noteCrash, scanned},
 	{(*Handler).skipDumped, exited},
 	{(*Handler).identify, dropped | kept | traced | repeated | scanned | exited}, // identity.json
+	{(*Handler).skipSuccess, exited},
 	{(*Handler).applyLimits, scanned},
 	{(*Handler).gatherContext, kept | scanned}, // context/pod.json and others
 	{(*Handler).identifyCluster, traced | scanned | exited},
@@ -58,7 +59,8 @@ var steps = []struct {
 	{(*Handler).classify, exited},
 	{(*Handler).linkSnapshot, traced | repeated | scanned | exited},
 	{(*Handler).addMemory, exited},
-	{(*Handler).confirm, traced | described},          // in a scan, identify runs it
+	{(*Handler).confirm, traced | described}, // in a scan, identify runs it
+	{(*Handler).findProbe, described},
 	{(*Handler).report, scanned},                      // told
 	{(*Handler).record, traced | scanned | described}, // recorded
 	{(*Handler).reportExit, described},

@@ -22,6 +22,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -53,6 +54,10 @@ type Crash struct {
 	Memory *v1alpha1.MemoryUsage
 	// LogTrace is the fatal trace in the log of the container, or nil.
 	LogTrace *logtrace.Trace
+	// Log is the end of the log of an Exit, at most v1alpha1.MaxLogBytes. Words are its lines that say
+	// why. Both can contain secrets, so only the stored log may contain their texts.
+	Log   []byte
+	Words lastwords.Words
 	// Echo is true if the process only repeated the signal of its child.
 	Echo bool
 	// LastSnapshot is that of the run of the container that has ended with Exit, or zero.
@@ -107,7 +112,7 @@ func Unidentified(node identity.Node, reason identity.Reason) identity.Container
 // ID returns the ID of the crash, which identifies the process. The dump has the same ID.
 func (c *Crash) ID() string {
 	if c.Exit != nil {
-		return storage.NewID(c.Time(), c.Exit.ContainerID)
+		return storage.NewID(c.Time(), c.Exit.Key())
 	}
 	m := c.Meta
 	process := []string{m.BootID, strconv.FormatInt(m.HostPID, 10), strconv.FormatUint(m.StartTime, 10)}

@@ -262,6 +262,12 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
+{{- if and $host $capture.exits }}
+# Only the Events of a pod show that a failed probe has ended one of its containers.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list]
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

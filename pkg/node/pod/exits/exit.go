@@ -9,6 +9,9 @@ import (
 	"time"
 
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 )
 
 // The reasons of an Exit.
@@ -20,39 +23,46 @@ const (
 // Killed is the exit code after SIGKILL.
 const Killed = 137
 
-// Exit describes a container that has run and failed.
+// Exit describes a container that has ended, or has lost a worker.
 type Exit struct {
 	Container
-	Code int32
-	// Reason is Error or OOMKilled, as the runtime reports it. ActualReason is one of them if the
-	// counters of the kernel show the reason, and otherwise "".
-	Reason, ActualReason string
-	Started, Finished    time.Time
-	// MemoryLimit is in bytes, or 0 without a limit.
-	MemoryLimit int64
-	LogPath     string
+	// Run lacks its Role until Watcher.FindRole, and a probe until Watcher.FindProbe.
+	podexit.Run
+	// ActualReason is Error or OOMKilled if the counters of the kernel show the reason, or else "".
+	ActualReason string
+	// SurvivedKills is true if the container has survived all OOM kills that its counter has shown.
+	SurvivedKills bool
+	LogPath       string
 	// RecordedSince is the time since which this node records exits.
 	RecordedSince time.Time
 	// found is when the Watcher has found the exit.
 	found time.Time
 	// outlived is true if the pod was not being deleted at watchTime after found.
 	outlived bool
+	// kills is the counter oom_kill after the kill of a worker, and 0 for the end of a container.
+	kills int64
+	// eventErrors is the number of failed requests for Events.
+	eventErrors int
 }
 
-// newExit returns the exit of a container that has failed since a time, or nil. Runtimes report
-// reasons other than Error and OOMKilled if it could not start (StartError), or if the node has
-// restarted (Unknown).
+// newExit returns the exit of a container that has ended since a time, or nil. It also returns nil
+// after a restart of the node, for which runtimes report the reason Unknown.
 func newExit(c Container, s *runtimeapi.ContainerStatus, since time.Time) *Exit {
-	finished := time.Unix(0, s.FinishedAt)
-	failed := s.Reason == Error || s.Reason == OOMKilled
-	if s.ExitCode == 0 || !failed || s.StartedAt <= 0 || finished.Before(since) {
+	r := podexit.NewRun(s.ExitCode, s.Reason, s.Message, time.Unix(0, s.StartedAt), time.Unix(0, s.FinishedAt))
+	r.MemoryLimit = max(0, s.GetResources().GetLinux().GetMemoryLimitInBytes())
+	ran := s.StartedAt > 0 && slices.Contains([]string{"Completed", Error, OOMKilled}, s.Reason)
+	known := ran || r.Ending == v1alpha1.EndingStartFailed
+	if !known || r.Finished.Before(since) {
 		return nil
 	}
-	return &Exit{
-		Container: c, Code: s.ExitCode, Reason: s.Reason, Started: time.Unix(0, s.StartedAt), Finished: finished, LogPath: s.LogPath,
-		MemoryLimit: max(0, s.GetResources().GetLinux().GetMemoryLimitInBytes()), RecordedSince: since, found: time.Now(),
-	}
+	return &Exit{Container: c, Run: r, LogPath: s.LogPath, RecordedSince: since, found: time.Now()}
 }
+
+// FindRole sets the role of an exit. Call it after its pod has been identified.
+func (w *Watcher) FindRole(e *Exit) { e.Role = w.runtime.End(e.Container, e.Finished).Role }
+
+// age returns the time since an exit, also after the clock has been set back.
+func (e *Exit) age() time.Duration { return max(time.Since(e.Finished), time.Since(e.found)) }
 
 // OthersKilled reports whether another run in the pod of an exit may have had an OOM kill since a
 // time.

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -53,6 +54,10 @@ type note struct {
 	Crashed time.Time `json:"crashed,omitzero"`
 	// Snapshot is its last snapshot, or zero.
 	Snapshot Snapshot `json:"snapshot,omitzero"`
+	// Ended describes its exit, or is zero.
+	Ended ended `json:"ended,omitzero"`
+	// Kills is the value of its counter oom_kill up to which kills are recorded, or need no record.
+	Kills int64 `json:"kills,omitempty"`
 	// unlisted is the time since which the runtime has not listed it, or zero.
 	unlisted time.Time
 }
@@ -102,24 +107,36 @@ func (l *Ledger) Since() time.Time {
 
 // Entry returns the name that stands for an exit among the entries of the spool. It has no
 // directory, which an older node handler would take for a dump.
-func (e *Exit) Entry() string { return entryPrefix + e.ContainerID }
+func (e *Exit) Entry() string { return entryPrefix + e.Key() }
+
+// Key identifies an exit: by the ID of the container, and for a worker also by the number of kills.
+func (e *Exit) Key() string {
+	if e.kills > 0 {
+		return fmt.Sprintf("%s+%d", e.ContainerID, e.kills)
+	}
+	return e.ContainerID
+}
 
 // Remove is like that of the spool, but also accepts the result of Exit.Entry: that exit is then
 // finished. So package crashrecord counts an exit exactly once, like an entry.
 func (l *Ledger) Remove(entry string) error {
-	if id, ok := strings.CutPrefix(entry, entryPrefix); ok {
-		return l.finish(id)
+	if key, ok := strings.CutPrefix(entry, entryPrefix); ok {
+		id, number, _ := strings.Cut(key, "+")
+		kills, _ := strconv.ParseInt(number, 10, 64)
+		return l.finish(id, kills)
 	}
 	return l.Spool.Remove(entry)
 }
 
-// finish saves that the exit of a container is finished.
-func (l *Ledger) finish(id string) error {
+// finish saves that the exit of a container is finished, or its kills if their number is not 0.
+func (l *Ledger) finish(id string, kills int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n := l.note(id)
-	l.unsaved = l.unsaved || !n.Finished
-	n.Finished = true
+	before := *n
+	n.Finished = n.Finished || kills == 0
+	n.Kills = max(n.Kills, kills)
+	l.unsaved = l.unsaved || *n != before
 	return l.save()
 }
 

@@ -12,6 +12,8 @@ type Snapshot struct {
 	Time      time.Time `json:"time"`
 	Hang      string    `json:"hang,omitempty"`
 	HangTitle string    `json:"hangTitle,omitempty"`
+	// Location is the hang or the function of the program that lists show for it, or "".
+	Location string `json:"location,omitempty"`
 }
 
 // AddSnapshot saves a snapshot of a container, unless it has a later one. After an error, the

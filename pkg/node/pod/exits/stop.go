@@ -17,7 +17,7 @@ const (
 	stopTime = time.Minute
 )
 
-// errTooEarly is returned while the kubelet may still be stopping the pod.
+// errTooEarly is returned while the kubelet may still be stopping the pod, or reporting why.
 var errTooEarly = errors.New("the pod may be stopping")
 
 // Stopped reports whether the kubelet has stopped a container for a reason other than its health.
@@ -43,10 +43,24 @@ func (w *Watcher) Stopped(ctx context.Context, e *Exit) (bool, error) {
 		}
 		patience = end.Grace + stopTime
 	}
-	if !end.Reported && max(time.Since(e.Finished), time.Since(e.found)) < patience {
+	if !end.Reported && e.age() < patience {
 		return false, errTooEarly
 	}
 	return false, nil
+}
+
+// TaskStopped is like Stopped, for a container whose pod can end with it, as in a Job. The sandbox
+// then stops in any case, so only the status of the pod shows why.
+func (w *Watcher) TaskStopped(ctx context.Context, e *Exit) (bool, error) {
+	end := w.runtime.End(e.Container, e.Finished)
+	if end.Undisturbed {
+		return w.restartedWithAnother(ctx, e), nil
+	}
+	stopped, err := w.Stopped(ctx, e)
+	if stopped && !end.Reported && e.age() < end.Grace+stopTime {
+		return false, errTooEarly
+	}
+	return stopped, err
 }
 
 // StopRequested reports whether the API already shows that the kubelet had to stop a container.

@@ -16,11 +16,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/pod/memoryusage"
 )
 
 const (
@@ -40,6 +43,7 @@ type Runtime interface {
 	Status(ctx context.Context, id string) (*runtimeapi.ContainerStatus, error)
 	SandboxStopped(ctx context.Context, id string) (bool, error)
 	End(c Container, finished time.Time) identity.End
+	Events(ctx context.Context, c Container) ([]corev1.Event, error)
 	RestartsAll(c Container, code int32) bool
 	KeepRemoved(ctx context.Context)
 }
@@ -50,7 +54,11 @@ type Attempt func(ctx context.Context) error
 // Watcher watches the containers of a node. It is safe for concurrent use.
 type Watcher struct {
 	*Ledger
-	runtime Runtime
+	// Memory shows the OOM kills of workers. It is optional, and must be set before Run.
+	Memory *memoryusage.Sampler
+
+	runtime      Runtime
+	eventWarning rate.Sometimes
 	// listed is the last list of the containers.
 	listed atomic.Pointer[[]Container]
 }
@@ -69,7 +77,7 @@ type pending struct {
 
 // NewWatcher returns a Watcher.
 func NewWatcher(runtime Runtime, l *Ledger) *Watcher {
-	w := &Watcher{Ledger: l, runtime: runtime}
+	w := &Watcher{Ledger: l, runtime: runtime, eventWarning: rate.Sometimes{Interval: time.Hour}}
 	w.listed.Store(&[]Container{})
 	return w
 }
@@ -117,7 +125,7 @@ func (w *Watcher) Run(ctx context.Context, begin func(*Exit) Attempt) {
 	}, interval)
 }
 
-// list returns the ended containers that are not finished, by namespace.
+// list returns the containers with an end or an OOM kill that is not finished, by namespace.
 func (w *Watcher) list(ctx context.Context) (map[string][]Container, error) {
 	all, err := w.runtime.Runs(ctx)
 	if err != nil {
@@ -131,27 +139,45 @@ func (w *Watcher) list(ctx context.Context) (map[string][]Container, error) {
 	}
 	ended := map[string][]Container{}
 	for _, c := range all {
-		if c.State == runtimeapi.ContainerState_CONTAINER_EXITED && !w.finished(c.ContainerID) {
+		if _, killed := w.nextKill(c); killed || w.hasNewEnd(c) {
 			ended[c.Namespace] = append(ended[c.Namespace], c)
 		}
 	}
 	return ended, nil
 }
 
-// add adds the containers that have failed to a queue.
-func (w *Watcher) add(ctx context.Context, q *queue, ended []Container, begin func(*Exit) Attempt) {
-	for _, c := range ended {
-		known := slices.ContainsFunc(q.pending, func(p pending) bool { return p.ID == c.ID })
-		if known || len(q.pending) >= maxPending || w.finished(c.ContainerID) {
+func (w *Watcher) hasNewEnd(c Container) bool {
+	return c.State == runtimeapi.ContainerState_CONTAINER_EXITED && !w.finished(c.ContainerID)
+}
+
+// add adds the ends of containers to a queue, and one OOM kill of each at a time.
+func (w *Watcher) add(ctx context.Context, q *queue, all []Container, begin func(*Exit) Attempt) {
+	for _, c := range all {
+		queued := func(worker bool) bool {
+			return slices.ContainsFunc(q.pending, func(p pending) bool { return p.ID == c.ID && (p.kills > 0) == worker })
+		}
+		isEnd := w.hasNewEnd(c) && !queued(false)
+		kill, isKill := w.nextKill(c)
+		isKill = isKill && !queued(true)
+		if wanted := isEnd || isKill; !wanted || len(q.pending) >= maxPending {
 			continue
 		}
 		status, err := w.runtime.Status(ctx, c.ContainerID)
 		if err != nil {
 			klog.FromContext(ctx).V(2).Info("Failed to get the status of an ended container; retrying", "err", err)
-		} else if e := newExit(c, status, w.Since()); e != nil {
+			continue
+		}
+		if isEnd {
+			if e := newExit(c, status, w.Since()); e != nil {
+				w.noteEnd(e)
+				q.pending = append(q.pending, pending{e, begin(e)})
+			} else {
+				w.skip(c.ContainerID)
+			}
+		} else if e := workerExit(c, status, kill, w.Since()); e != nil {
 			q.pending = append(q.pending, pending{e, begin(e)})
 		} else {
-			w.skip(c.ContainerID)
+			_ = w.finish(c.ContainerID, kill.Count) // the decision would be the same after a restart
 		}
 	}
 }
@@ -163,7 +189,7 @@ func (w *Watcher) try(ctx context.Context, p pending) bool {
 		err = p.attempt(ctx)
 	}
 	if err == nil {
-		err = w.finish(p.ContainerID)
+		err = w.finish(p.ContainerID, p.kills)
 	}
 	if err != nil && !errors.Is(err, errTooEarly) {
 		klog.FromContext(ctx).V(2).Info("Failed to record a failed container; retrying",

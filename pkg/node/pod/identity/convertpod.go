@@ -4,6 +4,7 @@
 package identity
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 )
 
 // annotationMirror is set on mirror pods, see k8s.io/kubelet/pkg/types.ConfigMirrorAnnotationKey.
@@ -76,14 +78,27 @@ func convertPod(p *corev1.Pod) *pod {
 			c.Running = s.State.Running != nil
 			c.Ready = s.Ready
 			c.Instances = append(instancesOf(s.State, s.ContainerID), instancesOf(s.LastTerminationState, "")...)
+			if end := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); end != nil && !isDisturbed(p) {
+				c.Undisturbed = withoutScheme(end.ContainerID)
+			}
 		}
 	}
 	return converted
 }
 
+// isDisturbed reports whether a pod is deleted, evicted, preempted or past its deadline, or whether
+// its node shuts down. The status of a pod whose containers have ended by themselves has no reason.
+func isDisturbed(p *corev1.Pod) bool {
+	disrupted := slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue
+	})
+	return disrupted || p.DeletionTimestamp != nil || p.Status.Reason != ""
+}
+
 // convertContainer converts the spec of the container with the index i in the result of Containers.
 func convertContainer(p *corev1.Pod, i int, c *corev1.Container) container {
 	converted := container{Name: c.Name, Image: c.Image, Unprobed: c.ReadinessProbe == nil, RestartAll: restartAllCodes(c.RestartPolicyRules)}
+	converted.Role = podexit.RoleOf(p, c.Name)
 	if i >= len(p.Spec.InitContainers)+len(p.Spec.Containers) {
 		return converted // ephemeral containers never restart
 	}

@@ -64,8 +64,32 @@ func TestChangesOfAPodThatStopARun(t *testing.T) {
 		restarted := Lifecycle{Kubernetes: NewKubernetes(nil, "n1")}
 		must(t, restarted.Kubernetes.cache.decode(saved))
 		must(t, restarted.Kubernetes.cache.Update(p))
-		if got, want := restarted.End(runOf(tc.id), at(150).Time), (End{Requested: tc.requested, Reported: tc.reported, Grace: time.Minute}); got != want {
+		want := End{Requested: tc.requested, Reported: tc.reported, Undisturbed: tc.reported && !tc.requested, Grace: time.Minute}
+		if got := restarted.End(runOf(tc.id), at(150).Time); got != want {
 			t.Errorf("%s: the end is %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestEndIsUndisturbedOnlyIfItIsReportedBeforeAStop(t *testing.T) {
+	for name, stop := range map[string]func(*corev1.Pod){
+		"deletion": func(p *corev1.Pod) { p.DeletionTimestamp = new(at(150)) },
+		"eviction": func(p *corev1.Pod) { p.Status.Reason = "Evicted" },
+		"preemption": func(p *corev1.Pod) {
+			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}
+		},
+	} {
+		for _, before := range []bool{true, false} {
+			l := Lifecycle{Kubernetes: NewKubernetes(nil, "n1")}
+			p := livePod(uid1, ctr2, ctr1)
+			if before {
+				must(t, l.Kubernetes.cache.Add(p))
+			}
+			stop(p)
+			must(t, l.Kubernetes.cache.Add(p))
+			if got := l.End(runOf(ctr1), at(150).Time).Undisturbed; got != before {
+				t.Errorf("the end was reported before the %s: %t, but Undisturbed is %t", name, before, got)
+			}
 		}
 	}
 }

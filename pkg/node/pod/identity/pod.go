@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
 )
 
@@ -56,6 +57,10 @@ type container struct {
 	ImageID string `json:"imageID,omitempty"`
 	// Restarts is that of Container.
 	Restarts bool `json:"restarts,omitempty"`
+	// Role is zero in the files of release 5eb836a2, until the watch reports the pod.
+	Role podexit.Role `json:"role,omitzero"`
+	// Undisturbed is the ID of the last instance that ended while nothing stopped the pod, or "".
+	Undisturbed string `json:"undisturbed,omitempty"`
 	// RestartAll contains the exit codes after which the kubelet restarts all containers.
 	RestartAll exitCodes `json:"restartAll,omitzero"`
 	// Unprobed is true if the container is known to have no readiness probe.

@@ -4,6 +4,7 @@
 package identity
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -47,7 +48,7 @@ func (d definition) differs(other definition) bool {
 	return differ(d.Image, other.Image) || differ(d.Resources, other.Resources)
 }
 
-// noteReplaced sets Applied and Replaced of the containers, from the previous version of the pod.
+// noteReplaced sets Applied, Replaced and Undisturbed from the previous version of the pod.
 // It needs no clock, because the API server orders the changes of the spec and the status.
 func (p *pod) noteReplaced(previous *pod) {
 	p.Containers = slices.Clone(p.Containers) // p can be a shallow copy of previous
@@ -58,6 +59,7 @@ func (p *pod) noteReplaced(previous *pod) {
 			continue
 		}
 		c.Replaced = old.Replaced
+		c.Undisturbed = cmp.Or(c.Undisturbed, old.Undisturbed)
 		id := old.runningID()
 		if id == "" || old.Applied == (definition{}) {
 			continue

@@ -17,6 +17,8 @@ const (
 	eventsV2 = "memory.events"
 	// KillTime is the time for which an OOM kill of one process explains the end of its container.
 	KillTime = 10 * time.Second
+	// maxIncreases is the number of increases of the counter that a container keeps.
+	maxIncreases = 32
 )
 
 // Kill is what the counters of OOM kills show about the end of a container.
@@ -44,6 +46,30 @@ type kills struct {
 	// read is the time of the values. The last kill was between after and before. after is zero if
 	// the first sample already showed it.
 	read, after, before time.Time
+	increases           []Increase
+}
+
+// Increase is an increase of the counter oom_kill of a container. Those within a second are one.
+type Increase struct {
+	// Count is the new value, and Time is when a sample has shown it.
+	Count int64
+	Time  time.Time
+	// Undated is true for the first sample, which also shows the kills before this program started.
+	Undated bool
+}
+
+// Increases returns the last increases of a container, oldest first. Callers must not change them.
+// s may be nil.
+func (s *Sampler) Increases(id cgroup.ID) []Increase {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := s.containers[id]; c != nil {
+		return c.kills.increases
+	}
+	return nil
 }
 
 // readKills returns the counter oom_kill of a cgroup, or -1 if it is unknown or dir is "".
@@ -74,6 +100,9 @@ func (s *Sampler) countKills(c *container) {
 	if k.own > c.kills.own {
 		k.after = c.kills.read
 		k.before = k.read
+		if n := len(k.increases); n == 0 || k.read.Sub(k.increases[n-1].Time) >= time.Second {
+			k.increases = append(k.increases[max(0, n+1-maxIncreases):], Increase{k.own, k.read, k.after.IsZero()})
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,6 +8,8 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -17,16 +19,48 @@ import (
 func (r *Reporter) Exited(ctx context.Context, c *publish.Crash) {
 	p := c.PodCrash()
 	s := p.Status.Summary
-	l := crashLabels{c.Container.Namespace, p.Workload(), exitReasons[s.ErrorKind]}
-	if contains, _ := exitSeries.add(l); !contains {
+	counter := otherFailuresTotal
+	series := failureSeries
+	reason := otherFailure(c, s)
+	if reason == "" {
+		counter = exitsTotal
+		series = exitSeries
+		reason = exitReasons[uncaughtKind(c, s)]
+	}
+	l := crashLabels{c.Container.Namespace, p.Workload(), reason}
+	if contains, _ := series.add(l); !contains {
 		l = crashLabels{other, other, l.signal}
 	}
-	exitsTotal.WithLabelValues(l.namespace, l.workload, l.signal).Inc()
-	text := safetext.Line(s.Text, maxCalls)
+	counter.WithLabelValues(l.namespace, l.workload, l.signal).Inc()
+	text := safetext.Line(crash.Text("", s), maxCalls)
 	r.emit(podReference(c.Container), nil, Crashed, note(text+" (container "+c.Container.Container+"): no core dump.", showCommand(c)))
 	if r.allowLine() {
 		pod := c.Container
 		klog.FromContext(ctx).Info("[coredump] Recorded a container that failed without a core dump", "namespace", pod.Namespace,
 			"pod", pod.Pod, "container", pod.Container, "reason", text, "name", c.Name(), "omittedLines", r.omittedLines.Swap(0))
 	}
+}
+
+// otherFailure returns the reason of an exit for otherFailuresTotal. It returns "" for the exits
+// that release 5eb836a2 has recorded, so that alerts for exitsTotal keep their meaning.
+func otherFailure(c *publish.Crash, s *v1alpha1.CrashSummary) string {
+	switch e := c.Exit; {
+	case e.Ending == v1alpha1.EndingWorkerKilled:
+		return failureWorker
+	case e.Ending == v1alpha1.EndingStartFailed:
+		return failureStart
+	case e.Code == 0:
+		return failureCodeZero
+	case !c.Container.Restarts && uncaughtKind(c, s) == v1alpha1.ErrorExit:
+		return failureTask
+	}
+	return ""
+}
+
+// uncaughtKind returns the kind of an exit without a trace that the program has caught and logged.
+func uncaughtKind(c *publish.Crash, s *v1alpha1.CrashSummary) v1alpha1.ErrorKind {
+	if s.Logged && c.LogTrace.Missed {
+		return v1alpha1.ErrorExit
+	}
+	return s.ErrorKind
 }

@@ -4,15 +4,20 @@
 package reporting
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
 func TestExitHasAnEventAndItsOwnMetric(t *testing.T) {
 	r, events := newReporter()
-	c := publish.NewExit(&exits.Exit{Code: 137, Reason: "OOMKilled", Finished: start})
+	c := publish.NewExit(&exits.Exit{Run: podexit.Run{Code: 137, Reason: "OOMKilled", Finished: start}})
 	c.Identify(newTestCrash().Container)
 	const exited = `exits_total{namespace="shop",reason="out-of-memory",workload="pod/web-0"}`
 	const crashed = `crashes_total{namespace="shop",signal="_unknown",workload="pod/web-0"}`
@@ -25,5 +30,39 @@ func TestExitHasAnEventAndItsOwnMetric(t *testing.T) {
 	}
 	if e, c := value(t, exited)-exitsBefore, value(t, crashed)-crashesBefore; e != 1 || c != 0 {
 		t.Errorf("exits_total has increased by %v and crashes_total by %v, want 1 and 0", e, c)
+	}
+}
+
+func TestExitsTotalCountsOnlyWhatTheReleaseCounted(t *testing.T) {
+	const secret = "hunter2"
+	for name, test := range map[string]struct {
+		code           int32
+		ending         v1alpha1.Ending
+		metric, reason string
+	}{
+		"probe":    {137, v1alpha1.EndingLivenessProbe, "exits_total", "exit-code"},
+		"logged":   {1, "", "exits_total", "exit-code"},
+		"job":      {1, "", "other_failures_total", "task"},
+		"graceful": {0, v1alpha1.EndingLivenessProbe, "other_failures_total", "exit-code-0"},
+		"start":    {128, v1alpha1.EndingStartFailed, "other_failures_total", "failed-start"},
+		"worker":   {137, v1alpha1.EndingWorkerKilled, "other_failures_total", "worker-out-of-memory"},
+	} {
+		r, events := newReporter()
+		c := publish.NewExit(&exits.Exit{Run: podexit.Run{Code: test.code, Ending: test.ending, Finished: start, Message: secret}})
+		c.Identify(newTestCrash().Container)
+		c.Container.Restarts = name != "job"
+		c.SetLog(nil)
+		if name == "logged" {
+			c.LogTrace = &logtrace.Trace{Error: "KeyError", Logged: true, Missed: true}
+		}
+		series := fmt.Sprintf(`%s{namespace="shop",reason=%q,workload="pod/web-0"}`, test.metric, test.reason)
+		before := value(t, series)
+		r.Exited(t.Context(), c)
+		if got := value(t, series) - before; got != 1 {
+			t.Errorf("%s: %s has increased by %v, want 1", name, series, got)
+		}
+		if got := events.take(); len(got) != 1 || strings.Contains(got[0].note, secret) {
+			t.Errorf("%s: the Events are %+v, want one without the message", name, got)
+		}
 	}
 }

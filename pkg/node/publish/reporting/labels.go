@@ -36,10 +36,11 @@ type crashLabels struct{ namespace, workload, signal string }
 type groupLabels struct{ namespace, workload, group string }
 
 var (
-	namespaces  = &limitedSet[string]{limit: maxNamespaces}
-	crashSeries = &limitedSet[crashLabels]{limit: maxCrashSeries}
-	exitSeries  = &limitedSet[crashLabels]{limit: maxCrashSeries}
-	groupSeries = &limitedSet[groupLabels]{limit: maxCrashSeries}
+	namespaces    = &limitedSet[string]{limit: maxNamespaces}
+	crashSeries   = &limitedSet[crashLabels]{limit: maxCrashSeries}
+	failureSeries = &limitedSet[crashLabels]{limit: maxCrashSeries}
+	exitSeries    = &limitedSet[crashLabels]{limit: maxCrashSeries}
+	groupSeries   = &limitedSet[groupLabels]{limit: maxCrashSeries}
 )
 
 // limitedSet contains the first values that are added to it. It is safe for concurrent use.

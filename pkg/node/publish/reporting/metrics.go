@@ -32,6 +32,12 @@ var (
 		"Containers that failed without a core dump (--capture-exits), by namespace, workload and reason: uncaught (panic or exception), "+
 			"out-of-memory, exit-code. Only the first 200 combinations have their own series; the others share _other.",
 		metrics.Label("namespace", other), metrics.Label("workload", other), metrics.Label("reason", slices.Collect(maps.Values(exitReasons))...))
+	otherFailuresTotal = metrics.Counters("other_failures_total",
+		"Failures without a core dump (--capture-exits) that exits_total does not count, by namespace, workload and reason: "+
+			"exit-code-0 (in a loop, or after a failed probe), task (the restart policy is not Always, as in a Job), failed-start, "+
+			"worker-out-of-memory. Only the first 200 combinations have their own series; the others share _other.",
+		metrics.Label("namespace", other), metrics.Label("workload", other),
+		metrics.Label("reason", failureCodeZero, failureTask, failureStart, failureWorker))
 	groupCrashesTotal = metrics.Counters("group_crashes_total",
 		"Crashes of identified pods, by namespace, workload and crash group. Only the first 200 groups have their own series; the others share _other.",
 		metrics.Label("namespace", other), metrics.Label("workload", other), metrics.Label("group", other))
@@ -81,6 +87,14 @@ var (
 const (
 	ForwardedHost     = "host" // the process does not run in a pod
 	ForwardedOptedOut = "opted-out"
+)
+
+// The values of the label reason of otherFailuresTotal.
+const (
+	failureCodeZero = "exit-code-0"
+	failureTask     = "task"
+	failureStart    = "failed-start"
+	failureWorker   = "worker-out-of-memory"
 )
 
 // exitReasons contains the values of the label reason of exitsTotal.
