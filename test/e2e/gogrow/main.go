@@ -7,7 +7,6 @@ package main
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"log"
 	"net/http"
@@ -15,8 +14,6 @@ import (
 	_ "net/http/pprof"
 	"os"
 	"runtime"
-	"strings"
-	"syscall"
 	"time"
 )
 
@@ -33,20 +30,7 @@ func fill(b []byte) []byte {
 	return b
 }
 
-// lockCode keeps the program in memory, as far as RLIMIT_MEMLOCK allows. At the memory limit, the
-// kernel would otherwise drop it and read it again for minutes, instead of killing it.
-func lockCode() {
-	maps, _ := os.ReadFile("/proc/self/maps")
-	for line := range strings.Lines(string(maps)) {
-		var start, end uintptr
-		if _, err := fmt.Sscanf(line, "%x-%x", &start, &end); err == nil && strings.HasSuffix(line, "/gogrow\n") {
-			_, _, _ = syscall.Syscall(syscall.SYS_MLOCK, start, end-start, 0)
-		}
-	}
-}
-
 func main() {
-	lockCode()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		remember()
 		render(w)
