@@ -29,7 +29,14 @@ func remember() {
 //go:noinline
 func render() { response = make([]byte, rand.Intn(160<<10)) }
 
+// chunk begins with the same value as runtime.MemProfileRate.
+var chunk int64 = 512 << 10
+
 func main() {
+	if slices.Contains(os.Args, "no-chunks") {
+		chunk = 0
+	}
+	response = make([]byte, chunk)
 	runtime.MemProfile(nil, false) // keeps the linker from turning the profile off
 	if slices.Contains(os.Args, "frequent") {
 		runtime.MemProfileRate = 4 << 10

@@ -5,18 +5,13 @@ package golang
 
 import (
 	"encoding/binary"
-	"errors"
 	"math"
 
 	"example.io/coredump/pkg/stacktrace"
 )
 
-const (
-	// defaultRate is the initial value of runtime.MemProfileRate: the mean bytes between samples.
-	defaultRate = 512 << 10
-	// maxDepth limits the calls of a bucket; see maxProfStackDepth and maxSkip in runtime/mprof.go.
-	maxDepth = 1024 + 6
-)
+// maxDepth limits the calls of a bucket; see maxProfStackDepth and maxSkip in runtime/mprof.go.
+const maxDepth = 1024 + 6
 
 // bucket contains the samples of the allocations with one stack and size; see runtime/mprof.go.
 type bucket struct {
@@ -36,22 +31,6 @@ type counts struct{ allocated, freed float64 }
 func (c *counts) add(other counts, factor float64) {
 	c.allocated += factor * other.allocated
 	c.freed += factor * other.freed
-}
-
-// sampleRate returns runtime.MemProfileRate. It is 0 if the linker has found no code that reads the
-// profile. The variable is the first one with its initial value in the file, because the linker
-// puts the variables of the runtime before others of the same size.
-func (p *program) sampleRate(memory *stacktrace.Reader) (int64, error) {
-	for at, w := range words(&p.file, p.plainData.start, p.plainData.end) {
-		if w[0] != defaultRate {
-			continue
-		}
-		if b := memory.Bytes(at+p.bias, 8); b != nil {
-			return int64(binary.LittleEndian.Uint64(b)), nil
-		}
-		break
-	}
-	return 0, errors.New("runtime.MemProfileRate was not found")
 }
 
 // firstBucket returns the value of runtime.mbuckets, the only variable that points to a bucket of
