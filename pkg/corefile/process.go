@@ -17,7 +17,8 @@ type process struct {
 	// Addresses from the auxiliary vector: of the program headers, the entry point and the path of
 	// the executable, and of the vDSO. They are 0 if unknown.
 	phdr, entry, path, vdso uint64
-	auxv, auxvSize          int64 // offset and size of the auxiliary vector in the core
+	platform                uint64 // address of the name of the platform
+	auxv, auxvSize          int64  // offset and size of the auxiliary vector in the core
 
 	count     int          // of threads
 	threads   []thread     // the first of them
@@ -159,6 +160,8 @@ func (pr *process) setAuxiliary(kind, value uint64) {
 		pr.phdr = value
 	case 9: // AT_ENTRY
 		pr.entry = value
+	case 15: // AT_PLATFORM
+		pr.platform = value
 	case 31: // AT_EXECFN
 		pr.path = value
 	case 33: // AT_SYSINFO_EHDR

@@ -40,6 +40,7 @@ func NewProcess(core *corefile.Core, files []File) (*Process, error) {
 	}
 	p := &Process{Machine: info.Machine, Executable: core.Executable, Threads: core.Threads(maxThreads)}
 	p.Memory = &memory{core, p}
+	p.StartStrings = core.StartStrings
 	if len(p.Threads) == 0 {
 		return nil, errors.New("the core has no threads")
 	}

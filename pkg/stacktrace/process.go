@@ -30,6 +30,8 @@ type Process struct {
 	Memory Memory
 	// Executable reports whether the memory at an address is executable.
 	Executable func(address uint64) bool
+	// StartStrings is corefile.Core.StartStrings. Only NewProcess sets it.
+	StartStrings func() []string
 	// Modules are the mapped ELF files, sorted by address.
 	Modules []*Module
 	// Threads are the threads, the crashing one first.

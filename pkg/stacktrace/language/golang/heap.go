@@ -38,6 +38,8 @@ func ReadHeap(process *stacktrace.Process) (*stacktrace.Heap, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read heap profile: %w", err)
 		}
+		heap.Language = stacktrace.Go
+		heap.Limit = memoryLimit(process.StartStrings())
 		return heap, nil
 	}
 	return nil, nil
