@@ -37,6 +37,7 @@ func Summary(info corefile.CrashInfo, report *stacktrace.Report) *v1alpha1.Crash
 		s.Modules = append(s.Modules, v1alpha1.CrashModule{Path: safetext.Tail(m.Path, frames.MaxPath), BuildID: m.BuildID, Start: frames.Address(m.Start)})
 	}
 	if report != nil {
+		s.Heap = HeapProfile(report.Heap)
 		problems := text.Gaps(info, report)
 		for _, problem := range problems[:min(len(problems), v1alpha1.MaxProblems)] {
 			s.Problems = append(s.Problems, safetext.Line(problem, maxProblem))

@@ -135,8 +135,9 @@ func checkExit(c *v1alpha1.PodCrash) error {
 
 // checkMemory returns an error if the lists of m are too long, or a sample is impossible.
 func checkMemory(m *v1alpha1.MemoryUsage) error {
-	if len(m.Samples) > v1alpha1.MaxMemorySamples || m.Heap != nil && len(m.Heap.Functions) > v1alpha1.MaxHeapFunctions {
-		return fmt.Errorf("%w memory: must have at most %d samples and %d functions", ErrInvalid, v1alpha1.MaxMemorySamples, v1alpha1.MaxHeapFunctions)
+	if len(m.Samples) > v1alpha1.MaxMemorySamples || !validHeap(m.Heap) || !validHeap(m.OtherHeap) {
+		return fmt.Errorf("%w memory: must have at most %d samples, %d functions and %d variables",
+			ErrInvalid, v1alpha1.MaxMemorySamples, v1alpha1.MaxHeapFunctions, v1alpha1.MaxHeapVariables)
 	}
 	older := int64(math.MaxInt64 / time.Millisecond)
 	for _, s := range m.Samples {
@@ -146,6 +147,15 @@ func checkMemory(m *v1alpha1.MemoryUsage) error {
 		older = s.MillisecondsBeforeExit
 	}
 	return nil
+}
+
+// validHeap reports whether the lists of h are within their limits. h can be nil.
+func validHeap(h *v1alpha1.HeapProfile) bool {
+	if h == nil {
+		return true
+	}
+	fewVariables := h.Python == nil || len(h.Python.Variables) <= v1alpha1.MaxHeapVariables
+	return fewVariables && len(h.Functions) <= v1alpha1.MaxHeapFunctions
 }
 
 // ResourceVersion returns the resource version of the record in the object.

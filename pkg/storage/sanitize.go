@@ -34,6 +34,9 @@ func limitLists(s *v1alpha1.CrashSummary) {
 		frames := &s.Stacks[i].Frames
 		*frames = (*frames)[:min(len(*frames), v1alpha1.MaxStackFrames)]
 	}
+	if !validHeap(s.Heap) {
+		s.Heap = nil
+	}
 	s.Trace = s.Trace[:min(len(s.Trace), v1alpha1.MaxTrace)]
 	s.Modules = s.Modules[:min(len(s.Modules), v1alpha1.MaxModules)]
 	s.Problems = s.Problems[:min(len(s.Problems), v1alpha1.MaxProblems)]

@@ -13,21 +13,23 @@ import (
 	"example.io/coredump/pkg/crash/memory"
 )
 
-// memory writes the memory of a container before its end, if there are samples.
-func (d describer) memory(c *v1alpha1.PodCrash) {
-	e := c.Spec.Process.Exit
-	curve := memory.Of(e)
-	if curve == nil {
+// memory writes the memory of a crash or a snapshot, if it matters.
+func (d describer) memory(c *v1alpha1.PodCrash) { d.explainMemory(memory.Explain(c)) }
+
+// explainMemory writes a section, unless e is nil.
+func (d describer) explainMemory(e *memory.Explanation) {
+	if e == nil {
 		return
 	}
 	d.section("Memory")
-	d.chart(curve, max(e.MemoryLimit, curve.Peak(), 1))
-	for _, sentence := range memory.Sentences(c) {
-		fmt.Fprintln(d.w, "  "+sentence)
+	d.chart(e.Curve, max(e.Limit, e.Curve.Peak(), 1))
+	for _, sentence := range e.Sentences {
+		fmt.Fprintln(d.w, "  "+cli.Line(sentence))
 	}
-	for _, f := range memory.Functions(e) {
-		fmt.Fprintf(d.w, "  %11s  %s\n", f[0], cli.Line(f[1]))
+	for _, h := range e.Holders {
+		fmt.Fprintf(d.w, "  %11s  %s\n", memory.MiB(h.Bytes), cli.Line(h.Text))
 	}
+	fmt.Fprint(d.w, cli.Enclose("  Next step: ", cli.Line(e.Next), "\n"))
 }
 
 // chart draws a curve up to top bytes. Each column shows the newest sample until its time.

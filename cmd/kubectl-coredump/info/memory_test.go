@@ -16,7 +16,7 @@ func TestInfoShowsTheMemoryBeforeAKill(t *testing.T) {
 	c := clustertest.New(t, Command)
 	crash := clustertest.OOMKill.Record(c.Crash("checkout", time.Hour, clustertest.Limited))
 	c.Expect(0, nil, "info", "checkout")
-	lacks(t, c, "\nMemory\n")
+	lacks(t, c, "MiB |")
 
 	usage := &v1alpha1.MemoryUsage{Heap: &v1alpha1.HeapProfile{Bytes: 440 << 20, Functions: []v1alpha1.HeapFunction{
 		{Function: "example.com/cache.Put", File: "/src/cache.go", Line: 41, Bytes: 431 << 20}, {Function: "main.\x1b[2J", Bytes: 9 << 20},
@@ -27,9 +27,9 @@ func TestInfoShowsTheMemoryBeforeAKill(t *testing.T) {
 	memory.Set(crash, usage)
 	c.Expect(0, []string{
 		"\nout of memory: 431 of 512 MiB in cache.Put\n", "512 MiB |      ", ".##\n", "0 |...", "4 minutes before",
-		"suggests a leak", "431 MiB  example.com/cache.Put (cache.go:41)\n",
+		"a leak, or the limit is too low", "raise the limit of 512Mi", "431 MiB  example.com/cache.Put (cache.go:41)\n",
 	}, "info", "checkout")
 	lacks(t, c, "\x1b")
 	t.Log(c.Out.String())
-	c.Expect(0, []string{"suggests a leak"}, "info", "checkout", "--facts")
+	c.Expect(0, []string{"a leak, or the limit is too low", "raise the limit of 512Mi"}, "info", "checkout", "--facts")
 }

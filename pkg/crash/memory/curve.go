@@ -2,11 +2,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package memory explains why a container ran out of memory, from the samples and the heap profile
-// in its record. Its texts state what was measured, and mark what that only suggests.
-// Nothing in this package affects the group of a crash.
+// in its record. Its texts state what was measured, mark what that only suggests, and end with the
+// next step. Nothing in this package affects the group of a crash.
 package memory
 
 import (
+	"slices"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -14,6 +15,14 @@ import (
 
 // Curve is the memory of a container over time. It has at least one sample.
 type Curve []v1alpha1.MemorySample
+
+// Of returns the samples of an exit, or nil without samples. e can be nil.
+func Of(e *v1alpha1.ContainerExit) Curve {
+	if e == nil || e.Memory == nil || len(e.Memory.Samples) == 0 {
+		return nil
+	}
+	return e.Memory.Samples
+}
 
 // Used returns the bytes of a sample that the kernel cannot free.
 func Used(s v1alpha1.MemorySample) int64 { return s.Anonymous + s.Shared }
@@ -48,59 +57,12 @@ func (c Curve) newest(matches func(v1alpha1.MemorySample) bool) v1alpha1.MemoryS
 	return c[i]
 }
 
-// shape is the way in which the memory reached its final size.
-type shape int
-
-const (
-	unclear shape = iota
-	// level means that the memory was always near its final size.
-	level
-	// spike means that most of the growth came at the very end.
-	spike
-	// steady means that the memory grew again and again.
-	steady
-)
-
-const (
-	// minSpan is the shortest time of samples that can have a shape.
-	minSpan = 10 * time.Second
-	// maxGap is the longest time from the last sample of a shape to the end.
-	maxGap = 30 * time.Second
-	// maxSpike is the longest duration of a spike.
-	maxSpike = 5 * time.Minute
-)
-
-// shape returns how the memory reached top bytes, and the sample at which that began. It ignores
-// the first fifth of the time, because all programs grow at their start.
-func (c Curve) shape(top int64) (shape, v1alpha1.MemorySample) {
-	span := Age(c[0])
-	if span < minSpan || Age(c.Last()) > maxGap {
-		return unclear, c[0]
+// until returns the curve as if the container had ended at the given age, which must not exceed
+// that of the first sample.
+func (c Curve) until(age time.Duration) Curve {
+	c = slices.DeleteFunc(slices.Clone(c), func(s v1alpha1.MemorySample) bool { return Age(s) < age })
+	for i := range c {
+		c[i].MillisecondsBeforeExit -= age.Milliseconds()
 	}
-	base := c[0]
-	for i := 1; i < len(c) && Age(base) > span/5*4; i++ {
-		base = c[i]
-	}
-	growth := top - Used(base)
-	if growth <= top/10 {
-		return level, base
-	}
-	if before := c.At(min(span/8, maxSpike)); Used(before) <= top-growth/2 {
-		return spike, c.newest(func(s v1alpha1.MemorySample) bool { return Used(s) <= Used(before)+growth/10 })
-	}
-	from := c.newest(func(s v1alpha1.MemorySample) bool { return Used(s) <= Used(base)+growth/10 })
-	// Runtimes with a garbage collector grow in steps, so it is enough if some periods have one.
-	const periods, enough = 10, 3
-	steps := 0
-	high := Used(from)
-	for i := range time.Duration(periods) {
-		if used := Used(c.At(Age(from) / periods * (periods - 1 - i))); used >= high+growth/20 {
-			steps++
-			high = used
-		}
-	}
-	if steps >= enough && Age(from) > min(span/4, maxSpike) {
-		return steady, from
-	}
-	return unclear, from
+	return c
 }

@@ -54,30 +54,34 @@ func TestKillIsExplained(t *testing.T) {
 		details, sentence string
 	}{
 		{"no samples", nil, 512, "", ""},
-		{"leak", leak(), 512, "510 of 512 MiB after steady growth", "from 160 MiB in the last 7 hours, which suggests a leak"},
-		{"leak with collections", samples(60, 50, 90, 70, 150, 120, 230, 190, 340, 280, 450, 400, 500), 512, "500 of 512 MiB after steady growth", "suggests a leak"},
-		{"late leak", samples(86400, 50, 50, 50, 50, 50, 50, 50, 50, 50, 50, 200, 350, 500), 512, "500 of 512 MiB after steady growth", "last 3 days, which suggests a leak"},
+		{"leak", leak(), 512, "510 of 512 MiB after steady growth", "from the start until the kill: a leak, or the limit is too low"},
+		{"leak with collections", samples(60, 50, 90, 70, 150, 120, 230, 190, 340, 280, 450, 400, 500), 512, "500 of 512 MiB after steady growth", "garbage alone"},
+		{"late leak", samples(86400, 50, 50, 50, 50, 50, 50, 50, 50, 50, 50, 200, 350, 500), 512, "500 of 512 MiB after steady growth", "from 50 MiB in the last 3 days: a leak, or"},
 		{"unseen spike", samples(5, 5, 40, 41, 40, 41), 512, "41 of 512 MiB, 1 second before the kill", "suggests a spike. Or the pod or the node"},
 		{"spike", samples(2, 5, 40, 40, 40, 40, 40, 40, 40, 40, 40, 40, 40, 480), 512, "40 of 512 MiB, 3 seconds before the kill", "within the last 3 seconds, which suggests a spike"},
-		{"low limit", samples(60, 100, 490, 495, 490, 500), 512, "500 of 512 MiB, 1 second before the kill", "suggests that the limit is too low"},
+		{"spike and thrashing", samples(2, 5, 40, 40, 40, 40, 40, 40, 40, 40, 40, 508, 509, 509, 510, 510), 512, "40 of 512 MiB, 11 seconds before the kill", "suggests a spike"},
+		{"low limit", samples(60, 100, 490, 495, 490, 500), 512, "500 of 512 MiB, 1 second before the kill", "already near the limit 3 minutes before"},
 		{"one step", samples(60, 40, 40, 40, 40, 490, 490, 490, 490), 512, "490 of 512 MiB, 1 second before the kill", ""},
 		{"start", samples(1, 10, 200, 350, 500), 512, "500 of 512 MiB, 1 second before the kill", ""},
 		{"old samples", &v1alpha1.MemoryUsage{Samples: leak().Samples[:3]}, 512, "110 of 512 MiB, 8 hours before the kill", ""},
 		{"no limit", samples(60, 40, 40, 40), 0, "40 MiB, 1 second before the kill", "has no limit"},
-		{"tmpfs", files, 512, "500 of 512 MiB in tmpfs or shared memory", "suggests a leak"},
-		{"profile", withHeap(v1alpha1.HeapProfile{}, 431), 512, "431 of 512 MiB in cache.Put", "suggests a leak, or a cache without a bound. The heap profile"},
-		{"small heap", withHeap(v1alpha1.HeapProfile{}, 20), 512, "510 of 512 MiB after steady growth", "suggests a leak"},
-		{"untouched heap", withHeap(v1alpha1.HeapProfile{}, 4096), 512, "510 of 512 MiB after steady growth", "suggests a leak"},
-		{"old profile", withHeap(v1alpha1.HeapProfile{MillisecondsBeforeExit: 3600_000}, 431), 512, "510 of 512 MiB after steady growth", "suggests a leak"},
-		{"no profile", withHeap(v1alpha1.HeapProfile{Disabled: true}, 0), 512, "510 of 512 MiB after steady growth", "suggests a leak, or a cache without a bound. " + noProfile},
+		{"tmpfs", files, 512, "500 of 512 MiB in tmpfs or shared memory", "Remove the files"},
+		{"profile", withHeap(v1alpha1.HeapProfile{}, 431), 512, "431 of 512 MiB in cache.Put", "Check whether the program needs all that cache.Put holds"},
+		{"small heap", withHeap(v1alpha1.HeapProfile{}, 20), 512, "510 of 512 MiB after steady growth", "garbage alone"},
+		{"untouched heap", withHeap(v1alpha1.HeapProfile{}, 4096), 512, "510 of 512 MiB after steady growth", "garbage alone"},
+		{"old profile", withHeap(v1alpha1.HeapProfile{MillisecondsBeforeExit: 3600_000}, 431), 512, "510 of 512 MiB after steady growth", "garbage alone"},
+		{"no profile", withHeap(v1alpha1.HeapProfile{Disabled: true}, 0), 512, "510 of 512 MiB after steady growth", noProfile},
 	} {
 		c := exit(137, "OOMKilled", test.limit, test.usage)
 		if got := crash.CrashedIn(c.Status.Summary); got != test.details {
 			t.Errorf("%s: CrashedIn = %q, want %q", test.name, got, test.details)
 		}
-		text := strings.Join(Sentences(c), " ")
+		text := strings.Join(Explain(c).Lines(), " ")
 		if !strings.Contains(text, test.sentence) || strings.Count(text, "suggests") != strings.Count(test.sentence, "suggests") {
-			t.Errorf("%s: Sentences = %q, want %q and no other suggestion", test.name, text, test.sentence)
+			t.Errorf("%s: Explain = %q, want %q and no other suggestion", test.name, text, test.sentence)
+		}
+		if next := Explain(c).Next; !strings.Contains(next, "limit") {
+			t.Errorf("%s: the next step is %q, want one that names the limit", test.name, next)
 		}
 		if plain := exit(137, "OOMKilled", test.limit, nil); crash.GroupSignature(c) != crash.GroupSignature(plain) {
 			t.Errorf("%s: the samples have changed the group", test.name)
@@ -90,7 +94,18 @@ func TestOtherEndHasOnlySamples(t *testing.T) {
 	if got := c.Status.Summary.Text; got != "exit code 137" || c.Spec.Process.Exit.Memory.Heap != nil {
 		t.Errorf("text %q and profile %v, want only the exit code", got, c.Spec.Process.Exit.Memory.Heap)
 	}
-	if text := strings.Join(Sentences(c), " "); !strings.Contains(text, "near the limit") || strings.Contains(text, "leak") {
-		t.Errorf("Sentences = %q, want that it was near the limit, and no cause", text)
+	if text := strings.Join(Explain(c).Lines(), " "); !strings.Contains(text, "near the limit") || strings.Contains(text, "leak") {
+		t.Errorf("Explain = %q, want that it was near the limit, and no cause", text)
+	}
+}
+
+func TestMemoryOfOtherEndsMattersOnlyIfItIsFull(t *testing.T) {
+	c := exit(1, "Error", 4096, leak())
+	if e := Explain(c); e != nil {
+		t.Errorf("Explain of an exit far below the limit = %q, want nil", e.Lines())
+	}
+	c.Status.Summary.Code = "java.lang.OutOfMemoryError"
+	if e := Explain(c); e == nil || e.Curve == nil || e.Next == "" {
+		t.Errorf("Explain of a full heap = %+v, want a curve and a next step", e)
 	}
 }

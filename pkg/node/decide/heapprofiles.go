@@ -13,6 +13,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/admission"
@@ -21,7 +22,7 @@ import (
 	"example.io/coredump/pkg/util/safetext"
 )
 
-// HeapProfiles reads the heap profiles of running Go programs.
+// HeapProfiles reads the heaps of running programs in Go, Java, JavaScript and Python.
 type HeapProfiles struct {
 	Lookup  identity.Lookup
 	Confirm Confirm
@@ -31,8 +32,8 @@ type HeapProfiles struct {
 	ReadHeap func(ctx context.Context, containerID string) (*capture.Heap, error)
 }
 
-// Read returns the heap profile of the largest process of a container. It returns nil if that is no
-// Go program or is privileged, if the pod has opted out or is unknown, and after errors.
+// Read returns the heap profile of the largest process of a container. It returns nil if that has
+// another language or is privileged, if the pod has opted out or is unknown, and after errors.
 func (h HeapProfiles) Read(ctx context.Context, id cgroup.ID) *v1alpha1.HeapProfile {
 	profile, err := h.read(ctx, id)
 	if err != nil {
@@ -41,7 +42,7 @@ func (h HeapProfiles) Read(ctx context.Context, id cgroup.ID) *v1alpha1.HeapProf
 	return profile
 }
 
-func (h HeapProfiles) read(ctx context.Context, id cgroup.ID) (profile *v1alpha1.HeapProfile, err error) {
+func (h HeapProfiles) read(ctx context.Context, id cgroup.ID) (*v1alpha1.HeapProfile, error) {
 	now := time.Now()
 	c, err := h.Lookup(ctx, id, now)
 	if err != nil || !c.Verified {
@@ -61,13 +62,9 @@ func (h HeapProfiles) read(ctx context.Context, id cgroup.ID) (profile *v1alpha1
 	if heap.Problem != "" {
 		return nil, errors.New(heap.Problem)
 	}
-	// The fields of stacktrace.Heap have the same names in JSON.
-	if err := json.Unmarshal(heap.Profile, &profile); err != nil {
+	var result *stacktrace.Heap
+	if err := json.Unmarshal(heap.Profile, &result); err != nil {
 		return nil, fmt.Errorf("decode the output of corestack: %w", err)
 	}
-	if profile != nil {
-		profile.Functions = profile.Functions[:min(len(profile.Functions), v1alpha1.MaxHeapFunctions)]
-		safetext.Fields(profile, stacktrace.MaxText)
-	}
-	return profile, nil
+	return crash.HeapProfile(result), nil
 }

@@ -12,27 +12,35 @@ import (
 	"example.io/coredump/pkg/crash/memory"
 )
 
-// memoryUsage returns the memory of a container before its end, or nil without samples.
-func memoryUsage(c *v1alpha1.PodCrash) node {
-	e := c.Spec.Process.Exit
-	curve := memory.Of(e)
-	if curve == nil {
+// memoryUsage returns the memory of a crash or a snapshot, or nil unless it matters.
+func memoryUsage(c *v1alpha1.PodCrash) node { return explainMemory(memory.Explain(c)) }
+
+// explainMemory returns a section, or nil if e is nil.
+func explainMemory(e *memory.Explanation) node {
+	if e == nil {
 		return nil
 	}
-	return all(heading("Memory"), memoryChart(curve, e.MemoryLimit), el("p", nil, text(strings.Join(memory.Sentences(c), " "))),
-		class("div", "stack", each(memory.Functions(e), func(f [2]string) node {
-			return class("div", "frame", el("span", nil, text(f[1])), el("span", nil, text(f[0])))
-		})))
+	var holders, next node
+	if len(e.Holders) > 0 {
+		holders = class("div", "stack", each(e.Holders, func(h memory.Holder) node {
+			return class("div", "frame", el("span", nil, text(h.Text)), el("span", nil, text(memory.MiB(h.Bytes))))
+		}))
+	}
+	if e.Next != "" {
+		next = el("p", nil, el("b", nil, text("Next step: ")), text(e.Next))
+	}
+	sentences := el("p", nil, text(strings.Join(e.Sentences, " ")))
+	return all(heading("Memory"), memoryChart(e.Curve, e.Limit), sentences, holders, next)
 }
 
 // memoryChart returns an area for the memory, and one in front of it for the shared memory. Each
 // sample lasts until the next one.
 func memoryChart(curve memory.Curve, limit int64) node {
 	const top, base, height = 20, 120, 140 // pixels
-	span := curve[0].MillisecondsBeforeExit
-	if len(curve) < 2 || span == 0 {
+	if len(curve) < 2 || curve[0].MillisecondsBeforeExit == 0 {
 		return nil
 	}
+	span := curve[0].MillisecondsBeforeExit
 	most := max(limit, curve.Peak(), 1)
 	area := func(name, title string, value func(v1alpha1.MemorySample) int64) node {
 		var path strings.Builder

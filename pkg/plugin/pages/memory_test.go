@@ -28,7 +28,7 @@ func TestPageShowsTheMemoryBeforeAKill(t *testing.T) {
 	}
 	memory.Set(c, usage)
 	page := save(t, "memory.html", v.Crash(c, nil, nil))
-	contains(t, page, "limit: 512 MiB", "32 seconds before", "suggests a leak", "example.com/cache.Put (cache.go:41)", "main.&lt;b&gt;")
+	contains(t, page, "limit: 512 MiB", "32 seconds before", "a leak, or the limit is too low", "example.com/cache.Put (cache.go:41)", "main.&lt;b&gt;", "raise the limit of 512Mi")
 	if want := `d="M0 100H0.00V93.8H3.12V90.8`; !strings.Contains(page, want) {
 		t.Errorf("the chart must begin with 32 and 47 of 512 MiB (%s):\n%s", want, page)
 	}
