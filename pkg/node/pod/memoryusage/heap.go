@@ -7,33 +7,89 @@ import (
 	"context"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/linux/cgroup"
 )
 
 const (
 	// maxHeapReads is the number of concurrent calls of ReadHeap, and heapTimeout their timeout.
 	maxHeapReads = 2
-	heapTimeout  = 10 * time.Second
+	heapTimeout  = 30 * time.Second
 	// heapInterval is the time after which the profile of a container near its limit is read again.
 	heapInterval = 5 * time.Minute
+	// maxHeapAttempts limits the calls of ReadHeap for a container in heapInterval, because its
+	// memory can fall and rise all the time.
+	maxHeapAttempts = 6
 )
 
-// readHeap starts ReadHeap if the container has reached the next threshold with the sample m. The
-// caller holds the mutex.
+// heapReadings contains the calls of ReadHeap for a container.
+type heapReadings struct {
+	// last is the newest call, and kept the one with the profile. Both can be nil.
+	last, kept *heapReading
+	// attempts is the number of calls since the time counted.
+	attempts int
+	counted  time.Time
+}
+
+// heapReading is a call of ReadHeap.
+type heapReading struct {
+	time    time.Time
+	profile *v1alpha1.HeapProfile
+	// percent is the threshold that the container had reached, and peak its highest usage since.
+	percent, peak int64
+	// fell is the time at which the container had freed so much that the profile can be wrong.
+	fell time.Time
+}
+
+// observe notes a sample after the start of the call. r can be nil.
+func (r *heapReading) observe(m sample, limit int64) {
+	if r == nil || !r.fell.IsZero() {
+		return
+	}
+	if r.peak = max(r.peak, m.used()); m.used() < r.peak-limit/6 {
+		r.fell = m.time
+	}
+}
+
+// validAt reports whether the memory had not fallen at a time. r can be nil. The profile is not
+// dropped at a fall, because the kill also frees the memory.
+func (r *heapReading) validAt(t time.Time) bool {
+	return r != nil && (r.fell.IsZero() || r.fell.After(t))
+}
+
+// currentAt reports whether the call is valid at a time, and not yet due again.
+func (r *heapReading) currentAt(t time.Time) bool {
+	return r.validAt(t) && t.Sub(r.time) < heapInterval
+}
+
+func (r *heapReading) hasVariables() bool {
+	return r.profile.Python != nil && len(r.profile.Python.Variables) > 0
+}
+
+// readHeap starts ReadHeap if the container has reached the next threshold with the sample m. After
+// the memory has fallen, the thresholds apply again. The caller holds the mutex.
 func (s *Sampler) readHeap(ctx context.Context, id cgroup.ID, c *container, m sample, limit int64) {
+	h := &c.heap
+	h.last.observe(m, limit)
+	h.kept.observe(m, limit)
 	if s.ReadHeap == nil || limit == 0 || m.used() < limit/4*3 {
 		return
 	}
-	percent := int64(75)
+	r := &heapReading{time: m.time, percent: 75, peak: m.used()}
 	if m.used() >= limit/10*9 {
-		percent = 90
+		r.percent = 90
 	}
-	if due := percent > c.heapPercent || m.time.Sub(c.heapAttempt) >= heapInterval; !due || s.reading[id] || len(s.reading) >= maxHeapReads {
+	if m.time.Sub(h.counted) >= heapInterval {
+		h.counted = m.time
+		h.attempts = 0
+	}
+	due := !h.last.currentAt(m.time) || r.percent > h.last.percent
+	if !due || h.attempts >= maxHeapAttempts || s.reading[id] || len(s.reading) >= maxHeapReads {
 		return
 	}
 	s.reading[id] = true
-	c.heapPercent = percent
-	c.heapAttempt = m.time
+	h.last = r
+	h.attempts++
 	s.heapReads.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, heapTimeout)
 		defer cancel()
@@ -41,9 +97,12 @@ func (s *Sampler) readHeap(ctx context.Context, id cgroup.ID, c *container, m sa
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.reading, id)
-		if profile != nil {
-			c.heap = profile
-			c.heapTime = m.time
+		if r.profile = profile; profile == nil {
+			return
+		}
+		// A search for variables finds none if the process is killed meanwhile.
+		if worse := h.kept.currentAt(r.time) && h.kept.hasVariables() && !r.hasVariables(); !worse {
+			h.kept = r
 		}
 	})
 }

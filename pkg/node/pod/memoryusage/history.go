@@ -93,12 +93,13 @@ func (s *Sampler) Usage(id cgroup.ID, end time.Time) *v1alpha1.MemoryUsage {
 	last := h[len(h)-1].time
 	// Only end lacks the monotonic clock, so a change of the time does not alter the curve.
 	before := func(t time.Time) int64 { return max(end.Sub(last)+last.Sub(t), 0).Milliseconds() }
-	usage := &v1alpha1.MemoryUsage{Heap: c.heap.DeepCopy()}
+	usage := &v1alpha1.MemoryUsage{}
 	for _, m := range h {
 		usage.Samples = append(usage.Samples, v1alpha1.MemorySample{MillisecondsBeforeExit: before(m.time), Anonymous: m.anonymous, Shared: m.shared})
 	}
-	if usage.Heap != nil {
-		usage.Heap.MillisecondsBeforeExit = before(c.heapTime)
+	if r := c.heap.kept; r.validAt(last) {
+		usage.Heap = r.profile.DeepCopy()
+		usage.Heap.MillisecondsBeforeExit = before(r.time)
 	}
 	return usage
 }

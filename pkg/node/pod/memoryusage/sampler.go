@@ -49,20 +49,15 @@ type Sampler struct {
 	reading    map[cgroup.ID]bool
 }
 
-// container is a run of a container. The mutex of the Sampler guards history, kills, heap and
-// heapTime.
+// container is a run of a container. The mutex of the Sampler guards history, kills and heap.
 type container struct {
 	// dir is the cgroup, or "" if it has not been found.
-	dir      string
-	history  history
-	kills    kills
-	heap     *v1alpha1.HeapProfile
-	heapTime time.Time
+	dir     string
+	history history
+	kills   kills
+	heap    heapReadings
 	// due is the time of the next sample since the start of Run.
 	due, interval time.Duration
-	// heapPercent and heapAttempt are the threshold and the time of the last call of ReadHeap.
-	heapPercent int64
-	heapAttempt time.Time
 }
 
 // New returns a Sampler for the directory at which /sys/fs/cgroup of the node is mounted. running
