@@ -21,8 +21,9 @@
 // With --needed before these arguments, corestack instead writes the addresses of the pages that a
 // truncated core should keep, as a list in JSON. The most important ones come first.
 //
-// With --heap before them, it writes the heap profile of a running process as a stacktrace.Heap, or
-// null if that is no Go program. It then reads only pages that are in memory.
+// With --heap BYTES before them, it describes the heap of a running process as a stacktrace.Heap, or
+// writes null for an unknown language. BYTES is the resident anonymous memory of the process. It
+// then reads only pages that are in memory.
 package main
 
 import (
@@ -35,7 +36,6 @@ import (
 
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/stacktrace"
-	"example.io/coredump/pkg/stacktrace/language/golang"
 	"example.io/coredump/pkg/stacktrace/minimalcore"
 	"example.io/coredump/pkg/stacktrace/tracer"
 	"example.io/coredump/pkg/util/version"
@@ -81,6 +81,13 @@ func run(args []string) error {
 		needed = &minimalcore.Recorder{}
 	}
 	heap := option("--heap")
+	var used int64
+	if heap && len(args) > 0 {
+		if _, err := fmt.Sscan(args[0], &used); err != nil {
+			return fmt.Errorf("parse the size after --heap: %w", err)
+		}
+		args = args[1:]
+	}
 	core, addresses, err := openCore(next, args, needed, heap)
 	if err != nil {
 		return fmt.Errorf("read core: %w", err)
@@ -113,7 +120,11 @@ func run(args []string) error {
 		return json.NewEncoder(os.Stdout).Encode(pages[:min(len(pages), maxNeeded)])
 	}
 	if heap {
-		return writeHeap(core, files)
+		result, err := heapOf(core, files, used)
+		if err != nil {
+			return err
+		}
+		return json.NewEncoder(os.Stdout).Encode(result)
 	}
 	report, err := tracer.Trace(core, files)
 	if err != nil { // the crash information does not depend on the machine
@@ -125,18 +136,6 @@ func run(args []string) error {
 		*stacktrace.Report
 		WantedFiles []string `json:"wantedFiles,omitempty"`
 	}{report, debug.wanted()})
-}
-
-func writeHeap(core *corefile.Core, files []stacktrace.File) error {
-	process, err := stacktrace.NewProcess(core, files)
-	if err != nil {
-		return err
-	}
-	heap, err := golang.ReadHeap(process)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stdout).Encode(heap)
 }
 
 // openCore opens the core, and returns the remaining arguments. next returns the next descriptor.

@@ -20,9 +20,15 @@ const recordingSuffix = ".json.gz"
 // that are not installed.
 func Recordings[R any](t testing.TB) map[string]*R {
 	t.Helper()
-	names, _ := filepath.Glob("testdata/*" + recordingSuffix)
+	return RecordingsIn[R](t, "testdata")
+}
+
+// RecordingsIn is like Recordings for another directory.
+func RecordingsIn[R any](t testing.TB, dir string) map[string]*R {
+	t.Helper()
+	names, _ := filepath.Glob(dir + "/*" + recordingSuffix)
 	if len(names) == 0 {
-		t.Fatal("testdata contains no recordings")
+		t.Fatalf("%s contains no recordings", dir)
 	}
 	all := map[string]*R{}
 	for _, name := range names {

@@ -83,9 +83,10 @@ type Source struct {
 	// Needed requests the addresses of the pages that the stack traces need, as a list in JSON,
 	// instead of the report. It requires Memory.
 	Needed bool
-	// Heap requests a stacktrace.Heap instead, or null if the process is no Go program. It requires
-	// Memory, but the process can run.
-	Heap bool
+	// Heap requests a stacktrace.Heap instead, or null for an unknown language. It requires
+	// Memory, but the process can run. Anonymous is its resident anonymous memory in bytes.
+	Heap      bool
+	Anonymous int64
 }
 
 // Func runs corestack, and returns its output. It does not close the files.
@@ -108,7 +109,7 @@ func Run(ctx context.Context, program string, s Source, ended func()) ([]byte, e
 		cmd.Args = append(cmd.Args, "--needed")
 	}
 	if s.Heap {
-		cmd.Args = append(cmd.Args, "--heap")
+		cmd.Args = append(cmd.Args, "--heap", strconv.FormatInt(s.Anonymous, 10))
 	}
 	if s.Memory != nil {
 		cmd.Args = append(cmd.Args, "--memory")

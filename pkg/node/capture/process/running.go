@@ -29,17 +29,20 @@ func (p *Process) PID() int { return p.pid }
 // DescribeRunning returns the description of a snapshot that begins now.
 func (p *Process) DescribeRunning() (*spool.Meta, error) {
 	m := &spool.Meta{
-		HostPID: int64(p.pid), UID: p.realID("Uid"), GID: p.realID("Gid"), Dumpable: 1, CrashTime: time.Now().UnixNano(),
+		HostPID: int64(p.pid), UID: p.number("Uid"), GID: p.number("Gid"), Dumpable: 1, CrashTime: time.Now().UnixNano(),
 		BootID: spool.BootID(), Snapshot: true, Original: true, Verified: true,
 	}
 	return m, p.Describe(m)
 }
 
-// realID returns the first ID in a field of the status, or -1.
-func (p *Process) realID(field string) int64 {
-	if ids := p.status(field); len(ids) > 0 {
-		if id, err := strconv.ParseInt(ids[0], 10, 64); err == nil {
-			return id
+// Anonymous returns the resident anonymous memory in bytes, or 0 if the process has ended.
+func (p *Process) Anonymous() int64 { return max(p.number("RssAnon"), 0) << 10 }
+
+// number returns the first number in a field of the status, or -1. The first ID is the real one.
+func (p *Process) number(field string) int64 {
+	if values := p.status(field); len(values) > 0 {
+		if n, err := strconv.ParseInt(values[0], 10, 64); err == nil {
+			return n
 		}
 	}
 	return -1

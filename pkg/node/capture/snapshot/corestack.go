@@ -64,7 +64,7 @@ func readHeap(ctx context.Context, p *process.Process, run corestack.Func) ([]by
 	if err := cmp.Or(s.readMappings(m), s.describe(m)); err != nil {
 		return nil, s.explain(err)
 	}
-	out, err := s.callCorestack(ctx, m, corestack.Source{Heap: true})
+	out, err := s.callCorestack(ctx, m, corestack.Source{Heap: true, Anonymous: p.Anonymous()})
 	return out, s.explain(err)
 }
 

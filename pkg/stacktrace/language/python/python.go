@@ -9,6 +9,8 @@
 //
 // The package also recognizes the locks of the module threading. An RLock contains its owner. The
 // owner of a Lock is only known if it is in a with statement.
+//
+// ReadHeap names the variables that hold the memory of a running process.
 package python
 
 import (
