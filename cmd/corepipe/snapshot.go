@@ -53,7 +53,7 @@ func (c *invocation) askAboutTest(s *spool.Spool, heap *capture.Heap) capture.De
 
 // captureSnapshot captures a snapshot like a crash. Its process replaces that of the test crash.
 func (c *invocation) captureSnapshot(ctx context.Context, r *capture.Snapshot) error {
-	target, err := snapshotrequest.Find(r.ContainerID)
+	target, err := snapshotrequest.Find(r.ContainerID, snapshotrequest.Resident)
 	if err != nil {
 		return err
 	}

@@ -18,14 +18,14 @@ const heapTimeout = 4 * time.Second
 
 // ReadHeap reads the heap profile of the process that find returns for a container; see Find. It
 // writes nothing to the disk. It returns after heapTimeout, also if the process blocks the reads.
-func ReadHeap(ctx context.Context, containerID string, find func(string) (*Target, error), run corestack.Func) *capture.Heap {
+func ReadHeap(ctx context.Context, containerID string, find Finder, run corestack.Func) *capture.Heap {
 	ctx, cancel := context.WithTimeout(ctx, heapTimeout)
 	defer cancel()
 	read := func() ([]byte, error) {
 		if run == nil {
 			return nil, errors.New("corestack is not installed")
 		}
-		target, err := find(containerID)
+		target, err := find(containerID, withoutFiles)
 		if err != nil {
 			return nil, err
 		}

@@ -29,11 +29,34 @@ type Target struct {
 	Snapshot *snapshot.Snapshot
 }
 
+// Measure lists the fields of /proc/PID/status whose sum is the size of a process.
+type Measure []string
+
+var (
+	// Resident chooses the process of a snapshot.
+	Resident = Measure{"VmRSS"}
+	// withoutFiles omits mapped files. The kernel can free their pages, so they cause no OOM kill.
+	withoutFiles = Measure{"RssAnon", "RssShmem"}
+)
+
+func (m Measure) of(status []byte) (kib int64) {
+	for _, field := range m {
+		if size := procfs.StatusField(status, field); len(size) > 0 { // zombies have none
+			n, _ := strconv.ParseInt(size[0], 10, 64)
+			kib += n
+		}
+	}
+	return kib
+}
+
+// Finder is Find, or a function that calls it.
+type Finder func(containerID string, by Measure) (*Target, error)
+
 // Find opens the process that uses the most memory in a container. The first process of a container
 // is often only a shell or an init program. Find must be called in the PID and cgroup namespaces of
 // the host. The caller closes the Target.
-func Find(containerID string) (*Target, error) {
-	pid, err := largestProcess(containerID)
+func Find(containerID string, by Measure) (*Target, error) {
+	pid, err := largestProcess("/proc", containerID, by)
 	if err != nil {
 		return nil, err
 	}
@@ -69,8 +92,8 @@ func inContainer(cgroups, containerID string) bool {
 	return err == nil && c.ContainerID == containerID
 }
 
-func largestProcess(containerID string) (pid int, err error) {
-	proc, err := os.Open("/proc")
+func largestProcess(procDir, containerID string, by Measure) (pid int, err error) {
+	proc, err := os.Open(procDir)
 	if err != nil {
 		return 0, err
 	}
@@ -93,11 +116,9 @@ func largestProcess(containerID string) (pid int, err error) {
 			continue
 		}
 		status, _ := procfs.ReadFile(int(proc.Fd()), filepath.Join(name, "status"), procfs.MaxStatusFile)
-		if size := procfs.StatusField(status, "VmRSS"); len(size) > 0 { // zombies have none
-			if n, err := strconv.ParseInt(size[0], 10, 64); err == nil && n > most {
-				pid = id
-				most = n
-			}
+		if n := by.of(status); n > most {
+			pid = id
+			most = n
 		}
 	}
 	if pid == 0 {

@@ -11,7 +11,7 @@
 // The State of the last request of each pod is in the spool. Take writes it before it stops the
 // process, so that a request is neither lost nor repeated if a program is killed.
 //
-// ReadHeap reaches a process in the same way, for the heap profile of a Go program.
+// ReadHeap reaches a process in the same way, to find what holds its memory.
 //
 // corepipe uses this package, so it imports nothing of Kubernetes.
 package snapshotrequest

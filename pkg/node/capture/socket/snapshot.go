@@ -19,7 +19,7 @@ import (
 // has no entry in the spool.
 func (c *Capturer) Snapshot(ctx context.Context, r *capture.Snapshot) error {
 	started := time.Now()
-	target, err := c.find(r.ContainerID)
+	target, err := c.find(r.ContainerID, snapshotrequest.Resident)
 	if err != nil {
 		return err
 	}
@@ -44,8 +44,9 @@ func (c *Capturer) ReadHeap(ctx context.Context, containerID string) *capture.He
 }
 
 // find calls snapshotrequest.Find in the cgroup namespace of the host.
-func (c *Capturer) find(containerID string) (target *snapshotrequest.Target, err error) {
-	if err := osthread.InCgroupNamespace(c.Namespaces, func() { target, err = snapshotrequest.Find(containerID) }); err != nil {
+func (c *Capturer) find(containerID string, by snapshotrequest.Measure) (target *snapshotrequest.Target, err error) {
+	find := func() { target, err = snapshotrequest.Find(containerID, by) }
+	if err := osthread.InCgroupNamespace(c.Namespaces, find); err != nil {
 		return nil, fmt.Errorf("find the process: %w", err)
 	}
 	return target, err
