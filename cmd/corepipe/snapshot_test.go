@@ -4,6 +4,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -120,4 +121,18 @@ func TestTestCrashReadsHeapProfile(t *testing.T) {
 		t.Errorf("the second request contains %+v, want the profile %s of the container", got, profile)
 	}
 	h.noEntry()
+}
+
+func TestSnapshotReadsTheHeapOutsideItsPause(t *testing.T) {
+	h := newHost(t)
+	v := h.start("random 8")
+	// The heap is the ID of the process that has stopped the program, or 0.
+	h.installScript(fmt.Sprintf(`if [ "$1" = --heap ]; then sed -n 's/^TracerPid:.//p' /proc/%d/status; else echo '{"stacks":[]}'; fi`,
+		v.cmd.Process.Pid))
+	h.snapshot(capture.Decision{Action: capture.Keep})
+	e, _, _ := h.entry()
+	got, err := e.ReadFile(spool.TraceFile, 1<<10)
+	if !strings.Contains(string(got), `"heap":0,`) || !strings.Contains(string(got), `"stacks":[]`) {
+		t.Errorf("the report is %s, %v; want the stacks, and the heap of a running process", got, err)
+	}
 }

@@ -16,6 +16,7 @@ import (
 
 // CaptureSnapshot is like Capture for a process that continues. The session needs no Stream. It
 // saves the stack traces first, so that they are recorded even if the process ends during the copy.
+// It adds the heap to them while the process runs.
 // With exact, the process stops for as long as an exact core needs.
 func (s *Session) CaptureSnapshot(ctx context.Context, d Decision, begun *snapshot.Snapshot, exact bool) spool.Outcome {
 	ctx, cancel := context.WithDeadline(ctx, s.holdDeadline())
@@ -25,6 +26,11 @@ func (s *Session) CaptureSnapshot(ctx context.Context, d Decision, begun *snapsh
 		s.saveOtherFiles()
 	}
 	traced := begun.Stacks != nil && d.Reason != spool.ReasonOptedOut && s.Entry.WriteFile(spool.TraceFile, begun.Stacks) == nil
+	if traced {
+		if report := begun.StacksWithHeap(ctx); report != nil {
+			_ = s.Entry.WriteFile(spool.TraceFile, report) // after an error, the stack traces remain
+		}
+	}
 	if s.NodeHandler != nil && d.Reason != spool.ReasonOptedOut {
 		s.NodeHandler.Opened(begun.Files)
 		if d.Traces {
