@@ -6,20 +6,17 @@ package snapshotrequest
 import (
 	"context"
 	"errors"
-	"time"
 
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/capture/snapshot"
 )
 
-// heapTimeout limits the time to read a heap profile. Snapshots and other profiles wait meanwhile.
-const heapTimeout = 4 * time.Second
-
 // ReadHeap reads the heap profile of the process that find returns for a container; see Find. It
-// writes nothing to the disk. It returns after heapTimeout, also if the process blocks the reads.
+// writes nothing to the disk. It returns after snapshot.HeapTimeout, also if the process blocks the
+// reads, because snapshots and other profiles wait meanwhile.
 func ReadHeap(ctx context.Context, containerID string, find Finder, run corestack.Func) *capture.Heap {
-	ctx, cancel := context.WithTimeout(ctx, heapTimeout)
+	ctx, cancel := context.WithTimeout(ctx, snapshot.HeapTimeout)
 	defer cancel()
 	read := func() ([]byte, error) {
 		if run == nil {
