@@ -55,8 +55,13 @@ func (c *incident) crash(pod, version string, age time.Duration) {
 
 // rollOut replaces all pods by those of a version, as the controller does.
 func (c *incident) rollOut(version string, age time.Duration) {
-	began := metav1.NewTime(clustertest.Now.Add(-age))
 	c.deployment.Spec.Template.Spec.Containers = []corev1.Container{{Image: "checkout:" + version}}
+	c.apply(version, age)
+}
+
+// apply rolls the template of the Deployment out as a version.
+func (c *incident) apply(version string, age time.Duration) {
+	began := metav1.NewTime(clustertest.Now.Add(-age))
 	c.deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentProgressing, LastUpdateTime: began}}
 	name := "checkout-" + hashOf(version)
 	if !slices.ContainsFunc(c.sets, func(s appsv1.ReplicaSet) bool { return s.Name == name }) {

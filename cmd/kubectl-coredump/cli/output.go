@@ -42,7 +42,8 @@ func Enclose(before, value, after string) string {
 // Marshal writes an object as JSON or YAML, in characters that are safe for a terminal.
 func Marshal(w io.Writer, obj any, format string) error {
 	data, err := json.MarshalIndent(obj, "", "    ")
-	data = append([]byte(Lines(string(data))), '\n')
+	text := strings.ReplaceAll(string(data), "→", `\u2192`) // see Change
+	data = append([]byte(Lines(text)), '\n')
 	if err == nil && format == "yaml" {
 		data, err = yaml.JSONToYAML(data)
 	}

@@ -4,11 +4,9 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -24,8 +22,8 @@ const maxDeleted = 20
 // UpdateClaims repeats the claims of the server about the versions of groups, and adds the state of
 // their workloads. The server only knows the versions that crashed. If the user may not read the
 // others, its claims remain. groups must contain all groups of their workloads, in a namespace or
-// in all namespaces if it is empty.
-func (s *Session) UpdateClaims(ctx context.Context, namespace string, groups []v1alpha1.CrashGroup) {
+// in all namespaces if it is empty. It returns the results of rollout.Read.
+func (s *Session) UpdateClaims(ctx context.Context, namespace string, groups []v1alpha1.CrashGroup) ([]*rollout.Workload, error) {
 	type workload struct{ namespace, name string }
 	byWorkload := map[workload][]*v1alpha1.CrashGroup{}
 	for i := range groups {
@@ -36,40 +34,34 @@ func (s *Session) UpdateClaims(ctx context.Context, namespace string, groups []v
 		}
 	}
 	if len(byWorkload) == 0 {
-		return
+		return nil, nil
 	}
 	workloads, err := rollout.Read(ctx, s.Core, namespace)
 	for _, w := range workloads {
 		key := workload{w.Namespace, w.Name}
-		updateClaims(w, byWorkload[key], s.App.Now())
+		w.UpdateClaims(byWorkload[key], s.App.Now())
 		delete(byWorkload, key)
 	}
 	if err == nil {
 		s.markDeleted(ctx, slices.Collect(maps.Values(byWorkload)))
 	}
+	return workloads, err
 }
 
-func updateClaims(w *rollout.Workload, groups []*v1alpha1.CrashGroup, now time.Time) {
-	var observed time.Time
-	for _, g := range groups {
-		if t := g.Status.ObservedTime; t != nil && (observed.IsZero() || t.Time.Before(observed)) { // that of exits is later
-			observed = t.Time
+// ChangeCause returns rollout.Workload.ChangeCause for the change with which a group began. It
+// returns "" if there is none, or if the user may not read it.
+func (s *Session) ChangeCause(ctx context.Context, g *v1alpha1.CrashGroup) string {
+	change := crashgroup.ChangeOf(g)
+	if change == nil {
+		return ""
+	}
+	workloads, _ := rollout.Read(ctx, s.Core, g.Namespace)
+	for _, w := range workloads {
+		if w.Name == g.Spec.Workload {
+			return w.ChangeCause(change.Revision)
 		}
 	}
-	var known []crashgroup.KnownVersion
-	for _, v := range w.Versions {
-		known = append(known, v.KnownVersion)
-	}
-	crashgroup.UpdateClaims(groups, known, observed, now)
-	if w.Current == nil || now.Sub(w.Current.Started) > crashgroup.IntroducedFor {
-		return
-	}
-	for _, g := range groups {
-		if w.Introduces(g, now) {
-			g.Status.Workload = cmp.Or(g.Status.Workload, &v1alpha1.WorkloadStatus{})
-			g.Status.Workload.Introduced = true
-		}
-	}
+	return ""
 }
 
 // markDeleted marks the groups of the missing workloads that crashed last. It confirms that no pod

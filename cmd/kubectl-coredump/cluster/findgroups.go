@@ -59,7 +59,7 @@ func (s *Session) FindGroups(ctx context.Context, namespace string, t Target) ([
 	if s.JoinGroups != nil {
 		s.JoinGroups(ctx, groups)
 	}
-	s.UpdateClaims(ctx, namespace, groups) // needs all groups of a workload
+	_, _ = s.UpdateClaims(ctx, namespace, groups) // needs all groups of a workload, and is optional
 	groups = slices.DeleteFunc(groups, func(g v1alpha1.CrashGroup) bool {
 		return t.Group != "" && g.Name != t.Group || t.Workload != "" && g.Spec.Workload != t.Workload ||
 			!byLabels.Matches(labels.Set(g.Labels)) || !byFields.Matches(v1alpha1.SelectableGroupFields(&g))
@@ -107,7 +107,9 @@ func (s *Session) partialGroups(ctx context.Context, namespace string, t Target)
 			p.Incidents = w.Incidents
 			p.Versions = w.Versions
 			p.NewIn = w.NewIn
+			p.NewInDisplayName = w.NewInDisplayName
 			p.EndedWith = w.EndedWith
+			p.EndedWithDisplayName = w.EndedWithDisplayName
 			p.Workload = w.Workload
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
@@ -36,6 +36,8 @@ type check struct {
 	exitCodes bool
 	// ends is the result of endsOf for pods.
 	ends map[string][]*end
+	// timeline is that of workload and groups.
+	timeline *timeline.Timeline
 }
 
 // from returns the later of a time and --since.
@@ -46,17 +48,22 @@ func (c *check) from(t time.Time) time.Time {
 // result compares each group that the rollout has crashed in, and sorts them by severity.
 func (c *check) result() *Result {
 	c.workload.SetPods(c.pods, c.crashes)
+	var groups []*v1alpha1.CrashGroup
+	for i := range c.groups {
+		groups = append(groups, &c.groups[i])
+	}
+	c.timeline = timeline.New(&c.workload.Workload, groups, c.now)
 	current := c.workload.Current
 	r := &Result{
 		Workload: c.workload.Name, Revision: current.Revision, Pods: c.workload.Pods,
-		Version: crashgroup.VersionName(&v1alpha1.CrashVersion{Image: current.Image, Version: current.Label, Revision: current.Revision}),
+		Version: timeline.FieldName(&v1alpha1.CrashVersion{Image: current.Image, Version: current.Label, Revision: current.Revision}),
 		Since:   metav1.NewTime(c.from(current.Started)), Crashes: []Crash{},
 	}
 	started := c.started()
 	c.ends = endsOf(c.pods)
 	records := c.byGroup()
-	for i := range c.groups {
-		g := &c.groups[i]
+	for _, g := range groups {
+		c.timeline.SetNames(g)
 		if found := c.compare(g, records[g.Name], started); found != nil && c.counts(crash.GroupExitKind(g)) {
 			r.Crashes = append(r.Crashes, *found)
 		}
@@ -68,9 +75,25 @@ func (c *check) result() *Result {
 	slices.SortStableFunc(r.Crashes, func(a, b Crash) int {
 		return cmp.Or(cmp.Compare(severity[b.Kind], severity[a.Kind]), cmp.Compare(b.Pods, a.Pods), cmp.Compare(b.rated, a.rated))
 	})
+	c.describeChange(r)
 	r.Message = r.sentence(min(c.now.Sub(r.Since.Time), c.podAge()))
 	if r.Ignored > 0 && !r.Has(New) {
 		r.Message += "; " + words.Count(r.Ignored, "container") + " ended with only an exit code or without a record, which does not count"
 	}
 	return r
+}
+
+// describeChange names the version, and says what has changed.
+func (c *check) describeChange(r *Result) {
+	var worst *v1alpha1.CrashGroup
+	if r.Has(New, Unclear) {
+		isWorst := func(g v1alpha1.CrashGroup) bool { return g.Name == r.Crashes[0].Group }
+		worst = &c.groups[slices.IndexFunc(c.groups, isWorst)]
+		if known, _ := c.timeline.Knows(worst); !known {
+			r.Change = c.workload.Origin(c.timeline, worst, r.Has(New))
+		}
+	}
+	current := c.workload.Change(c.timeline, c.workload.Current, worst)
+	r.DisplayName = current.Version
+	r.Change = cmp.Or(r.Change, current)
 }

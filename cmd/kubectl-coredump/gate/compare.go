@@ -13,6 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/timeline"
 )
 
 // compare describes the crashes of the rollout in a group, or returns nil if none counts. records
@@ -25,12 +26,12 @@ func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, st
 	}
 	for _, v := range g.Status.Versions {
 		if c.isEarlier(v) {
-			found.FirstVersion = cmp.Or(found.FirstVersion, crashgroup.VersionName(&v, g.Status.Versions...))
+			found.FirstVersion = cmp.Or(found.FirstVersion, timeline.FieldName(&v, g.Status.Versions...))
 		}
 	}
 	found.Pods = c.recentPods(records, started)
 	c.count(found, g, records, started)
-	known, doubt := c.workload.Knows(g, c.now)
+	known, doubt := c.timeline.Knows(g)
 	switch {
 	case found.Count == 0 && found.Pods == 0:
 		return nil
@@ -42,7 +43,7 @@ func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, st
 		return (crashgroup.CouldBe(g, &o) || c.stripped[g.Name] && crashgroup.CouldBe(&o, g)) && slices.ContainsFunc(o.Status.Versions, c.isEarlier)
 	}):
 		found.Kind = Unclear
-		found.Reason = unnamed
+		found.Reason = timeline.DoubtUnnamed
 	case doubt != "":
 		found.Kind = Unclear
 		found.Reason = doubt

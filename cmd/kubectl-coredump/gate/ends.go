@@ -12,7 +12,7 @@ import (
 
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/plugin/rollout"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -67,7 +67,7 @@ func (c *check) unrecorded(since time.Time) (crashed, others int) {
 	for _, ends := range c.ends {
 		for _, e := range ends {
 			switch {
-			case explained[e], !e.since(duration.Later(since, c.now.Add(-rollout.Trial))):
+			case explained[e], !e.since(duration.Later(since, c.now.Add(-timeline.Trial))):
 			case cluster.ExitSignal(e.code).Fatal():
 				crashed++
 			default:

@@ -8,7 +8,7 @@ package gate
 import (
 	"context"
 	"fmt"
-	"slices"
+	"io"
 	"strings"
 	"time"
 
@@ -116,7 +116,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	if o.output != "" {
 		err = cli.Marshal(s.App.Out, r, o.output)
 	} else {
-		err = printResult(s, r)
+		err = s.App.Print(func(w io.Writer) { printResult(w, r, s.App.Scope(s.Namespace)) })
 	}
 	if code := r.exitCode(o.failIfWorse); err == nil && code != 0 {
 		return cli.Exit(code)
@@ -132,15 +132,4 @@ func parseSince(flag string, now time.Time) (time.Time, error) {
 		return since, cli.Usagef("--since is %s in the future of the cluster: specify a duration, or a past time with its time zone", duration.Words(ahead))
 	}
 	return since, err
-}
-
-func printResult(s *cluster.Session, r *Result) error {
-	_, err := fmt.Fprintln(s.App.Out, cli.Line(r.Message))
-	if err == nil && slices.ContainsFunc(r.Crashes, func(c Crash) bool { return c.Reason == unnamed }) {
-		_, err = fmt.Fprintln(s.App.Out, "To compare stripped programs, specify each build with --symbol-path, or set DEBUGINFOD_URLS.")
-	}
-	if err == nil && r.Has(New, Unclear, Worse) {
-		_, err = fmt.Fprintf(s.App.Out, "For details, run kubectl coredump info group/%s %s\n", cli.Line(r.Crashes[0].Group), s.App.Scope(s.Namespace))
-	}
-	return err
 }

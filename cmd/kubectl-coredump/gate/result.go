@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
 // Kind says how the crashes of the new version relate to those of earlier versions.
@@ -34,6 +35,10 @@ type Result struct {
 	// Version and Revision identify the version that is being rolled out.
 	Version  string `json:"version"`
 	Revision string `json:"revision"`
+	// DisplayName is the name of that version in all texts.
+	DisplayName string `json:"displayName"`
+	// Change is the rollout with which the first of Crashes began, or else the current rollout.
+	Change *v1alpha1.VersionChange `json:"change"`
 	// Message is the sentence that the command prints.
 	Message string `json:"message"`
 	// Pods is the number of pods of the version.

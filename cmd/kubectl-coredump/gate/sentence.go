@@ -5,15 +5,15 @@ package gate
 
 import (
 	"fmt"
+	"io"
+	"slices"
 	"time"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )
-
-// unnamed is the reason for an unclear crash that symbols can remove.
-const unnamed = "the name of the function is unknown"
 
 // sentence describes the result for users. watched is the time for which the pods are known to have
 // run. It contains data of the crashed process.
@@ -88,4 +88,18 @@ func (c *Crash) history() string {
 		return "; earlier crashes may be unknown"
 	}
 	return ", and not in the " + duration.Words(c.FirstTime.Sub(c.ObservedTime.Time)) + " before"
+}
+
+func printResult(w io.Writer, r *Result, scope string) {
+	fmt.Fprintln(w, cli.Line(r.Message))
+	if slices.ContainsFunc(r.Crashes, func(c Crash) bool { return c.Reason == timeline.DoubtUnnamed }) {
+		fmt.Fprintln(w, "To compare stripped programs, specify each build with --symbol-path, or set DEBUGINFOD_URLS.")
+	}
+	if r.Has(New, Unclear, Worse) {
+		fmt.Fprintf(w, "For details, run kubectl coredump info group/%s %s\n", cli.Line(r.Crashes[0].Group), scope)
+	}
+	if c := r.Change; r.exitCode(true) != 0 {
+		fmt.Fprint(w, cli.Enclose("Changed in "+cli.Line(c.Version)+": ", cli.Change(c.Summary), "\n"))
+		fmt.Fprint(w, cli.Enclose("Commit: ", c.CommitURL, "\n"))
+	}
 }

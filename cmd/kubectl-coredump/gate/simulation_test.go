@@ -42,7 +42,7 @@ func TestSimulatedHistories(t *testing.T) {
 		c := check{workload: all[0], groups: o.groups, pods: pods.Items, crashes: o.crashes, since: o.since, now: current.now}
 		r := c.result()
 		code := r.exitCode(false)
-		isNew := slices.ContainsFunc(o.groups, func(g v1alpha1.CrashGroup) bool { return all[0].Introduces(&g, current.now) })
+		isNew := slices.ContainsFunc(o.groups, func(g v1alpha1.CrashGroup) bool { return c.timeline.Introduces(&g) })
 		if o.since.IsZero() && isNew != (code == 8) {
 			t.Fatalf("seed %d: exit code %d, but Introduces is %t; want that lists and gate agree", seed, code, isNew)
 		}

@@ -40,12 +40,13 @@ func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resol
 		g.Kind = "CrashGroup"
 		return output.Print(s.App.Out, g)
 	}
-	return s.App.Print(func(w io.Writer) { describer{w, s.App}.group(g, s.App.Now()) })
+	cause := s.ChangeCause(ctx, g)
+	return s.App.Print(func(w io.Writer) { describer{w, s.App}.group(g, cause, s.App.Now()) })
 }
 
 // group writes what an on-call engineer asks first: what crashes, since when, how often, where, and
 // whether it is over.
-func (d describer) group(g *v1alpha1.CrashGroup, now time.Time) {
+func (d describer) group(g *v1alpha1.CrashGroup, changeCause string, now time.Time) {
 	s := &g.Status
 	ago := func(t metav1.Time) string { return duration.Words(now.Sub(t.Time)) + " ago" }
 	fmt.Fprintf(d.w, "%s\n%s\n", cli.Line(g.Name), cli.Line(s.Text))
@@ -56,14 +57,14 @@ func (d describer) group(g *v1alpha1.CrashGroup, now time.Time) {
 	d.field("State", crashgroup.Assess(g, now).Activity())
 	d.field("History", beginning)
 	d.field("Now", present)
-	d.field("New in", cli.Enclose("version ", s.NewIn, ""))
+	d.field("New in", cli.Enclose("version ", crashgroup.NewIn(s), ""))
 	d.field("Crashes", fmt.Sprint(s.Count))
 	d.field("First crash", fmt.Sprintf("%s (%s)", ago(s.FirstTime), s.FirstTime.UTC().Format(time.RFC3339)))
 	d.field("Last crash", fmt.Sprintf("%s (%s)", ago(s.LastTime), s.LastTime.UTC().Format(time.RFC3339)))
-	d.field("Ended with", cli.Enclose("version ", s.EndedWith, ""))
+	d.field("Ended with", cli.Enclose("version ", crashgroup.EndedWith(s), ""))
 	var versions, nodes []string
 	for _, v := range slices.Backward(s.Versions) {
-		versions = append(versions, fmt.Sprintf("%s (%d)", crashgroup.NameOf(s, &v, s.Versions...), v.Count))
+		versions = append(versions, fmt.Sprintf("%s (%d)", crashgroup.NameOf(s, &v), v.Count))
 	}
 	for _, n := range s.Nodes {
 		nodes = append(nodes, fmt.Sprintf("%s (%d)", n.Name, n.Count))
@@ -72,6 +73,7 @@ func (d describer) group(g *v1alpha1.CrashGroup, now time.Time) {
 	d.field("Nodes", shorten(nodes))
 	d.field("Related", shorten(s.RelatedGroups))
 	d.field("Dumps", fmt.Sprint(s.Dumps))
+	d.change(g, changeCause)
 	if len(s.Frames) > 0 && !crash.LacksStack(s.Frames) {
 		d.section("Stack of a typical crash")
 		d.trace(s.Frames)

@@ -11,12 +11,12 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/pages"
-	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -83,25 +83,9 @@ func (d *data) Group(ctx context.Context, namespace, name string) (*v1alpha1.Cra
 
 // Rollback implements pages.Cluster.
 func (d *data) Rollback(ctx context.Context, g *v1alpha1.CrashGroup) *pages.Rollback {
-	introduced := g.Status.NewIn != "" || g.Status.Workload != nil && g.Status.Workload.Introduced
-	if !introduced || g.Status.EndedWith != "" {
-		return nil
+	return &pages.Rollback{
+		Cause: d.ChangeCause(ctx, g), Command: cli.Enclose("", crashgroup.UndoCommand(g), d.App.ClusterFlags()),
 	}
-	var revisions []string
-	for _, v := range g.Status.Versions {
-		revisions = append(revisions, v.Revision)
-	}
-	workloads, _ := rollout.Read(ctx, d.Core, g.Namespace) // without the permission, the page lacks the command
-	for _, w := range workloads {
-		if w.Name != g.Spec.Workload {
-			continue
-		}
-		if to, command := w.Undo(revisions); to != nil {
-			v := v1alpha1.CrashVersion{Image: to.Image, Version: to.Label, Revision: to.Revision}
-			return &pages.Rollback{Version: crashgroup.VersionName(&v), Command: command + d.App.ClusterFlags()}
-		}
-	}
-	return nil
 }
 
 // Crashes implements pages.Cluster.

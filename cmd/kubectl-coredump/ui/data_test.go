@@ -11,16 +11,17 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/cmd/kubectl-coredump/symbols"
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/storage/contextarchive"
+	"example.io/coredump/test/required"
 )
 
 // dataOf returns the data of pages about a namespace, or about all namespaces.
@@ -50,20 +51,6 @@ func TestPageData(t *testing.T) {
 		}
 	}
 	d := dataOf(c, "")
-	if d.Rollback(t.Context(), g) != nil {
-		t.Error("the bug has ended")
-	}
-	g.Status.EndedWith = ""
-	g.Status.NewIn = "v2"
-	g.Status.Versions[0].Revision = "v2"
-	if back := d.Rollback(t.Context(), g); back == nil || back.Version != "v1" || !strings.HasPrefix(back.Command, "kubectl rollout undo deployment/checkout -n shop ") {
-		t.Errorf("Rollback = %+v, want v1 and kubectl rollout undo for deployment/checkout", back)
-	}
-	g.Status.NewIn = ""
-	g.Status.Workload = &v1alpha1.WorkloadStatus{Introduced: true}
-	if d.Rollback(t.Context(), g) == nil {
-		t.Error("got no command for a version that gate stops, want one without proof")
-	}
 	crashes, err := d.Crashes(t.Context(), g)
 	if err != nil || len(crashes) != 2 || crashes[0].Spec.PodName != "checkout-v2-a" {
 		t.Errorf("Crashes = %v, %v; want 2, that of checkout-v2-a first", crashes, err)
@@ -166,5 +153,25 @@ func TestPagesHaveSymbols(t *testing.T) {
 	}
 	if crashgroup.Name(crash) != group.Name {
 		t.Errorf("the page of the crash links to %s, want %s", crashgroup.Name(crash), group.Name)
+	}
+}
+
+func TestLocalPageHasChangeCauseAndUndo(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.RollOut(3)
+	sets := c.Apps["replicasets"].([]appsv1.ReplicaSet)
+	for i := range sets {
+		number := strings.TrimPrefix(sets[i].Name, "checkout-v")
+		sets[i].Annotations = map[string]string{
+			"deployment.kubernetes.io/revision": number, "kubernetes.io/change-cause": "<b>release " + number,
+		}
+	}
+	c.CrashVersion("checkout-v2-a", "v2", time.Minute)
+	d := dataOf(c, "shop")
+	g, err := d.Group(t.Context(), "shop", crashgroup.Name(&c.Crashes[0]))
+	required.NoError(t, err)
+	want := "kubectl rollout undo deployment/checkout -n shop --to-revision=1"
+	if back := d.Rollback(t.Context(), g); back.Cause != "<b>release 2" || !strings.HasPrefix(back.Command, want) {
+		t.Errorf("Rollback = %+v, want the change-cause of v2 and %q", back, want)
 	}
 }

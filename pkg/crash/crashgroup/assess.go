@@ -72,12 +72,12 @@ func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 	a := Assessment{State: New, Active: recent && withoutPods(s) == ""}
 	a.podsKnown = len(runningVersions(s)) > 0
 	age := now.Sub(s.FirstTime.Time)
-	isNew := age < newFor && !predatesRecords(g) || age < IntroducedFor && s.NewIn != "" || s.Workload != nil && s.Workload.Introduced
+	isNew := countsAsNew(g, now)
 	switch {
 	case isNew && withoutPods(s) != "":
 		a.Label = "new, " + withoutPods(s)
 	case isNew && s.NewIn != "":
-		a.Label = "new in " + s.NewIn
+		a.Label = "new in " + NewIn(s)
 	case isNew && onlyIn(s) != "":
 		a.Label = "new, only in " + onlyIn(s)
 	case isNew:
@@ -87,7 +87,7 @@ func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 		a.Label = "uncertain"
 	case s.NewIn != "":
 		a.State = Continuing
-		a.Label = "since " + s.NewIn
+		a.Label = "since " + NewIn(s)
 	case predatesRecords(g):
 		a.State = Continuing
 		a.Label = "for at least " + duration.Words(age)
@@ -103,10 +103,10 @@ func whyEnded(s *v1alpha1.CrashGroupStatus, now time.Time) string {
 	quiet := now.Sub(s.LastTime.Time)
 	switch {
 	case s.EndedWith != "":
-		return "ended with " + s.EndedWith
+		return "ended with " + EndedWith(s)
 	case s.Workload != nil && s.Workload.Deleted:
 		return "workload deleted"
-	case rolledBack(s) && withoutPods(s) != "": // a newer version can still have the bug
+	case s.Workload != nil && s.Workload.RolledBack && withoutPods(s) != "": // a newer version can still have the bug
 		return withoutPods(s)
 	case quiet > quietFor && quiet > 3*s.LastTime.Sub(s.FirstTime.Time)/time.Duration(max(1, s.Incidents-1)):
 		return "quiet for " + duration.Words(quiet)
@@ -120,7 +120,7 @@ func Describe(g *v1alpha1.CrashGroup, now time.Time) (beginning, present string)
 	s := &g.Status
 	var first, last []string
 	if s.NewIn != "" {
-		first = append(first, "New in version "+s.NewIn+".")
+		first = append(first, "New in version "+NewIn(s)+".")
 	}
 	first = append(first, "F"+FirstSeen(g, now)[1:]+".")
 	if s.NewIn == "" && (s.ObservedTime == nil || s.FirstTime.Sub(s.ObservedTime.Time) < day) {
@@ -130,7 +130,7 @@ func Describe(g *v1alpha1.CrashGroup, now time.Time) (beginning, present string)
 		first = append(first, "That is uncertain: an earlier release could not distinguish this bug from others.")
 	}
 	if s.EndedWith != "" {
-		last = append(last, "Ended with version "+s.EndedWith+".")
+		last = append(last, "Ended with version "+EndedWith(s)+".")
 	}
 	if text := withoutPods(s); text != "" {
 		last = append(last, text+" any more.")

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/timeline"
 )
 
 // crashOf returns a crash of a revision of the Deployment.
@@ -21,7 +22,7 @@ func crashOf(revision string, at time.Time, function string) *v1alpha1.PodCrash 
 }
 
 // claims returns the claims about the first crash.
-func claims(t *testing.T, rollouts []KnownVersion, from, now time.Time, crashes ...*v1alpha1.PodCrash) (newIn, endedWith string) {
+func claims(t *testing.T, rollouts []timeline.Version, from, now time.Time, crashes ...*v1alpha1.PodCrash) (newIn, endedWith string) {
 	t.Helper()
 	var s Set
 	add(&s, crashes...)
@@ -38,7 +39,7 @@ func claims(t *testing.T, rollouts []KnownVersion, from, now time.Time, crashes 
 }
 
 func TestFirstCrashOfHealthyWorkloadIsNewInItsVersion(t *testing.T) {
-	rollouts := []KnownVersion{
+	rollouts := []timeline.Version{
 		{Revision: "old", Label: "1.14.1", Created: noon.AddDate(0, 0, -41)},
 		{Revision: "new", Label: "1.14.2", Created: noon, Running: true},
 	}
@@ -56,7 +57,7 @@ func TestFirstCrashOfHealthyWorkloadIsNewInItsVersion(t *testing.T) {
 }
 
 func TestRollbackEndsBugOfNewVersion(t *testing.T) {
-	rollouts := []KnownVersion{
+	rollouts := []timeline.Version{
 		{Revision: "old", Image: "registry.example.com/checkout:1.14.1", Created: noon.Add(-time.Hour), Running: true},
 		{Revision: "new", Image: "registry.example.com/checkout:1.14.2", Created: noon},
 	}
@@ -68,7 +69,7 @@ func TestRollbackEndsBugOfNewVersion(t *testing.T) {
 }
 
 func TestCrashLoopStaysNewInItsVersion(t *testing.T) {
-	rollouts := []KnownVersion{
+	rollouts := []timeline.Version{
 		{Revision: "old", Label: "1.14.1", Created: noon.Add(-time.Hour)},
 		{Revision: "new", Label: "1.14.2", Created: noon, Running: true},
 	}
@@ -83,7 +84,7 @@ func TestCrashLoopStaysNewInItsVersion(t *testing.T) {
 
 // Nodes of release 21d51f4 found fewer names.
 func TestBugIsNotNewIfAGroupWithoutNamesCanHaveIt(t *testing.T) {
-	rollouts := []KnownVersion{{Revision: "old", Created: noon.AddDate(0, 0, -41)}, {Revision: "new", Created: noon, Running: true}}
+	rollouts := []timeline.Version{{Revision: "old", Created: noon.AddDate(0, 0, -41)}, {Revision: "new", Created: noon, Running: true}}
 	named := newGroup("1", crashOf("new", noon.Add(time.Second), "parse"))
 	named.Status.Rule = 2
 	for revision, want := range map[string]string{"old": "", "new": "1.14.2"} {
@@ -97,7 +98,7 @@ func TestBugIsNotNewIfAGroupWithoutNamesCanHaveIt(t *testing.T) {
 }
 
 func TestBugHasNotEndedWhileItsVersionRuns(t *testing.T) {
-	rollouts := []KnownVersion{
+	rollouts := []timeline.Version{
 		{Revision: "old", Label: "1.14.1", Created: noon.AddDate(0, 0, -41)},
 		{Revision: "new", Label: "1.14.2", Created: noon},
 	}
@@ -164,29 +165,5 @@ func TestImagesOfSidecarsAreNotVersions(t *testing.T) {
 	other := job(noon, "report:1.1", "render")
 	if newIn, _ := claims(t, nil, time.Time{}, noon.Add(time.Hour), append([]*v1alpha1.PodCrash{other}, app...)...); newIn != "1.1" {
 		t.Errorf("new in %q, want 1.1", newIn)
-	}
-}
-
-func TestVersionHasNameThatOthersLack(t *testing.T) {
-	version := func(label, image, digest, revision string) v1alpha1.CrashVersion {
-		return v1alpha1.CrashVersion{Version: label, Image: image, ImageID: "checkout@sha256:" + digest, Revision: revision}
-	}
-	const older, newer = "111111111111aaaa", "222222222222bbbb"
-	for _, c := range []struct {
-		version, other v1alpha1.CrashVersion
-		want           string
-	}{
-		{version("1.14.2", "checkout:v2", newer, "b"), version("1.14.1", "checkout:v1", older, "a"), "1.14.2"},
-		{version("1.16.0", "host:5000/checkout:v2", newer, "b"), version("1.16.0", "host:5000/checkout:v1", older, "a"), "v2"},
-		{version("", "checkout:v2@sha256:"+newer, newer, "b"), version("", "checkout:v1", older, "a"), "v2"},
-		{version("", "host:5000/checkout", newer, "b"), version("", "host:5000/checkout", older, "a"), "sha256:222222222222"},
-		{version("", "checkout:latest", newer, "b"), version("", "checkout:latest", older, "a"), "sha256:222222222222"},
-		{version("1.16.0", "checkout:v1", older, "b"), version("1.16.0", "checkout:v1", older, "a"), "b"},
-		{v1alpha1.CrashVersion{Version: "1.16.0"}, v1alpha1.CrashVersion{}, "1.16.0"},
-		{v1alpha1.CrashVersion{ImageID: "checkout"}, v1alpha1.CrashVersion{}, ""},
-	} {
-		if got := VersionName(&c.version, c.version, c.other); got != c.want {
-			t.Errorf("%+v: got %q, want %q", c.version, got, c.want)
-		}
 	}
 }

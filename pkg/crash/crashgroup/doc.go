@@ -10,7 +10,7 @@
 // in whatever order and parts crashes are added, as long as no list exceeds its limit.
 //
 // Publish lets the groups that different versions of the rule find for one bug share their past.
-// UpdateClaims finds the versions that introduced and repaired a bug, by the times in which
-// versions ran without a crash. Assess decides from these claims and from facts whether a group is
-// new or has ended, and Describe says so in sentences.
+// UpdateClaims names the versions, and finds those that introduced and repaired a bug, with the
+// help of package timeline. Assess decides from these claims and from facts whether a group is new
+// or has ended, and Describe says so in sentences.
 package crashgroup

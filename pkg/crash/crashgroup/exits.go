@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/timeline"
 )
 
 // Containers that end without a core are recorded only since an administrator has enabled that. The
@@ -86,5 +87,5 @@ func exitsRecordedSince(groups []*v1alpha1.CrashGroup) (since *metav1.Time) {
 func predatesRecords(g *v1alpha1.CrashGroup) bool {
 	s := &g.Status
 	since := s.ExitsRecordedSince
-	return since != nil && s.FirstTime.Sub(since.Time) < day && len(s.Versions) > 0 && Began(&s.Versions[0]).Before(since.Time)
+	return since != nil && s.FirstTime.Sub(since.Time) < day && len(s.Versions) > 0 && timeline.Began(&s.Versions[0]).Before(since.Time)
 }

@@ -4,12 +4,14 @@
 package crashgroup
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )
@@ -27,13 +29,22 @@ func FirstSeen(g *v1alpha1.CrashGroup, now time.Time) string {
 	return text
 }
 
-// NameOf returns the name of a version that crashed: that in status.workload, or else one that
-// distinguishes it from the others.
-func NameOf(s *v1alpha1.CrashGroupStatus, v *v1alpha1.CrashVersion, others ...v1alpha1.CrashVersion) string {
-	if known := workloadVersion(s, v); known != nil {
-		return known.Name
+// NameOf returns the display name of a version that crashed. If UpdateClaims has set none, as in
+// the server of release 5eb836a2, it returns a name that distinguishes the version within the
+// group.
+func NameOf(s *v1alpha1.CrashGroupStatus, v *v1alpha1.CrashVersion) string {
+	if v.DisplayName != "" {
+		return v.DisplayName
 	}
-	return VersionName(v, others...)
+	return timeline.FieldName(v, s.Versions...)
+}
+
+// NewIn returns the display name of the version that introduced the bug, or "".
+func NewIn(s *v1alpha1.CrashGroupStatus) string { return cmp.Or(s.NewInDisplayName, s.NewIn) }
+
+// EndedWith returns the display name of the version that ended the crashes, or "".
+func EndedWith(s *v1alpha1.CrashGroupStatus) string {
+	return cmp.Or(s.EndedWithDisplayName, s.EndedWith)
 }
 
 // workloadVersion returns what the cluster knows about a version, or nil.
@@ -51,7 +62,7 @@ func workloadVersion(s *v1alpha1.CrashGroupStatus, v *v1alpha1.CrashVersion) *v1
 // crashedVersions returns the names of the versions that crashed, sorted by their first crash.
 func crashedVersions(s *v1alpha1.CrashGroupStatus) (names []string) {
 	for i := range s.Versions {
-		if name := NameOf(s, &s.Versions[i], s.Versions...); name != "" && !slices.Contains(names, name) {
+		if name := NameOf(s, &s.Versions[i]); name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -65,7 +76,7 @@ func onlyIn(s *v1alpha1.CrashGroupStatus) string {
 	if len(names) != 1 || !crash.NamesBug(s.Frames) {
 		return ""
 	}
-	if s.Workload == nil || len(s.Workload.Versions) != 1 || s.Workload.Versions[0].Name != names[0] {
+	if s.Workload == nil || len(s.Workload.Versions) != 1 || s.Workload.Versions[0].DisplayName != names[0] {
 		return names[0]
 	}
 	return ""
@@ -78,28 +89,10 @@ func runningVersions(s *v1alpha1.CrashGroupStatus) (names []string) {
 	}
 	for _, v := range s.Workload.Versions {
 		if v.Running {
-			names = append(names, v.Name)
+			names = append(names, v.DisplayName)
 		}
 	}
 	return names
-}
-
-// rolledBack reports whether the workload has returned to a version that is older than all those
-// that crashed.
-func rolledBack(s *v1alpha1.CrashGroupStatus) bool {
-	if s.Workload == nil {
-		return false
-	}
-	first := s.FirstTime.Time
-	for i := range s.Versions {
-		first = duration.Earlier(first, Began(&s.Versions[i]))
-		if known := workloadVersion(s, &s.Versions[i]); known != nil {
-			first = duration.Earlier(first, known.StartTime.Time)
-		}
-	}
-	return slices.ContainsFunc(s.Workload.Versions, func(v v1alpha1.WorkloadVersion) bool {
-		return v.StartTime.Time.Before(first) && (v.Running || v.RollbackTime != nil && !v.RollbackTime.Before(&s.FirstTime))
-	})
 }
 
 // withoutPods says that the versions that crashed have no pods, as in "1.1.0 has no pods". It

@@ -94,7 +94,7 @@ func newGroup(id string, c *v1alpha1.PodCrash) *Group {
 	s.RepeatsDueTime = repeatsDue(c)
 	g.setExample(c)
 	s.Versions = []v1alpha1.CrashVersion{{
-		Image: c.Spec.Image, ImageID: c.Spec.ImageID, Version: c.Labels[versionLabel], Revision: revision(c.Labels),
+		Image: c.Spec.Image, ImageID: c.Spec.ImageID, Version: c.Labels[versionLabel], Revision: Revision(c.Labels),
 		StartTime: startTime(c, first), Count: s.Count, FirstTime: s.FirstTime, LastTime: s.LastTime,
 	}}
 	s.Nodes = []v1alpha1.CrashNode{{Name: c.Spec.NodeName, Count: s.Count, FirstTime: s.FirstTime, LastTime: s.LastTime}}
@@ -112,8 +112,8 @@ func startTime(c *v1alpha1.PodCrash, crashed time.Time) *metav1.Time {
 
 const versionLabel = "app.kubernetes.io/version"
 
-// revision returns the label that identifies the template of a pod.
-func revision(labels map[string]string) string {
+// Revision returns the label that identifies the template of a pod.
+func Revision(labels map[string]string) string {
 	return cmp.Or(labels["pod-template-hash"], labels["rollouts-pod-template-hash"], labels["controller-revision-hash"])
 }
 
@@ -136,3 +136,8 @@ func commonLabels(labels map[string]string) map[string]string {
 
 // idOf returns the ID at the end of the name of a crash or dump.
 func idOf(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
+
+// VersionKey returns a text that is equal for the crashes that a group counts for one version.
+func VersionKey(c *v1alpha1.PodCrash) string {
+	return strings.Join([]string{c.Spec.Image, c.Spec.ImageID, c.Labels[versionLabel], Revision(c.Labels)}, "\x00")
+}

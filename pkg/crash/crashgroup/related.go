@@ -4,13 +4,13 @@
 package crashgroup
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/signature"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -102,7 +102,8 @@ func alike(a, b *v1alpha1.CrashGroup) bool {
 }
 
 func hasVersion(s *v1alpha1.CrashGroupStatus, v *v1alpha1.CrashVersion) bool {
-	return slices.ContainsFunc(s.Versions, func(o v1alpha1.CrashVersion) bool { return versionOf(&o).rollout() == versionOf(v).rollout() })
+	id := timeline.IDOf(v).Rollout()
+	return slices.ContainsFunc(s.Versions, func(o v1alpha1.CrashVersion) bool { return timeline.IDOf(&o).Rollout() == id })
 }
 
 // Inherit returns g with the past of other groups that have the same bug. It is for clients, which
@@ -141,20 +142,17 @@ func inherit(g *v1alpha1.CrashGroup, own *Group, others []*Group) {
 func past(g *Group, heir *v1alpha1.CrashGroupStatus) *Group {
 	var newest time.Time
 	for _, v := range heir.Versions {
-		newest = duration.Later(newest, Began(&v))
+		newest = duration.Later(newest, timeline.Began(&v))
 	}
 	first := heir.FirstTime.UTC().Format(time.DateOnly)
 	p := &Group{Hours: g.Hours}
 	p.Status.FirstTime = g.Status.FirstTime
 	p.Status.Days = slices.DeleteFunc(slices.Clone(g.Status.Days), func(d v1alpha1.CrashDay) bool { return d.Date >= first })
 	p.Status.Versions = slices.DeleteFunc(slices.Clone(g.Status.Versions), func(v v1alpha1.CrashVersion) bool {
-		return Began(&v).After(newest) || hasVersion(heir, &v) && !v.FirstTime.Before(&heir.FirstTime)
+		return timeline.Began(&v).After(newest) || hasVersion(heir, &v) && !v.FirstTime.Before(&heir.FirstTime)
 	})
 	return p
 }
-
-// Began returns the earliest time at which a version is known to have run.
-func Began(v *v1alpha1.CrashVersion) time.Time { return cmp.Or(v.StartTime, &v.FirstTime).Time }
 
 // firstNames sorts and limits the names of groups. The result does not depend on their order.
 func firstNames(names []string) []string {

@@ -29,8 +29,8 @@ func (s *Set) SeriesOf(id string) Series {
 }
 
 func (c *counter) mayHaveRevisions() bool {
-	for v := range c.versions {
-		if v.revision != "" {
+	for _, v := range c.versions {
+		if v.Revision != "" {
 			return true
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"example.io/coredump/pkg/crash/timeline"
 )
 
 // score counts claims.
@@ -60,7 +62,7 @@ func TestClaimsAreRight(t *testing.T) {
 				if groups[0] == nil {
 					continue
 				}
-				for i, rollouts := range [][]KnownVersion{nil, s.rollouts()} {
+				for i, rollouts := range [][]timeline.Version{nil, s.rollouts()} {
 					UpdateClaims(groups, rollouts, s.observed, s.now)
 					claims[2*i].add(groups[0].Status.NewIn, s.introduced(groups[0]))
 					claims[2*i+1].add(groups[0].Status.EndedWith, s.repaired())

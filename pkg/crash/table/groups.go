@@ -30,8 +30,8 @@ var CrashGroupColumns = []Column[group]{
 	{"Newest Dump", "Name of the newest dump that can be downloaded.", Wide, newestDump},
 	{"Versions", "Number of versions that crashed.", Wide, func(g group) any { return len(g.Status.Versions) }},
 	{"Nodes", "Number of nodes with crashes.", Wide, func(g group) any { return len(g.Status.Nodes) }},
-	{"New In", "Version that introduced the bug, if the crashes prove that.", Wide, func(g group) any { return g.Status.NewIn }},
-	{"Ended With", "Version that repaired the bug, if the crashes prove that.", Wide, func(g group) any { return g.Status.EndedWith }},
+	{"New In", "Version that introduced the bug, if the crashes prove that.", Wide, func(g group) any { return crashgroup.NewIn(&g.Status) }},
+	{"Ended With", "Version that repaired the bug, if the crashes prove that.", Wide, func(g group) any { return crashgroup.EndedWith(&g.Status) }},
 }
 
 func sinceVersion(g group) any {
@@ -39,7 +39,7 @@ func sinceVersion(g group) any {
 	if len(versions) == 0 {
 		return None
 	}
-	return crashgroup.NameOf(&g.Status, &versions[0], versions...)
+	return crashgroup.NameOf(&g.Status, &versions[0])
 }
 
 func newestDump(g group) any {

@@ -21,6 +21,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
@@ -277,14 +278,14 @@ func newCluster(bugs ...bug) *cluster {
 			c.crashes[group] = slices.Insert(c.crashes[group], 0, crash)
 		}
 	}
-	rollouts := map[string][]crashgroup.KnownVersion{}
+	rollouts := map[string][]timeline.Version{}
 	for _, b := range bugs {
 		key := b.namespace + "/" + b.workload
 		rollouts[key] = nil
 		for v := range strings.FieldsSeq(b.versions) {
 			name, age, _ := strings.Cut(v, "@")
 			days, _ := strconv.ParseFloat(age, 64)
-			rollouts[key] = append(rollouts[key], crashgroup.KnownVersion{
+			rollouts[key] = append(rollouts[key], timeline.Version{
 				Revision: fmt.Sprintf("%08x", digest(path.Base(b.workload)+name)), Created: ago(days), Running: strings.HasSuffix(b.versions, v),
 				Image: "registry.example.com/" + b.namespace + "/" + path.Base(b.workload) + ":" + name,
 			})
@@ -300,6 +301,11 @@ func newCluster(bugs ...bug) *cluster {
 	for key, groups := range byWorkload {
 		crashgroup.UpdateClaims(groups, rollouts[key], ago(90), now)
 		for _, g := range groups {
+			if g.Status.NewIn == "1.14.2" {
+				g.Status.Workload.Change = &v1alpha1.VersionChange{
+					Version: "1.14.2", PreviousVersion: "1.14.0", Summary: "image 1.14.0 → 1.14.2",
+				}
+			}
 			c.groups = append(c.groups, *g)
 		}
 	}
@@ -323,7 +329,7 @@ func (c *cluster) Rollback(_ context.Context, g *v1alpha1.CrashGroup) *Rollback 
 	if g.Status.NewIn != "1.14.2" {
 		return nil
 	}
-	return &Rollback{"1.14.0", "kubectl rollout undo deployment/checkout -n shop --to-revision=3"}
+	return &Rollback{Command: "kubectl rollout undo deployment/checkout -n shop --to-revision=3"}
 }
 
 func (c *cluster) Crashes(_ context.Context, g *v1alpha1.CrashGroup) ([]v1alpha1.PodCrash, error) {

@@ -36,9 +36,9 @@ func common(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups []v1alph
 	if g.Status.NewIn != "" {
 		until := " or later"
 		if g.Status.EndedWith != "" {
-			until = ", ended with " + g.Status.EndedWith
+			until = ", ended with " + crashgroup.EndedWith(&g.Status)
 		}
-		found = append(found, finding{"Version " + g.Status.NewIn + until, "Older versions ran long enough without this crash."})
+		found = append(found, finding{"Version " + crashgroup.NewIn(&g.Status) + until, "Older versions ran long enough without this crash."})
 	}
 	pods := podsOf(crashes)
 	add := func(title string, agree int, text string) {

@@ -20,8 +20,7 @@ type Cluster interface {
 	Snapshots(ctx context.Context) ([]v1alpha1.PodCrash, error)
 	// Group returns a crash group.
 	Group(ctx context.Context, namespace, name string) (*v1alpha1.CrashGroup, error)
-	// Rollback returns the way back from a version that introduced the bug of a group, or nil if
-	// that version is no longer the current one.
+	// Rollback returns more about the rollout with which a group began. The result can be nil.
 	Rollback(ctx context.Context, g *v1alpha1.CrashGroup) *Rollback
 	// Crashes returns the newest crashes of a group, at most 100.
 	Crashes(ctx context.Context, g *v1alpha1.CrashGroup) ([]v1alpha1.PodCrash, error)
@@ -39,10 +38,10 @@ type Groups struct {
 	Warnings []string
 }
 
-// Rollback says how to return to the version before a bug.
+// Rollback contains what only local pages show about the rollout with which a bug began.
 type Rollback struct {
-	// Version is the name of that version.
-	Version string
-	// Command is a command for a shell.
+	// Cause is its annotation kubernetes.io/change-cause, which can contain passwords.
+	Cause string
+	// Command is a command for a shell that returns to the version before it, or "".
 	Command string
 }

@@ -53,7 +53,7 @@ func (v View) Group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups 
 		class("p", "where", textf("%s in namespace %s", g.Spec.Workload, g.Namespace)), el("h1", nil, text(function)),
 		class("p", "lead", errorLine(why, location, g.Spec.SignalName), text(" "), tag(a.state, a.label)),
 		class("p", "lead", text(join(" ", a.text, beginning))),
-		class("p", "lead", text(join(" ", v.extent(g, crashes), present))), rollback(back),
+		class("p", "lead", text(join(" ", v.extent(g, crashes), present))), versionChange(g, back),
 		class("div", "columns", el("div", nil,
 			heading("Stack of a typical crash"), trace, source,
 			heading("Debug"), v.commands(g.Namespace, g.Status.NewestDump, "No dump can be downloaded."),
@@ -62,13 +62,6 @@ func (v View) Group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups 
 			heading("What these crashes have in common"), findings(common(g, crashes, groups), crashes), sample(g, crashes), v.comparison(g),
 			heading("Versions"), v.versionTable(versions),
 			heading("Nodes"), nodeTable(g.Status.Nodes))))
-}
-
-func rollback(to *Rollback) node {
-	if to == nil {
-		return nil
-	}
-	return class("div", "rollback", text("To return to version "+to.Version+":"), command(to.Command, "", ""))
 }
 
 // typicalCrash returns the newest crash with the most useful stack, or nil.

@@ -42,11 +42,11 @@ func versions(g *v1alpha1.CrashGroup, groups []v1alpha1.CrashGroup) []version {
 	byName := map[string]version{}
 	if g.Status.Workload != nil {
 		for _, w := range g.Status.Workload.Versions {
-			byName[w.Name] = version{name: w.Name, start: w.StartTime.Time, rollback: rollbackMark(&w), running: w.Running}
+			byName[w.DisplayName] = version{name: w.DisplayName, start: w.StartTime.Time, rollback: rollbackMark(&w), running: w.Running}
 		}
 	}
 	for i := range all {
-		name := crashgroup.NameOf(&g.Status, &all[i], all...)
+		name := crashgroup.NameOf(&g.Status, &all[i])
 		v := byName[name]
 		v.name = name
 		if start := all[i].StartTime; start != nil && (v.start.IsZero() || start.Time.Before(v.start)) {

@@ -109,9 +109,9 @@ func rollbackMark(to *v1alpha1.WorkloadVersion) mark {
 	case to.RollbackTime == nil:
 		return mark{}
 	case to.RollbackEstimated:
-		return mark{to.RollbackTime.Time, "rollback to " + to.Name + " (time estimated)"}
+		return mark{to.RollbackTime.Time, "rollback to " + to.DisplayName + " (time estimated)"}
 	}
-	return mark{to.RollbackTime.Time, "rollback to " + to.Name}
+	return mark{to.RollbackTime.Time, "rollback to " + to.DisplayName}
 }
 
 // marks returns the rollouts and the rollbacks of versions, the oldest first.

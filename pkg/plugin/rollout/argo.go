@@ -45,10 +45,11 @@ func readArgo(ctx context.Context, c kubernetes.Interface, namespace string) ([]
 }
 
 func ofArgo(r *argoRollout, sets []appsv1.ReplicaSet) *Workload {
-	w := &Workload{
-		Namespace: r.Namespace, Name: "rollout/" + r.Name, RevisionLabel: argoLabel, Created: r.CreationTimestamp.Time,
-		progressed: progressed(r.Status.Conditions), stable: r.Status.StableRS, manual: true,
-	}
+	w := newWorkload("rollout", &r.ObjectMeta, argoLabel)
+	w.progressed = progressed(r.Status.Conditions)
+	w.Argo = true
+	w.Manual = true
+	w.Stable = r.Status.StableRS
 	current := r.Status.CurrentPodHash
 	referenced, _ := strconv.ParseInt(r.Annotations["rollout.argoproj.io/workload-generation"], 10, 64) // of spec.workloadRef
 	if behind(r.Status.ObservedGeneration, r.Generation) || behind(r.Status.WorkloadObservedGeneration, referenced) {

@@ -10,16 +10,17 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+
+	"example.io/coredump/pkg/crash/timeline"
 )
 
 // deploymentNumber is the annotation of a ReplicaSet that contains the number of its last rollout.
 const deploymentNumber = "deployment.kubernetes.io/revision"
 
 func ofDeployment(d *appsv1.Deployment, sets []appsv1.ReplicaSet) *Workload {
-	w := &Workload{
-		Namespace: d.Namespace, Name: "deployment/" + d.Name, RevisionLabel: appsv1.DefaultDeploymentUniqueLabelKey,
-		Created: d.CreationTimestamp.Time, progressed: progressed(d.Status.Conditions), Paused: d.Spec.Paused,
-	}
+	w := newWorkload("deployment", &d.ObjectMeta, appsv1.DefaultDeploymentUniqueLabelKey)
+	w.progressed = progressed(d.Status.Conditions)
+	w.Paused = d.Spec.Paused
 	current := ""
 	for i := range sets {
 		if sameTemplate(&d.Spec.Template, &sets[i].Spec.Template) {
@@ -41,16 +42,15 @@ func sameTemplate(deployment, set *corev1.PodTemplateSpec) bool {
 // setReplicaSets sets the versions. number is the annotation with the number of the last rollout.
 // Both controllers append earlier numbers to another one, whose name ends with -history.
 func (w *Workload) setReplicaSets(sets []appsv1.ReplicaSet, number, current string) {
-	var versions []Version
+	var versions []timeline.Version
 	for i := range sets {
 		s := &sets[i]
 		n, _ := strconv.ParseInt(s.Annotations[number], 10, 64)
-		v := newVersion(s.Labels[w.RevisionLabel], n, s.CreationTimestamp.Time, &s.Spec.Template)
+		v := w.newVersion(s.Labels[w.RevisionLabel], n, &s.ObjectMeta, &s.Spec.Template)
 		if first, _, _ := strings.Cut(s.Annotations[number+"-history"], ","); first != "" {
-			v.first, _ = strconv.ParseInt(first, 10, 64)
+			v.First, _ = strconv.ParseInt(first, 10, 64)
 		}
 		v.Running = s.Status.Replicas > 0
-		v.serves = v.Running
 		if v.Revision == current {
 			w.Pods = int(s.Status.Replicas)
 		}

@@ -11,20 +11,21 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/util/duration"
 )
 
 func ofStatefulSet(s *appsv1.StatefulSet, revisions []appsv1.ControllerRevision) *Workload {
-	w := &Workload{
-		Namespace: s.Namespace, Name: "statefulset/" + s.Name, RevisionLabel: appsv1.ControllerRevisionHashLabelKey,
-		Created: s.CreationTimestamp.Time, Pods: int(s.Status.UpdatedReplicas), manual: true,
-	}
+	w := newWorkload("statefulset", &s.ObjectMeta, appsv1.ControllerRevisionHashLabelKey)
+	w.Pods = int(s.Status.UpdatedReplicas)
+	w.Manual = true
 	versions := w.ofRevisions(revisions, func(r *appsv1.ControllerRevision) string { return r.Name })
 	for i := range versions {
 		v := &versions[i]
-		v.serves = v.Revision == s.Status.CurrentRevision && s.Status.CurrentReplicas > 0 || v.Revision == s.Status.UpdateRevision && w.Pods > 0
-		v.Uncertain = !v.serves && hasOtherPods(&s.Status)
-		v.Running = v.serves || v.Uncertain
+		stable := v.Revision == s.Status.CurrentRevision && s.Status.CurrentReplicas > 0
+		updated := v.Revision == s.Status.UpdateRevision && w.Pods > 0
+		v.Uncertain = !stable && !updated && hasOtherPods(&s.Status)
+		v.Running = stable || updated || v.Uncertain
 	}
 	current := s.Status.UpdateRevision
 	if s.Status.ObservedGeneration < s.Generation {
@@ -44,12 +45,11 @@ func hasOtherPods(s *appsv1.StatefulSetStatus) bool {
 }
 
 func ofDaemonSet(d *appsv1.DaemonSet, revisions []appsv1.ControllerRevision) *Workload {
-	w := &Workload{
-		Namespace: d.Namespace, Name: "daemonset/" + d.Name, RevisionLabel: appsv1.ControllerRevisionHashLabelKey,
-		Created: d.CreationTimestamp.Time, Pods: int(d.Status.UpdatedNumberScheduled), manual: d.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType,
-	}
+	w := newWorkload("daemonset", &d.ObjectMeta, appsv1.ControllerRevisionHashLabelKey)
+	w.Pods = int(d.Status.UpdatedNumberScheduled)
+	w.Manual = d.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType
 	versions := w.ofRevisions(revisions, func(r *appsv1.ControllerRevision) string { return r.Labels[w.RevisionLabel] })
-	newest := &Version{}
+	newest := &timeline.Version{}
 	for i := range versions {
 		// The status does not tell which of the older versions have pods.
 		versions[i].Running = d.Status.CurrentNumberScheduled > d.Status.UpdatedNumberScheduled
@@ -72,7 +72,7 @@ func ofDaemonSet(d *appsv1.DaemonSet, revisions []appsv1.ControllerRevision) *Wo
 //
 // A ControllerRevision stores the pod template as a patch. Only another rollout of it changes it,
 // which overwrites its number.
-func (w *Workload) ofRevisions(revisions []appsv1.ControllerRevision, label func(*appsv1.ControllerRevision) string) (all []Version) {
+func (w *Workload) ofRevisions(revisions []appsv1.ControllerRevision, label func(*appsv1.ControllerRevision) string) (all []timeline.Version) {
 	slices.SortFunc(revisions, func(a, b appsv1.ControllerRevision) int {
 		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Revision, b.Revision))
 	})
@@ -82,15 +82,15 @@ func (w *Workload) ofRevisions(revisions []appsv1.ControllerRevision, label func
 			Spec struct{ Template corev1.PodTemplateSpec }
 		}
 		_ = json.Unmarshal(r.Data.Raw, &patch) // without a template, only the name of the version is unknown
-		v := newVersion(label(&r), r.Revision, r.CreationTimestamp.Time, &patch.Spec.Template)
+		v := w.newVersion(label(&r), r.Revision, &r.ObjectMeta, &patch.Spec.Template)
 		for _, change := range r.ManagedFields {
 			if r.CreationTimestamp.Before(change.Time) {
-				v.first = next
+				v.First = next
 				w.progressed = duration.Later(w.progressed, change.Time.Time)
 			}
 		}
 		next = 0
-		if v.first == v.Number {
+		if v.First == v.Number {
 			next = v.Number + 1
 		}
 		all = append(all, v)

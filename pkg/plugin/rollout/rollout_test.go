@@ -98,25 +98,6 @@ func TestDeployment(t *testing.T) {
 	}
 }
 
-func TestUndo(t *testing.T) {
-	v := func(revision string, number int64) Version {
-		v := Version{}
-		v.Number = number
-		v.Revision = revision
-		return v
-	}
-	w := &Workload{Namespace: "shop", Name: "deployment/checkout", Versions: []Version{v("v1", 4), v("v2", 2), v("v3", 3), v("v4", 5)}}
-	w.Current = &w.Versions[3]
-	if to, command := w.Undo([]string{"v4", "v2"}); to != &w.Versions[0] || command != "kubectl rollout undo deployment/checkout -n shop --to-revision=4" {
-		t.Errorf("Undo(v4, v2) = %+v, %q; want v1 and the command for its revision 4", to, command)
-	}
-	for _, revisions := range [][]string{nil, {"v3"}, {"v1", "v4"}} {
-		if to, command := w.Undo(revisions); to != nil {
-			t.Errorf("Undo(%v) proposes %q, want no version", revisions, command)
-		}
-	}
-}
-
 func check(t *testing.T, c kubernetes.Interface, want string) {
 	t.Helper()
 	all, err := Read(t.Context(), c, "shop")

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -25,7 +26,7 @@ func (w *Workload) SetPods(pods []corev1.Pod, crashes []v1alpha1.PodCrash) {
 	for i := range pods {
 		starts = append(starts, pods[i].CreationTimestamp.Time)
 	}
-	if v.Number == newest.first+1 && v != newest { // no other rollout since then, so deleted pods count too
+	if v.Number == newest.First+1 && v != newest { // no other rollout since then, so deleted pods count too
 		for i := range crashes {
 			if t := crashes[i].Spec.PodStartTime; t != nil {
 				starts = append(starts, t.Time)
@@ -33,9 +34,9 @@ func (w *Workload) SetPods(pods []corev1.Pod, crashes []v1alpha1.PodCrash) {
 		}
 	}
 	began := w.firstSign(starts, newest.Created)
-	renumbered := v.first != v.Number || newest.Created.After(v.Created)
-	mayBeRetry := w.isArgo() && len(pods) > 0   // "kubectl argo rollouts retry" keeps the number
-	waited := began.Sub(newest.Created) > Trial // as with OnDelete
+	renumbered := v.First != v.Number || newest.Created.After(v.Created)
+	mayBeRetry := w.Argo && len(pods) > 0                // "kubectl argo rollouts retry" keeps the number
+	waited := began.Sub(newest.Created) > timeline.Trial // as with OnDelete
 	v.Started = newest.Created
 	if renumbered || mayBeRetry || waited {
 		v.Started = duration.Later(v.Started, began)

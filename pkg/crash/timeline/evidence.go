@@ -1,21 +1,20 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package rollout
+package timeline
 
 import (
 	"slices"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/util/duration"
 )
 
 // evidence is what the crashes of a group and the versions of its workload prove about a bug.
 // Versions that were withdrawn prove no time. Missing facts only make the times shorter.
 type evidence struct {
-	run
+	use
 	// suspect counts the crashes of withdrawn versions, and of the current one unless it crashed
 	// before its rollout. earlier counts the others.
 	earlier, suspect int64
@@ -31,22 +30,22 @@ type evidence struct {
 	watched  time.Duration
 }
 
-func (w *Workload) evidence(g *v1alpha1.CrashGroup, now time.Time) *evidence {
+func (t *Timeline) evidence(g *v1alpha1.CrashGroup) *evidence {
 	e := &evidence{}
 	// Groups that the plugin counts itself have no UID. Their server keeps no history, however long
 	// it runs.
 	if g.UID != "" && g.Status.ObservedTime != nil {
 		e.observed = g.Status.ObservedTime.Time
 	}
-	started := w.Current.Started
+	started := t.Current.Started
 	began := duration.Later(started, e.observed) // of the current pods, as far as they were observed
 	var withdrawn time.Duration                  // the longest time for which such a version crashed
 	for _, v := range g.Status.Versions {
 		switch {
-		case v.Revision == w.Current.Revision && !v.FirstTime.Time.Before(started):
+		case v.Revision == t.Current.Revision && !v.FirstTime.Time.Before(started):
 			e.suspect += v.Count
-			began = duration.Later(began, crashgroup.Began(&v))
-		case w.withdrawn(&v):
+			began = duration.Later(began, Began(&v))
+		case t.withdrawn(&v):
 			e.suspect += v.Count
 			withdrawn = max(withdrawn, v.LastTime.Sub(v.FirstTime.Time))
 		default:
@@ -54,27 +53,27 @@ func (w *Workload) evidence(g *v1alpha1.CrashGroup, now time.Time) *evidence {
 		}
 	}
 	e.watched = started.Sub(e.observed) - withdrawn
-	e.run = w.sumRuns(g.Status.Versions)
-	e.days, e.streak = w.countDays(&g.Status)
+	e.use = t.sumRuns(g.Status.Versions)
+	e.days, e.streak = t.countDays(&g.Status)
 	switch {
 	case e.earlier > 0:
 		e.between = min(max(e.ran, time.Duration(e.days-1)*Trial), e.watched) / time.Duration(e.earlier)
 	case e.suspect > 1:
-		e.between = now.Sub(began) / time.Duration(e.suspect)
+		e.between = t.now.Sub(began) / time.Duration(e.suspect)
 	default:
 		e.between = frequent
 	}
-	e.loops = w.canLoop(e, g.Status.Versions)
+	e.loops = t.canLoop(e, g.Status.Versions)
 	return e
 }
 
 // canLoop reports whether the crashes are as frequent as a crash loop of all current pods, in total
 // or in one version. A crash loop that stops a rollout keeps the pods as few as they were before.
 // It also reports true if the only earlier run was before the records, and its rate is unknown.
-func (w *Workload) canLoop(e *evidence, crashed []v1alpha1.CrashVersion) bool {
+func (t *Timeline) canLoop(e *evidence, crashed []v1alpha1.CrashVersion) bool {
 	const enough = 12 // crashes, an hour of a crash loop
-	limit := loop / time.Duration(max(w.Pods, 1))
-	unwatched := e.earlier == 0 && w.Current.Created.Before(e.observed) && w.Current.Started.After(e.observed)
+	limit := loop / time.Duration(max(t.Pods, 1))
+	unwatched := e.earlier == 0 && t.Current.Created.Before(e.observed) && t.Current.Started.After(e.observed)
 	return unwatched || e.between < limit || slices.ContainsFunc(crashed, func(v v1alpha1.CrashVersion) bool {
 		return v.Count >= enough && v.LastTime.Sub(v.FirstTime.Time)/time.Duration(v.Count) < limit
 	})
@@ -83,22 +82,22 @@ func (w *Workload) canLoop(e *evidence, crashed []v1alpha1.CrashVersion) bool {
 // countDays returns the number of days with a crash up to the last crash of another version before
 // the current rollout, and the most of them in a row. The current version alone proves no day,
 // because its rollout erases the trace of a rollback.
-func (w *Workload) countDays(s *v1alpha1.CrashGroupStatus) (count, longest int) {
+func (t *Timeline) countDays(s *v1alpha1.CrashGroupStatus) (count, longest int) {
 	var last time.Time
 	days := slices.Clone(s.Days)
 	for _, v := range s.Versions {
-		if w.withdrawn(&v) {
+		if t.withdrawn(&v) {
 			days = slices.DeleteFunc(days, func(d v1alpha1.CrashDay) bool {
 				return date(v.FirstTime.Time) <= d.Date && d.Date <= date(v.LastTime.Time)
 			})
-		} else if v.Revision != w.Current.Revision {
+		} else if v.Revision != t.Current.Revision {
 			last = duration.Later(last, v.LastTime.Time)
 		}
 	}
 	var streak int
 	var tomorrow string
 	for _, d := range days {
-		if day, _ := time.Parse(time.DateOnly, d.Date); !day.After(last) && !day.After(w.Current.Started) {
+		if day, _ := time.Parse(time.DateOnly, d.Date); !day.After(last) && !day.After(t.Current.Started) {
 			if d.Date != tomorrow {
 				streak = 0
 			}

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package rollout
+package timeline
 
 import (
 	"slices"
@@ -21,20 +21,31 @@ const (
 	loop     = 10 * time.Minute // twice the longest back-off of the kubelet
 )
 
+// Reasons for which a bug can be new or known. They fit after "because".
+const (
+	DoubtUpgrade = "an earlier release of the node handler could not distinguish this bug from others"
+	DoubtUnnamed = "the name of the function is unknown"
+)
+
+// DoubtFirstDay returns that reason for a first crash soon after the beginning of the records.
+func DoubtFirstDay(watched time.Duration) string {
+	return "earlier crashes are known only for " + duration.Words(watched)
+}
+
 // Knows reports whether the workload has provably run with the bug of a group for the trial. If
 // not, the bug is new, unless doubt says why the crashes cannot prove that. It requires Current.
-func (w *Workload) Knows(g *v1alpha1.CrashGroup, now time.Time) (known bool, doubt string) {
-	e := w.evidence(g, now)
+func (t *Timeline) Knows(g *v1alpha1.CrashGroup) (known bool, doubt string) {
+	e := t.evidence(g)
 	before := g.Status.FirstTime.Sub(e.observed)
-	firstDay := before < Trial && w.Current.Started.Sub(w.Created) > Trial // of the records, not of the workload
+	firstDay := before < Trial && t.Current.Started.Sub(t.Created) > Trial // of the records, not of the workload
 	switch {
 	case e.provesTrial() && g.Status.PastUncertain:
-		return false, "an earlier release of the node handler could not distinguish this bug from others"
+		return false, DoubtUpgrade
 	case e.provesTrial():
 		return true, ""
 	case firstDay && !e.provesChange():
-		return false, "earlier crashes are known only for " + duration.Words(before)
-	case e.earlier > 0 && e.between >= loop && now.Sub(g.Status.FirstTime.Time) > Trial:
+		return false, DoubtFirstDay(before)
+	case e.earlier > 0 && e.between >= loop && t.now.Sub(g.Status.FirstTime.Time) > Trial:
 		return false, "earlier versions are known to have run with it only for " + duration.Words(e.ran)
 	}
 	return false, ""
@@ -61,12 +72,12 @@ func (e *evidence) provesChange() bool {
 }
 
 // Introduces reports whether the current rollout has crashes of a group that are provably new.
-func (w *Workload) Introduces(g *v1alpha1.CrashGroup, now time.Time) bool {
-	if w.Current == nil || !slices.ContainsFunc(g.Status.Versions, func(v v1alpha1.CrashVersion) bool {
-		return v.Revision == w.Current.Revision && !v.LastTime.Time.Before(w.Current.Started)
+func (t *Timeline) Introduces(g *v1alpha1.CrashGroup) bool {
+	if t.Current == nil || !slices.ContainsFunc(g.Status.Versions, func(v v1alpha1.CrashVersion) bool {
+		return v.Revision == t.Current.Revision && !v.LastTime.Time.Before(t.Current.Started)
 	}) {
 		return false
 	}
-	known, doubt := w.Knows(g, now)
+	known, doubt := t.Knows(g)
 	return !known && doubt == ""
 }

@@ -1,0 +1,96 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/test/required"
+)
+
+const changeSecret = "hunter2"
+
+// badRollout returns a cluster in which 1.0.0 has run for hours, and crashes after a change.
+func badRollout(t *testing.T, change func(*corev1.Container)) *incident {
+	c := &incident{Cluster: clustertest.New(t, Command)}
+	c.deployment = c.RollOut(3)
+	pod := &c.deployment.Spec.Template
+	app := &pod.Spec.Containers[0]
+	app.Image = "checkout:1.0.0"
+	app.Env = []corev1.EnvVar{{Name: "MODE"}}
+	app.Resources.Limits = corev1.ResourceList{"memory": resource.MustParse("256Mi")}
+	c.apply("good", 5*time.Hour)
+	change(app)
+	pod.Annotations = map[string]string{
+		"org.opencontainers.image.source": "https://git.example.com/shop", "org.opencontainers.image.revision": "3f1c9a7",
+	}
+	c.apply("bad", 10*time.Minute)
+	c.sets[1].Annotations["kubernetes.io/change-cause"] = "deploy --password=" + changeSecret
+	c.crashCurrent("bad", 9*time.Minute)
+	c.group = "group/" + crashgroup.Name(&c.Crashes[0])
+	return c
+}
+
+func (c *incident) crashCurrent(version string, age time.Duration) {
+	c.crash("checkout-"+version+"-0", version, age)
+	spec := &c.Crashes[len(c.Crashes)-1].Spec
+	spec.Image = c.deployment.Spec.Template.Spec.Containers[0].Image
+	spec.ImageID = "checkout@sha256:0895700724dc0000"
+}
+
+// expectChange checks that gate, info and the page agree, and that only info has the change-cause.
+func (c *incident) expectChange(version, summary string) {
+	c.Helper()
+	for _, args := range [][]string{{"gate", "checkout"}, {"info", c.group}, {"report", c.group}} {
+		c.Run(args...)
+		out := c.Out.String()
+		for _, want := range []string{" in " + version, summary, "https://git.example.com/shop/commit/3f1c9a7"} {
+			if !strings.Contains(out, want) {
+				c.Errorf("%v lacks %q:\n%.3000s%s", args, want, out, &c.Err)
+			}
+		}
+		if strings.Contains(out, "in sha256:") || strings.Contains(out, changeSecret) != (args[0] == "info") {
+			c.Errorf("%v: want no digest as a name, and the change-cause only in info:\n%.3000s", args, out)
+		}
+	}
+	c.Expect(0, []string{"kubectl rollout undo deployment/checkout -n shop --to-revision=1"}, "info", c.group)
+	c.Expect(0, []string{version}, "list", "--group", "-o", "wide")
+	for _, args := range [][]string{{"gate", "checkout"}, {"info", c.group}, {"list", "--group"}} {
+		c.Run(append(args, "-o", "json")...)
+		var decoded any
+		required.NoError(c, json.Unmarshal(c.Out.Bytes(), &decoded))
+		if out := fmt.Sprint(decoded); !strings.Contains(out, summary) || strings.Contains(out, changeSecret) {
+			c.Errorf("%v: want %q and no secret in the JSON:\n%s", args, summary, &c.Out)
+		}
+	}
+}
+
+func TestRolloutHasOneNameEverywhere(t *testing.T) {
+	c := badRollout(t, func(app *corev1.Container) { app.Image = "checkout:1.1.0" })
+	c.expectChange("1.1.0", "image 1.0.0 → 1.1.0")
+
+	c.deployment.Spec.Template.Annotations["kubectl.kubernetes.io/restartedAt"] = "now"
+	c.apply("restarted", 3*time.Minute)
+	c.crashCurrent("restarted", time.Minute)
+	c.expectChange("1.1.0 (revision 2)", "image 1.0.0 → 1.1.0")
+	c.Expect(8, []string{`"displayName": "1.1.0 (revision 3)"`}, "gate", "checkout", "-o", "json")
+
+	c = badRollout(t, func(app *corev1.Container) { app.Resources.Limits["memory"] = resource.MustParse("64Mi") })
+	c.expectChange("1.0.0 (revision 2)", "same image; memory limit 256Mi → 64Mi")
+
+	c = badRollout(t, func(app *corev1.Container) { app.Env[0].Value = changeSecret })
+	c.expectChange("1.0.0 (revision 2)", "same image; env MODE changed")
+	// The fields of release 5eb836a2 keep their values.
+	c.Expect(8, []string{`"version": "1.0.0",`}, "gate", "checkout", "-o", "json")
+	c.Expect(0, []string{`"name": "sha256:0895700724dc"`}, "info", c.group, "-o", "json")
+}

@@ -1,0 +1,74 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package timeline
+
+import (
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// use is the time for which versions have run with a bug, at least.
+type use struct {
+	ran time.Duration
+	// complete is the part of ran without a canary or a partition: only pods that never became
+	// ready can have kept a version from all pods.
+	complete time.Duration
+}
+
+// sumRuns returns the sum of the runs of the versions that crashed and were not withdrawn.
+func (t *Timeline) sumRuns(crashed []v1alpha1.CrashVersion) (sum use) {
+	runs := map[string]use{} // a revision has an entry for each image
+	for _, v := range crashed {
+		if r := t.useOf(&v); !t.withdrawn(&v) && r.ran >= runs[v.Revision].ran {
+			runs[v.Revision] = r
+		}
+	}
+	for _, r := range runs {
+		sum.ran += r.ran
+		sum.complete += r.complete
+	}
+	return sum
+}
+
+// useOf returns what the pods and the controller prove about a version that crashed. All pods had
+// the first version of a workload, because no older one existed.
+func (t *Timeline) useOf(crashed *v1alpha1.CrashVersion) (r use) {
+	pod := Began(crashed)
+	created := pod
+	i := slices.IndexFunc(t.Versions, func(v Version) bool { return v.Revision == crashed.Revision })
+	if i >= 0 {
+		created = t.Versions[i].Created
+		r.ran = t.firstRollout(i, crashed)
+	}
+	isFirst := created.Sub(t.Created).Abs() < time.Minute
+	if isFirst && (i < 0 || &t.Versions[i] != t.Current && t.Versions[i].First == t.Versions[i].Number) {
+		r.ran = max(r.ran, crashed.LastTime.Sub(created))
+	}
+	if isFirst || !t.Manual {
+		r.complete = r.ran
+	}
+	r.ran = max(r.ran, crashed.FirstTime.Sub(pod))
+	return r
+}
+
+// firstRollout returns the time from the start of the version with index i to its first crash, or
+// to the end of its first rollout. That end is known if the next version directly followed it.
+func (t *Timeline) firstRollout(i int, crashed *v1alpha1.CrashVersion) (ran time.Duration) {
+	v := &t.Versions[i]
+	start := v.Created
+	if t.Manual && !t.Argo {
+		start = duration.Later(start, Began(crashed))
+	}
+	if v.Started.Sub(v.Created).Abs() < time.Hour { // its only rollout
+		ran = crashed.FirstTime.Sub(start)
+	}
+	// Argo aborts a rollout without a trace.
+	if i+1 < len(t.Versions) && t.Versions[i+1].First == v.First+1 && (!t.Argo || v.Revision == t.Stable && v != t.Current) {
+		ran = max(ran, t.Versions[i+1].Created.Sub(start))
+	}
+	return ran
+}

@@ -1,0 +1,104 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package timeline
+
+import (
+	"cmp"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+)
+
+// current returns the newest version that has pods, or -1 if that is unknown.
+func (t *Timeline) current() int {
+	for i, r := range slices.Backward(t.runs) {
+		if r.Running {
+			return i
+		}
+	}
+	return -1
+}
+
+// outlivedBy returns the older version that was rolled out again after v, or else one that has kept
+// its pods. It returns nil if v was not withdrawn in these ways. A deleted version has the number
+// 0, which fits because the controllers delete the lowest numbers first.
+func (w *Workload) outlivedBy(v *Version) *Version {
+	var again, kept *Version
+	for i := range w.Versions {
+		switch o := &w.Versions[i]; {
+		case !o.Created.Before(v.Created):
+		case o.Number > v.Number:
+			if again == nil || o.Number < again.Number {
+				again = o
+			}
+		case o.serves():
+			kept = o
+		}
+	}
+	return cmp.Or(again, kept)
+}
+
+// withdrawn reports whether an older version has outlived a version that crashed.
+func (t *Timeline) withdrawn(crashed *v1alpha1.CrashVersion) bool {
+	return t.outlivedBy(&t.runs[t.indexOf(crashed)].Version) != nil
+}
+
+// rollback returns the older version that directly replaced version i, or -1 if there is none. The
+// numbers of the rollouts still show that after later rollouts.
+func (t *Timeline) rollback(i int) int {
+	v := &t.runs[i].Version
+	to := t.outlivedBy(v)
+	follows := func(r *run) bool { return r.Number == v.Number+1 }
+	if to == nil || v.Number == 0 || to.Number <= v.Number || slices.ContainsFunc(t.runs[i:], follows) {
+		return -1
+	}
+	return t.index[ID{revision: to.Revision}]
+}
+
+// Before returns the last older version that was in use when v was first rolled out, or nil. v is
+// an element of Versions.
+func (w *Workload) Before(v *Version) (before *Version) {
+	for i := 0; &w.Versions[i] != v; i++ {
+		o := &w.Versions[i]
+		by := w.outlivedBy(o)
+		withdrawnLater := by != nil && o.Number+1 == v.First && by.Number > v.First
+		if by == nil || withdrawnLater {
+			before = o
+		}
+	}
+	return before
+}
+
+// Status returns the versions that the cluster knows, or nil if it knows none or does not know
+// which of them have pods. g must have a version.
+func (t *Timeline) Status(g *v1alpha1.CrashGroup) *v1alpha1.WorkloadStatus {
+	if len(t.Versions) == 0 || slices.ContainsFunc(t.Versions, func(v Version) bool { return v.Uncertain }) {
+		return nil
+	}
+	replaced := map[int]*run{} // by the version to which the workload returned
+	for i, r := range t.runs {
+		replaced[t.rollback(i)] = r
+	}
+	var versions []v1alpha1.WorkloadVersion
+	for i, r := range t.runs {
+		if !r.exact {
+			continue
+		}
+		v := v1alpha1.WorkloadVersion{
+			Name: t.fieldName(i, g), DisplayName: t.Name(&r.Version, g), Revision: r.Revision,
+			StartTime: metav1.NewTime(r.start), Running: r.Running,
+		}
+		if newer := replaced[i]; newer != nil && r.Started.After(newer.start) {
+			v.RollbackTime = &metav1.Time{Time: r.Started}
+		} else if newer != nil {
+			v.RollbackTime = &metav1.Time{Time: newer.seen}
+			v.RollbackEstimated = true
+		}
+		versions = append(versions, v)
+	}
+	first := t.runs[t.bug(&g.Status).first]
+	return &v1alpha1.WorkloadStatus{Versions: versions, RolledBack: t.outlivedBy(&first.Version) != nil}
+}

@@ -1,0 +1,66 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package timeline
+
+import (
+	"slices"
+	"time"
+)
+
+// Workload is what the cluster knows about the versions of a controller of pods.
+type Workload struct {
+	// Created is the time at which the workload was created.
+	Created time.Time
+	// Versions are the versions that the cluster still knows, sorted by their creation.
+	Versions []Version
+	// Current is the element of Versions that is being rolled out. It is nil if the controller has
+	// not created it yet, for example because the workload is paused.
+	Current *Version
+	// Pods is the number of pods of the current version.
+	Pods int
+	// Manual reports whether a version can wait for days with no pods or a few: with OnDelete, a
+	// partition, or the steps of Argo. Otherwise, only pods that are not ready stop a rollout.
+	Manual bool
+	// Argo reports whether it is a Rollout of Argo, and Stable is the revision that was promoted
+	// last.
+	Argo   bool
+	Stable string
+}
+
+// Version is the pod template of a ReplicaSet or a ControllerRevision.
+type Version struct {
+	// Revision is the label of the pods that identifies the version; see v1alpha1.CrashVersion.
+	Revision string
+	// Image is the image of the first container, and OtherImages are those of the others.
+	Image       string
+	OtherImages []string
+	// Label is the label app.kubernetes.io/version of the pods.
+	Label string
+	// Created is the time of the first rollout of the version. A rollback does not change it.
+	Created time.Time
+	// Started is the beginning of its last rollout, or the zero time if that is unknown.
+	Started time.Time
+	// First and Number are the numbers of its first and its last rollout. 0 means unknown.
+	First, Number int64
+	// Listed is the number in "kubectl rollout history". It differs from Number only with Flagger.
+	Listed int64
+	// Running reports whether pods of the version exist. If Uncertain is true, they may have
+	// another version.
+	Running, Uncertain bool
+	// Desired is the number of replicas of the workload when the controller last scaled the
+	// version. It is nil if unknown.
+	Desired *int
+}
+
+// serves reports whether the version certainly has pods.
+func (v *Version) serves() bool { return v.Running && !v.Uncertain }
+
+// Version returns the version with the revision, or nil if the cluster does not know it.
+func (w *Workload) Version(revision string) *Version {
+	i := slices.IndexFunc(w.Versions, func(v Version) bool { return v.Revision == revision })
+	if i < 0 {
+		return nil
+	}
+	return &w.Versions[i]
+}

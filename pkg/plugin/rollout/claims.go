@@ -1,0 +1,105 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// UpdateClaims repeats crashgroup.UpdateClaims with the versions that the cluster knows, and
+// completes status.workload. It requires all groups of the workload.
+func (w *Workload) UpdateClaims(groups []*v1alpha1.CrashGroup, now time.Time) {
+	var observed time.Time
+	for _, g := range groups {
+		if t := g.Status.ObservedTime; t != nil { // that of exits is later
+			observed = duration.Earlier(cmp.Or(observed, t.Time), t.Time)
+		}
+	}
+	crashgroup.UpdateClaims(groups, w.Versions, observed, now)
+	t := timeline.New(&w.Workload, groups, now)
+	for _, g := range groups {
+		s := &g.Status
+		introduced := t.Introduces(g) && now.Sub(w.Current.Started) <= crashgroup.IntroducedFor
+		if change := w.Origin(t, g, introduced || s.NewIn != ""); introduced || change != nil {
+			s.Workload = cmp.Or(s.Workload, &v1alpha1.WorkloadStatus{})
+			s.Workload.Introduced = introduced
+			s.Workload.Change = change
+		}
+	}
+}
+
+// Origin returns the change with which the crashes of a group began, or nil. blamed says whether a
+// version has provably introduced them. Otherwise, they must have begun on its first day.
+func (w *Workload) Origin(t *timeline.Timeline, g *v1alpha1.CrashGroup, blamed bool) *v1alpha1.VersionChange {
+	s := &g.Status
+	crashed := func(v timeline.Version) bool {
+		return slices.ContainsFunc(s.Versions, func(c v1alpha1.CrashVersion) bool { return c.Revision == v.Revision })
+	}
+	i := slices.IndexFunc(w.Versions, crashed)
+	if i < 0 {
+		return nil
+	}
+	bad := &w.Versions[i]
+	good := w.Before(bad)
+	blamed = blamed && good != nil
+	beganWithIt := s.Versions[0].Revision == bad.Revision && s.FirstTime.Sub(bad.Created).Abs() < timeline.Trial
+	if !blamed && !beganWithIt {
+		return nil
+	}
+	c := w.Change(t, bad, g)
+	canUndo := w.Current != nil && !w.Paused && !w.Argo
+	if blamed && canUndo && crashed(*w.Current) && s.EndedWith == "" {
+		c.UndoRevision = good.Number
+	}
+	return c
+}
+
+// Change compares an element of Versions with the version before it. For g, see Timeline.Name.
+func (w *Workload) Change(t *timeline.Timeline, v *timeline.Version, g *v1alpha1.CrashGroup) *v1alpha1.VersionChange {
+	template := w.sources[v.Revision].template
+	c := &v1alpha1.VersionChange{
+		Version: t.Name(v, g), Revision: v.Revision, Time: metav1.NewTime(v.Created),
+		CommitURL: commitURL(template.Annotations),
+	}
+	if v == w.Current {
+		c.Pods = int32(w.Pods)
+	}
+	if before := w.Before(v); before != nil {
+		c.PreviousVersion = t.Name(before, g)
+		c.Summary = compare(w.sources[before.Revision].template, template)
+	}
+	return c
+}
+
+// ChangeCause returns the annotation kubernetes.io/change-cause of a revision. It can contain a
+// command line with passwords, so it must not reach JSON, reports or messages.
+func (w *Workload) ChangeCause(revision string) string { return w.sources[revision].changeCause }
+
+var (
+	// repositoryURL has no room for credentials, a query, or characters that need an escape.
+	repositoryURL = regexp.MustCompile(`^https://[a-zA-Z0-9.-]+(:\d+)?(/[\w.~-]+)+$`)
+	commitHash    = regexp.MustCompile(`^[0-9a-fA-F]{7,64}$`)
+)
+
+// commitURL returns the page of the commit that the annotations of a pod name, or "".
+func commitURL(annotations map[string]string) string {
+	const maxLength = 300
+	repository := strings.TrimSuffix(strings.TrimSuffix(annotations[imageSource], "/"), ".git")
+	commit := annotations[imageRevision]
+	if len(repository) > maxLength || !repositoryURL.MatchString(repository) || !commitHash.MatchString(commit) {
+		return ""
+	}
+	return repository + "/commit/" + commit
+}
