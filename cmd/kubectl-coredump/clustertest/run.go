@@ -73,7 +73,7 @@ func (c *Cluster) Expect(code int, texts []string, args ...string) {
 		}
 	}
 	for _, r := range output {
-		if r != '\n' && r != '\r' && (r < ' ' || r > '~') {
+		if r != '\n' && r != '\r' && r != '→' && (r < ' ' || r > '~') {
 			c.Errorf("%v: %q is not safe for a terminal", args, output)
 			return
 		}
