@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/identity"
 )
@@ -15,8 +16,10 @@ import (
 // minPart is the smallest end of a long line that Shorten keeps, in bytes.
 const minPart = 1 << 10
 
-// End is like Tail, but only Bytes limits the result. It also returns nothing if Lines is 0.
+// End is like Tail, but returns up to lastwords.Window bytes in any number of lines. It also
+// returns nothing if Lines is 0.
 func (l Logs) End(id cgroup.ID, c identity.Container) ([]byte, error) {
+	l.Bytes = min(l.Bytes, lastwords.Window)
 	if l.Lines > 0 {
 		l.Lines = l.Bytes
 	}

@@ -1,0 +1,28 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package podcontext
+
+import (
+	"strings"
+	"testing"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+)
+
+func TestShortenKeepsTheEnd(t *testing.T) {
+	const head = "2026-01-02T03:04:05Z stderr "
+	const line = head + "fatal\n"
+	long := strings.Repeat("#", 2*v1alpha1.MaxLogBytes) + "\n" + line
+	end := func(prefix string) string { return prefix + long[len(long)-v1alpha1.MaxLogBytes+len(prefix):] }
+	for name, tc := range map[string]struct{ log, want string }{
+		"short log":         {line, line},
+		"many lines":        {strings.Repeat(line, 5000), strings.Repeat(line, v1alpha1.MaxLogBytes/len(line))},
+		"long line":         {line + head + long, end(head + "...")},
+		"line without time": {long, end("...")},
+	} {
+		if got := string(Shorten([]byte(tc.log))); got != tc.want {
+			t.Errorf("%s: Shorten returns %d bytes, %.50q; want %d, %.50q", name, len(got), got, len(tc.want), tc.want)
+		}
+	}
+}
