@@ -40,18 +40,19 @@ func TestGCSPolicyAllowsOnlyTheRequiredOperations(t *testing.T) {
 	const crash, unidentifiedCrash = "PREFIX/_crashes/ns/uid/1.json", "PREFIX/_unknown/_crashes/node/1.json"
 	const module, description = "PREFIX/_modules/ns/uid/00ff.zst", "PREFIX/_modules/ns/uid/00ff.json"
 	const journal = "PREFIX/_node/changes/NAME"
+	const log = "PREFIX/_crashlogs/ns/uid/1.log.gz"
 	prefixes := []string{"", "PREFIX/", "PREFIX/ns/", "OTHER/"}
 	want := map[string]map[string][]string{ // objects by program and operation; prefixes for List
-		"nodehandler": {"Create": {core, record, unidentified, crash, unidentifiedCrash, module, description, journal},
-			"Delete": {core, unidentified, module, description, journal}, "Get": {record, crash, unidentifiedCrash, state, description}},
-		"apiserver": {"List": prefixes, "Get": {core, record, crash, state, module, description, journal}},
-		"gc": {"List": prefixes, "Delete": {core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal},
+		"nodehandler": {"Create": {core, record, unidentified, crash, unidentifiedCrash, module, description, journal, log},
+			"Delete": {core, unidentified, module, description, journal, log}, "Get": {record, crash, unidentifiedCrash, state, description}},
+		"apiserver": {"List": prefixes, "Get": {core, record, crash, state, module, description, journal, log}},
+		"gc": {"List": prefixes, "Delete": {core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, log},
 			"Get": {record, crash, unidentifiedCrash, state, description}, "Create": {state}},
 	}
 	for _, program := range programs {
 		got := map[string][]string{}
 		for _, operation := range []string{"Create", "Delete", "Get", "List"} {
-			names := []string{core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, foreign}
+			names := []string{core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, log, foreign}
 			if operation == "List" {
 				names = prefixes
 			}

@@ -17,13 +17,22 @@ const CrashesPrefix = crashesDir + "/"
 // do not contain it.
 const crashesDir = "_crashes"
 
-const coreRecordSuffix = ".core.json"
+// LogsPrefix is the prefix of the logs of exits. They are apart from the records, so that lists of
+// crashes do not grow. It sorts right after CrashesPrefix, so that gc can skip both together.
+const LogsPrefix = "_crashlogs/"
+
+const (
+	coreRecordSuffix = ".core.json"
+	// logSuffix is not .json, because the policies of the stores let nodes and gc read such objects.
+	logSuffix = ".log.gz"
+)
 
 // CrashKey identifies the record of a crash. Crashes with and without a core have a record, which a
 // node writes seconds after the crash, and which never changes:
 //
 //	_crashes/<namespace>/<namespace UID>/<id>.<pod>.json       a v1alpha1.PodCrash
 //	_crashes/<namespace>/<namespace UID>/<id>.<pod>.core.json  the core record: the same, with what became of the core
+//	_crashlogs/<namespace>/<namespace UID>/<id>.<pod>.log.gz   the log of an exit; see Crashes.PutWithLog
 //	_unknown/_crashes/<node>/<id>.json, <id>.core.json         the pod is unknown, or only root may see its memory
 //
 // The core record exists only if the state of the core is Pending in the first one. It outlives the
@@ -58,6 +67,12 @@ func (k CrashKey) Record() string { return k.Dir() + k.name() + recordSuffix }
 
 // CoreRecord returns the key of the core record.
 func (k CrashKey) CoreRecord() string { return k.Dir() + k.name() + coreRecordSuffix }
+
+// LogDir is like Dir for logs. Unidentified crashes have none.
+func (k CrashKey) LogDir() string { return LogsPrefix + k.Namespace + "/" + k.Owner + "/" }
+
+// Log returns the key of the log.
+func (k CrashKey) Log() string { return k.LogDir() + k.name() + logSuffix }
 
 func (k CrashKey) name() string {
 	if k.Namespace == UnknownNamespace {
@@ -117,6 +132,13 @@ func ParseCrashKey(s string) (k CrashKey, core, ok bool) {
 		return CrashKey{}, false, false
 	}
 	return k, core, true
+}
+
+// ParseLogKey is the inverse of CrashKey.Log. It returns false for the keys of other objects.
+func ParseLogKey(s string) (CrashKey, bool) {
+	name := strings.TrimSuffix(strings.TrimPrefix(s, LogsPrefix), logSuffix)
+	k, _, ok := ParseCrashKey(CrashesPrefix + name + recordSuffix)
+	return k, ok && k.Log() == s
 }
 
 // ParseRecordKey parses the key of the record of a dump or a crash. The result has no pod and no
