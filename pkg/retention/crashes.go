@@ -27,6 +27,10 @@ type Crashes struct {
 	Records []CrashRecord
 	// unlisted is the ID of the first record after Records, if Crashes.list has omitted some.
 	unlisted string
+	// logs contains the logs of exits, sorted like Records. Each is a CrashRecord with only that object.
+	logs []CrashRecord
+	// hasLogs is true if a Large inventory has found the directory of the logs.
+	hasLogs bool
 	// History contains the objects with the history of the namespace, the current one last.
 	History []storage.Object
 }
@@ -36,6 +40,7 @@ type Crashes struct {
 type CrashRecord struct {
 	id           crashID
 	record, core bool // the objects that exist; see storage.CrashKey
+	log          bool // bytes and stored exclude the log if there is a record
 	counted      bool // an earlier run has added the crash to the history
 	surplus      bool // see Crashes.markSurplus
 	bytes        uint32
@@ -92,6 +97,9 @@ func (c *Crashes) keys(r *CrashRecord) (keys recordFirst) {
 	}
 	if r.core {
 		keys.others = []string{c.key(r).CoreRecord()}
+	}
+	if r.log {
+		keys.others = append(keys.others, c.key(r).Log())
 	}
 	return keys
 }

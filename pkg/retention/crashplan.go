@@ -7,9 +7,10 @@ import (
 	"slices"
 
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/storage"
 )
 
-// CrashPlan lists the crash records that will be removed.
+// CrashPlan lists the crash records or the logs that will be removed.
 type CrashPlan struct {
 	Actions []CrashAction
 	// Postponed contains the removals that Plan.Postpone has delayed.
@@ -23,7 +24,7 @@ type CrashPlan struct {
 	Histories []*Crashes
 }
 
-// CrashAction is the removal of crash records. Rule is one of crashRules.
+// CrashAction is the removal of crash records by one of crashRules, or that of logs.
 type CrashAction struct {
 	Rule Rule
 	Crashes
@@ -59,8 +60,9 @@ func (inv *Inventory) dumpIDs() map[string]bool {
 }
 
 // crashes removes crash records, or the history of a deleted namespace. A record stays while its
-// dump exists.
-func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) {
+// dump exists. It returns the actions that it has added to the plan.
+func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) []CrashAction {
+	first := len(p.plan.Crashes.Actions)
 	gone := p.gone(c.Namespace, c.Origin)
 	if n := len(c.History); gone && n > 0 && len(c.Records) == 0 && !p.recentlyStored(c.Namespace, c.History[n-1].LastModified) {
 		p.plan.Crashes.Histories = append(p.plan.Crashes.Histories, c)
@@ -80,6 +82,7 @@ func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) {
 			p.plan.Crashes.Actions = append(p.plan.Crashes.Actions, a)
 		}
 	}
+	return p.plan.Crashes.Actions[first:]
 }
 
 // crashRule returns the first rule that selects a crash record, or "".
@@ -104,7 +107,7 @@ func (p *planner) crashRule(namespace string, r *CrashRecord, gone bool) Rule {
 
 // postpone moves the removals whose delay has not ended to p.Postponed, if they exceed percent of
 // all records or their bytes. The records of RuleMaxRecordsPerGroup count as neither.
-func (p *CrashPlan) postpone(percent int, d *delays) {
+func (p *CrashPlan) postpone(percent int, d *delays, key func(storage.CrashKey) string) {
 	removed := CountCrashes(slices.DeleteFunc(slices.Clone(p.Actions), CrashAction.thins))
 	all := removed.plus(p.Kept)
 	if all.N <= smallBucket || !removed.plus(p.excess).exceeds(percent, all) {
@@ -118,7 +121,7 @@ func (p *CrashPlan) postpone(percent int, d *delays) {
 		later := *a
 		later.Records = nil
 		a.Records = slices.DeleteFunc(a.Records, func(r CrashRecord) bool {
-			if d.ended(a.key(&r).Record()) {
+			if d.ended(key(a.key(&r))) {
 				return false
 			}
 			later.Records = append(later.Records, r)

@@ -16,16 +16,6 @@ import (
 // the one that says what became of the core: the first one alone would claim that the core is still
 // expected. If the process is killed in between, the next run removes the rest.
 func (e *executor) removeCrashes(ctx context.Context, a CrashAction) error {
-	var removed Count
-	defer func() {
-		if a.thins() {
-			e.result.Thinned += removed.N
-		}
-		if removed.N > 0 {
-			klog.FromContext(ctx).Info("[coredump] Removed crash records from the bucket", "key", a.Dir(),
-				"records", removed.N, "bytes", removed.Bytes, "rule", a.Rule, "reason", e.policy.Reason(a.Rule, Key{Namespace: a.Namespace}))
-		}
-	}()
 	if needsHistory := a.Rule == RuleInHistory || a.thins(); needsHistory && len(a.Records) > 0 {
 		if err := e.keepUncounted(ctx, &a); err != nil {
 			for i := range a.Records {
@@ -34,28 +24,44 @@ func (e *executor) removeCrashes(ctx context.Context, a CrashAction) error {
 			return e.handle(ctx, err, len(a.Records))
 		}
 	}
+	removed, err := e.removeBatches(ctx, a, &e.result.FailedCrashes)
+	e.result.RemovedCrashes = e.result.RemovedCrashes.plus(removed)
+	if a.thins() {
+		e.result.Thinned += removed.N
+	}
+	if removed.N > 0 {
+		klog.FromContext(ctx).Info("[coredump] Removed crash records from the bucket", "key", a.Dir(),
+			"records", removed.N, "bytes", removed.Bytes, "rule", a.Rule, "reason", e.policy.Reason(a.Rule, Key{Namespace: a.Namespace}))
+	}
+	return err
+}
+
+// removeBatches removes the objects of an action, and adds what it cannot remove to failures.
+func (e *executor) removeBatches(ctx context.Context, a CrashAction, failures *Count) (removed Count, _ error) {
 	for records := range slices.Chunk(a.Records, batch) {
 		if err := ctx.Err(); err != nil {
-			return err
+			return removed, err
 		}
 		var keys []recordFirst
 		for i := range records {
 			keys = append(keys, a.keys(&records[i]))
 		}
 		failed, err := deleteInOrder(ctx, e.bucket, keys)
-		for i := range records {
+		for i, r := range records {
 			if failed[i] {
-				e.result.FailedCrashes.add(int64(records[i].bytes))
-			} else {
-				removed.add(int64(records[i].bytes))
-				e.result.RemovedCrashes.add(int64(records[i].bytes))
+				failures.add(int64(r.bytes))
+				continue
+			}
+			removed.add(int64(r.bytes))
+			if r.log {
+				e.result.RemovedLogs++
 			}
 		}
 		if err := e.handle(ctx, err, len(failed)); err != nil {
-			return err
+			return removed, err
 		}
 	}
-	return nil
+	return removed, nil
 }
 
 // keepUncounted removes the crashes from the action that the history does not contain. It may have

@@ -23,6 +23,10 @@ type Result struct {
 	Removed, Failed map[Rule]Count
 	// RemovedCrashes and FailedCrashes count crash records. FailedCrashes also counts histories.
 	RemovedCrashes, FailedCrashes Count
+	// RemovedLogs is the number of logs that were removed, with or without their record.
+	RemovedLogs int
+	// FailedLogs counts the failed removals of Plan.Logs.
+	FailedLogs Count
 	// Thinned is the number of RemovedCrashes that RuleMaxRecordsPerGroup has selected.
 	Thinned int
 	// Skipped is the number of incomplete dumps and modules that have changed since the bucket was
@@ -34,7 +38,7 @@ type Result struct {
 // order of Plan.Actions, in batches, the records of a batch first. If Execute is interrupted, only
 // bodies and contexts without a record can remain. A later plan contains them.
 //
-// Crash records follow at the end; see executor.removeCrashes.
+// Logs and crash records follow at the end; see executor.removeCrashes.
 //
 // If a removal fails, Execute logs and counts it, and continues. Execute returns an error only if
 // it stops early, because ctx has ended or the store does not respond.
@@ -71,6 +75,11 @@ func (r *Result) Execute(ctx context.Context, b storage.Bucket, p *Plan) error {
 	}
 	if err := e.remove(ctx, pending); err != nil {
 		return err
+	}
+	for _, a := range p.Logs.Actions {
+		if err := e.removeLogs(ctx, a); err != nil {
+			return err
+		}
 	}
 	for _, a := range p.Crashes.Actions {
 		if err := e.removeCrashes(ctx, a); err != nil {

@@ -27,7 +27,7 @@ const manyRecords, pageRecords = history.ManyRecords / 2, storage.ManyRecords / 
 type Histories struct {
 	Bucket  storage.Bucket
 	Cluster *Cluster
-	// Policy determines which namespaces are thinned out.
+	// Policy determines which namespaces are thinned out, and which logs a Sweep removes.
 	Policy Policy
 	// Limits contains the time, the maximum age of a group, and the maximum number of IDs. The time
 	// must precede Scan.

@@ -15,15 +15,17 @@ import (
 type Inventory struct {
 	// Dumps contains complete and incomplete dumps, and modules.
 	Dumps []*Dump
-	// Crashes contains the crash records and the histories.
+	// Crashes contains the crash records, the logs and the histories.
 	Crashes []*Crashes
 	byOwner map[storage.CrashKey]*Crashes // without an ID
 	// Large is true if Crashes lacks the records, because they are too many or their list is too
 	// slow. Sweep handles them, and Policy.Plan does not.
 	Large bool
-	// listed is the number of objects with crash records that Scan has added.
+	// logsUnknown is true if directories without hasLogs can have logs too.
+	logsUnknown bool
+	// listed is the number of objects with crash records or logs that Scan has added.
 	listed int
-	// Uploads contains the unfinished uploads of dumps, modules and crash records.
+	// Uploads contains the unfinished uploads of dumps, modules, crash records and logs.
 	Uploads []storage.Upload
 	// Unrelated counts all other objects, except those of gc and of nodes. gc does not remove them.
 	Unrelated Count
@@ -56,6 +58,9 @@ func (inv *Inventory) add(obj storage.Object) {
 		inv.dump(k).add(object, obj)
 	} else if k, core, ok := storage.ParseCrashKey(obj.Key); ok {
 		inv.addCrash(k, core, obj)
+	} else if k, ok := storage.ParseLogKey(obj.Key); ok {
+		inv.listed++
+		inv.crashes(k.Namespace, k.Owner).addLog(k, obj)
 	} else {
 		inv.Unrelated.add(obj.Size)
 	}
@@ -97,7 +102,8 @@ func (inv *Inventory) ScanUploads(ctx context.Context, b storage.Bucket) error {
 			return err
 		}
 		_, _, ours := parseKey(u.Key)
-		if _, _, crash := storage.ParseCrashKey(u.Key); ours || crash {
+		_, log := storage.ParseLogKey(u.Key)
+		if _, _, crash := storage.ParseCrashKey(u.Key); ours || crash || log {
 			inv.Uploads = append(inv.Uploads, u)
 		}
 	}

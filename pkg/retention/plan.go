@@ -30,6 +30,9 @@ func (a Action) Key() Key {
 	if k, _, ok := parseKey(a.Upload.Key); ok {
 		return k
 	}
+	if c, ok := storage.ParseLogKey(a.Upload.Key); ok {
+		return Key{Namespace: c.Namespace, Dir: c.LogDir(), ID: c.ID}
+	}
 	c, _, _ := storage.ParseCrashKey(a.Upload.Key)
 	return Key{Namespace: c.Namespace, Dir: c.Dir(), ID: c.ID}
 }
@@ -63,10 +66,14 @@ type Plan struct {
 	PostponedUntil time.Time
 	// Kept and KeptModules count the complete dumps and modules that remain.
 	Kept, KeptModules Count
+	// KeptBytes contains their size by namespace.
+	KeptBytes map[string]int64
 	// Incomplete counts the incomplete dumps and modules that remain.
 	Incomplete Count
 	// Crashes contains the removals of crash records. The other fields do not count them.
 	Crashes CrashPlan
+	// Logs is the same for the logs of exits. It omits those that are removed with their record.
+	Logs CrashPlan
 }
 
 // CountByRule returns the number of actions for each rule, and the bytes that they free.
@@ -86,9 +93,9 @@ func add(to map[Rule]Count, a Action) {
 
 // Plan applies the policy to an inventory. If cluster is nil, it skips RuleGoneNamespace. The
 // result does not depend on the order of the inventory. After a plan has been executed, the next
-// plan is empty. Only complete dumps and modules count against the size limits.
+// plan is empty. Only complete dumps, modules and logs count against the size limits.
 func (p Policy) Plan(inv *Inventory, cluster *Cluster, now time.Time) *Plan {
-	pl := &planner{Policy: p, cluster: cluster, plan: &Plan{Policy: p, Now: now}}
+	pl := &planner{Policy: p, cluster: cluster, plan: &Plan{Policy: p, Now: now, KeptBytes: map[string]int64{}}}
 	var complete, incomplete []*Dump
 	for _, d := range inv.Dumps {
 		if d.Complete() {
@@ -101,9 +108,11 @@ func (p Policy) Plan(inv *Inventory, cluster *Cluster, now time.Time) *Plan {
 	pl.dumps(complete)
 	if !inv.Large {
 		ids := inv.dumpIDs()
+		logs := newLogPlanner(p, pl.plan)
 		for _, c := range inv.Crashes {
-			pl.crashes(c, ids)
+			logs.directory(c, pl.crashes(c, ids))
 		}
+		logs.finish()
 	}
 	slices.SortFunc(pl.plan.Actions, byKey)
 	return pl.plan

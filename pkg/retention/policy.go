@@ -22,6 +22,9 @@
 // histories.go adds them to the history of their namespace, which remembers them much longer. If
 // there are too many for the memory, sweep.go does all that for one namespace at a time.
 //
+// The log of an exit is removed after its record. logplan.go selects it earlier by the limits of
+// dumps on age and size, and if it has no record. logs.go lists and removes it.
+//
 // Objects that do not belong to a dump, a module or a crash record are never removed.
 //
 // Execute checks again that a module is unchanged, because nodes replace modules, and that the

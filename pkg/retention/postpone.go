@@ -11,6 +11,8 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"example.io/coredump/pkg/storage"
 )
 
 const (
@@ -30,7 +32,7 @@ type PostponedRemovals []byte
 
 // Postpone moves the removals of dumps and modules from p.Actions to p.Postponed if they exceed
 // percent of all dumps or bytes in inv. Removals that all plans have contained for at least
-// RemovalDelay stay in p.Actions. It does the same for crash records, which it counts separately.
+// RemovalDelay stay in p.Actions. It does the same for crash records and logs, each separately.
 // It moves the removals that Distrust has marked also if they do not exceed percent.
 //
 // previous is the result of Postpone in the previous run. If the previous plan did not contain a
@@ -49,7 +51,8 @@ func (p *Plan) Postpone(inv *Inventory, percent int, previous PostponedRemovals)
 		p.Postponed = append(p.Postponed, a)
 		return true
 	})
-	p.Crashes.postpone(percent, d)
+	p.Crashes.postpone(percent, d, storage.CrashKey.Record)
+	p.Logs.postpone(percent, d, storage.CrashKey.Log)
 	p.PostponedUntil = d.until
 	return d.removals()
 }
@@ -92,9 +95,10 @@ func (d *delays) removals() (all PostponedRemovals) {
 
 // RemoveSome moves postponed removals back to p.Actions, those of the oldest dumps first, until
 // they reach percent of all dumps or bytes in inv, but at least one. It does the same for crash
-// records. It replaces the delay of Postpone if gc cannot save its state.
+// records and logs. It replaces the delay of Postpone if gc cannot save its state.
 func (p *Plan) RemoveSome(inv *Inventory, percent int) {
 	p.Crashes.removeSome(percent)
+	p.Logs.removeSome(percent)
 	slices.SortFunc(p.Postponed, func(a, b Action) int { return newestFirst(b.Dump, a.Dump) })
 	all := countDumps(inv)
 	var removed Count

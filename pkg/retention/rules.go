@@ -89,6 +89,7 @@ func (p *planner) dumps(dumps []*Dump) {
 		kept = append(kept, ns...)
 	}
 	for _, d := range p.maxBytes(RuleMaxBytes, kept, p.MaxTotalBytes) {
+		p.plan.KeptBytes[d.Namespace] += d.Bytes
 		if d.Module {
 			p.plan.KeptModules.add(d.Bytes)
 		} else {

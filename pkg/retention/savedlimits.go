@@ -57,8 +57,9 @@ func (s SavedLimits) Save(ctx context.Context, limits map[string]Limits) error {
 }
 
 // Distrust marks the removals of dumps and modules that a trusted plan for the same inventory does
-// not contain. Postpone delays them, however few they are.
+// not contain. Postpone delays them, however few they are. Logs follow the trusted plan.
 func (p *Plan) Distrust(trusted *Plan) {
+	p.Logs = trusted.Logs
 	removed := map[*Dump]bool{}
 	for _, a := range trusted.Actions {
 		removed[a.Dump] = true

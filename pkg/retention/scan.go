@@ -15,7 +15,7 @@ import (
 	"example.io/coredump/pkg/util/readahead"
 )
 
-// maxListed is the number of objects with crash records above which an inventory is Large.
+// maxListed is the number of objects with crash records or logs above which an inventory is Large.
 const maxListed = 100_000
 
 const (
@@ -28,9 +28,9 @@ var errManyRecords = errors.New("too many crash records to keep their keys in me
 // keyRange contains the keys with a prefix between two others. Each field can be empty.
 type keyRange struct{ prefix, after, before string }
 
-// withoutRecords contains all keys of the layout except those of crash records. Each range begins
-// one character after its prefix, because the driver must otherwise list the whole prefix on MinIO.
-// The character "`" follows "_".
+// withoutRecords contains all keys of the layout except those of crash records and logs. Each range
+// begins one character after its prefix, because the driver must otherwise list the whole prefix on
+// MinIO. The character "`" follows "_".
 var withoutRecords = []keyRange{
 	{before: storage.CrashesPrefix},
 	{prefix: "_", after: "_d", before: unknownCrashes},
@@ -74,29 +74,35 @@ func (inv *Inventory) scanLarge(ctx context.Context, b storage.Bucket) error {
 	for _, c := range inv.Crashes {
 		c.Records = slices.Clone(c.Records[:min(1, len(c.Records))]) // for firstCrash
 		c.History = nil
+		c.logs = nil
 	}
 	for _, keys := range withoutRecords {
 		if err := inv.scan(ctx, b, keys); err != nil {
 			return err
 		}
 	}
-	if _, err := within(ctx, timeLeft(ctx)/12, func(ctx context.Context) error { return inv.scanOwners(ctx, b) }); err != nil {
-		klog.FromContext(ctx).Error(err, "[coredump] Failed to list all namespaces with crash records; the next run tries again")
+	for _, prefix := range []string{storage.CrashesPrefix, storage.LogsPrefix} {
+		scan := func(ctx context.Context) error { return inv.scanOwners(ctx, b, prefix) }
+		if _, err := within(ctx, timeLeft(ctx)/12, scan); err != nil {
+			klog.FromContext(ctx).Error(err, "[coredump] Failed to list all namespaces with crash records; the next run tries again", "key", prefix)
+			inv.logsUnknown = prefix == storage.LogsPrefix && !errors.Is(err, storage.ErrDenied)
+		}
 	}
 	return ctx.Err()
 }
 
-// scanOwners adds the directories with crash records.
-func (inv *Inventory) scanOwners(ctx context.Context, b storage.Bucket) error {
+// scanOwners adds the directories with crash records or with logs.
+func (inv *Inventory) scanOwners(ctx context.Context, b storage.Bucket, prefix string) error {
+	logs := prefix == storage.LogsPrefix
 	namespaces := func(ctx context.Context) iter.Seq2[string, error] {
 		return func(yield func(string, error) bool) {
-			if yield(storage.UnknownNamespace, nil) {
-				b.ListDirs(ctx, storage.CrashesPrefix, "")(yield)
+			if logs || yield(storage.UnknownNamespace, nil) {
+				b.ListDirs(ctx, prefix, "")(yield)
 			}
 		}
 	}
 	owners := func(ctx context.Context, namespace string) (keys []storage.CrashKey, _ error) {
-		dir := storage.CrashesPrefix + namespace + "/"
+		dir := prefix + namespace + "/"
 		if namespace == storage.UnknownNamespace {
 			dir = unknownCrashes
 		}
@@ -113,7 +119,7 @@ func (inv *Inventory) scanOwners(ctx context.Context, b storage.Bucket) error {
 			return err
 		}
 		for _, k := range keys {
-			inv.crashes(k.Namespace, k.Owner)
+			inv.crashes(k.Namespace, k.Owner).hasLogs = logs
 		}
 	}
 	return nil

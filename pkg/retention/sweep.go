@@ -25,7 +25,7 @@ const maxSelected = 500_000
 type Sweep struct {
 	// Histories has no Cluster if that is unknown. Otherwise, call its Update first.
 	*Histories
-	// Plan has a policy and a time. Run sets its Crashes.
+	// Plan has a policy, a time and KeptBytes. Run sets its Crashes and Logs.
 	Plan *Plan
 	// Result counts the removals.
 	Result *Result
@@ -36,12 +36,15 @@ type Sweep struct {
 	existing map[storage.CrashKey]*namespace
 	dumpIDs  map[string]bool
 	selected int
+	logs     *logPlanner
 }
 
 // Run handles one directory after another, each for at most a quarter of the time of ctx. After two
 // thirds of that time, it begins no further one. Its results are like those of Histories.Update.
 func (s *Sweep) Run(ctx context.Context, inv *Inventory) (failed int, denied error) {
 	all := s.prepare(inv)
+	s.logs = newLogPlanner(s.Policy, s.Plan)
+	defer s.logs.finish()
 	late := countdown(timeLeft(ctx) / 3 * 2)
 	limit := timeLeft(ctx) / 4
 	for i, c := range all {
@@ -50,6 +53,7 @@ func (s *Sweep) Run(ctx context.Context, inv *Inventory) (failed int, denied err
 			s.Unreached = len(all) - i
 			return failed, denied
 		}
+		c.hasLogs = c.hasLogs || inv.logsUnknown
 		switch _, err := within(ctx, limit, func(ctx context.Context) error { return s.directory(ctx, c) }); {
 		case err == nil:
 		case s.endsRun(ctx, err):
@@ -83,19 +87,27 @@ func (s *Sweep) prepare(inv *Inventory) []*Crashes {
 
 // directory handles the oldest records of a directory, as many as fit into a history.
 func (s *Sweep) directory(ctx context.Context, c *Crashes) (err error) {
-	defer func() { c.Records = nil }()
+	defer func() {
+		c.Records = nil
+		c.logs = nil
+	}()
 	if err := c.list(ctx, s.Bucket, cmp.Or(s.Limits.MaxCrashes, history.MaxCrashes)); err != nil {
 		return err
+	}
+	if c.hasLogs {
+		if err := c.listLogs(ctx, s.Bucket); err != nil {
+			return err // thinning could remove the only record with a log
+		}
 	}
 	if ns := s.existing[c.CrashKey]; ns != nil {
 		_, err = s.update(ctx, ns, ns.due(s.Limits.Now) || ns.hasLateRecord())
 	}
 	plan := &s.Plan.Crashes
-	first := len(plan.Actions)
-	(&planner{Policy: s.Plan.Policy, cluster: s.Cluster, plan: s.Plan}).crashes(c, s.dumpIDs)
+	actions := (&planner{Policy: s.Plan.Policy, cluster: s.Cluster, plan: s.Plan}).crashes(c, s.dumpIDs)
+	s.logs.directory(c, actions)
 	c.Records = nil // frees memory for the next read of the history
-	for i := first; i < len(plan.Actions); i++ {
-		if a := &plan.Actions[i]; a.thins() {
+	for i := range actions {
+		if a := &actions[i]; a.thins() {
 			err = errors.Join(err, s.thin(ctx, a))
 		} else {
 			s.limit(a)

@@ -21,8 +21,9 @@ const (
 )
 
 // markSurplus marks the records that others of their series can replace. These are all except the
-// first one, the given number of newest ones, and if necessary the newest one of each pod. saved
-// must be a history as it is stored.
+// first one, the given number of newest ones, and if necessary the newest one of each pod. Most
+// records of a loop have no log, so the newest ones with a log stay too. saved must be a history as
+// it is stored.
 func (c *Crashes) markSurplus(saved *history.History, newest int) {
 	type member struct {
 		*CrashRecord
@@ -39,12 +40,19 @@ func (c *Crashes) markSurplus(saved *history.History, newest int) {
 		// IDs have another order if the clock of a node was wrong.
 		slices.SortStableFunc(members, func(a, b member) int { return cmp.Compare(a.created, b.created) })
 		pods := map[[4]byte]bool{}
+		logged := map[[4]byte]bool{} // the pods that keep a log
 		for i, m := range slices.Backward(members) {
 			standsForPod := s.ByPod && len(pods) < maxPods && !pods[m.id.pod]
 			if standsForPod {
 				pods[m.id.pod] = true
 			}
-			m.surplus = i > 0 && i < len(members)-newest && !standsForPod && m.ID() != s.Newest
+			needed := i == 0 || i >= len(members)-newest || standsForPod || m.ID() == s.Newest
+			podLacksLog := pods[m.id.pod] && !logged[m.id.pod]
+			if lacksLog := podLacksLog || len(logged) == 0; lacksLog && m.log {
+				logged[m.id.pod] = true
+				needed = true
+			}
+			m.surplus = !needed
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/pkg/storage/journal"
+	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/released"
 )
@@ -93,9 +94,26 @@ func (s *store) crashes(t *testing.T, history bool) {
 		s.readHistory(t)
 	}
 	s.collect(t, retention.Policy{MaxCrashAge: time.Hour}, 2)
+	s.exitLog(t)
 	s.collect(t, retention.Policy{GoneNamespaceGrace: time.Hour}, 0)
 	if inv, err := retention.Scan(ctx, s.as(t, gc).Bucket()); err != nil || len(inv.Crashes) != 0 {
 		t.Errorf("gc left %+v, %v", inv, err)
+	}
+}
+
+// exitLog writes, reads and removes the log of an exit.
+func (s *store) exitLog(t *testing.T) {
+	t.Helper()
+	k, c := storagetest.Exit("shop", "1", "web-0", time.Now())
+	for range 2 { // a node repeats an interrupted upload
+		storagetest.PutExit(t, s.as(t, nodehandler).Bucket(), k, c, "fatal")
+	}
+	if log, err := s.as(t, apiserver).Crashes().Log(t.Context(), c); err != nil || log.Text != "fatal" {
+		t.Errorf("apiserver reads the log %+v, %v; want the text fatal", log, err)
+	}
+	s.collect(t, retention.Policy{MaxCrashAge: time.Hour}, 1)
+	if _, err := s.as(t, apiserver).Crashes().Log(t.Context(), c); !errors.Is(err, storage.ErrNotFound) {
+		t.Errorf("apiserver reads the log after gc: %v, want ErrNotFound", err)
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
+
+	"example.io/coredump/pkg/storage"
 )
 
 // deniesOthers checks that each program can do its job and nothing else.
@@ -25,10 +27,11 @@ func (s *store) deniesOthers(t *testing.T) {
 	record := prefix + "shop/web-0/app/20261101t000000z-0123456789.json"
 	const crash, unidentifiedCrash = prefix + "_crashes/shop/1/20261101t000000z-0123456789.01234567.json",
 		prefix + "_unknown/_crashes/node-1/20261101t000000z-0123456789.json"
+	log := prefix + storage.CrashKey{Namespace: "shop", Owner: "1", ID: "20261101t000000z-0123456789", PodHash: "01234567"}.Log()
 	const module = prefix + "_modules/shop/1/00ff.zst"
 	const foreign = "cluster/west/shop/web-0/app/20261101t000000z-0123456789.json"
 	restore := func() (upload string) { // what an allowed operation has changed
-		for _, key := range []string{body, record, foreign, archive, module, crash, unidentifiedCrash, unidentified + ".json",
+		for _, key := range []string{body, record, foreign, archive, module, log, crash, unidentifiedCrash, unidentified + ".json",
 			unidentified + ".core.zst"} {
 			if _, err := root.PutObject(ctx, &s3.PutObjectInput{Bucket: aws.String(bucket), Key: aws.String(key), Body: strings.NewReader("{}")}); err != nil {
 				t.Fatal(err)
@@ -85,6 +88,7 @@ func (s *store) deniesOthers(t *testing.T) {
 		{"read a crash record", get(crash), []string{nodehandler, apiserver, gc}},
 		{"read the record of an unidentified crash", get(unidentifiedCrash), []string{nodehandler, gc}},
 		{"delete the record of an unidentified crash", remove(unidentifiedCrash), []string{gc}},
+		{"read a log", get(log), []string{apiserver}},
 		{"read a program", get(module), []string{apiserver}},
 		{"delete a program", remove(module), []string{gc}},
 		{"read outside of the prefix", get(foreign), nil},

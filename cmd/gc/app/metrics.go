@@ -79,6 +79,7 @@ func (r *run) register(registry metrics.KubeRegistry) {
 		"Number of crash records that the last run removed because of --max-records-per-group.")
 	gauge("failed_crash_records", float64(r.result.FailedCrashes.N),
 		"Number of crash records that the last run failed to remove.")
+	gauge("removed_logs", float64(r.result.RemovedLogs), "Number of logs of exits that the last run removed.")
 	if r.code != exitDone && r.code != exitIncomplete {
 		return // the run did not finish, so the other values are incomplete
 	}
@@ -94,6 +95,7 @@ func (r *run) register(registry metrics.KubeRegistry) {
 	gauge("kept_crash_record_bytes", float64(r.plan.Crashes.Kept.Bytes), "Size of the objects in coredump_gc_kept_crash_records.")
 	gauge("held_crash_records", float64(retention.CountCrashes(r.plan.Crashes.Postponed).N),
 		"Number of crash records that the last run selected, but kept for now because they exceed --max-delete-percent.")
+	gauge("kept_log_bytes", float64(r.plan.Logs.Kept.Bytes), "Size of the logs of exits that the last run kept, as stored.")
 	gauge("unreached_namespaces", float64(r.histories.Unreached),
 		"Number of namespaces with crash records that the last run left to the next one because of --timeout.")
 	gauge("foreign_bytes", float64(r.inventory.Unrelated.Bytes),

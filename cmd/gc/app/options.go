@@ -89,7 +89,7 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 }
 
 func (o *options) ruleFlags(fs *pflag.FlagSet) {
-	fs.StringVar(&o.maxAge, "max-age", o.maxAge, "Maximum age of a dump. 0 turns the rule off.")
+	fs.StringVar(&o.maxAge, "max-age", o.maxAge, "Maximum age of a dump, and of the log of a failed container. 0 turns the rule off.")
 	fs.StringVar(&o.maxCrashAge, "max-crash-age", o.maxCrashAge,
 		"Time after the last crash for which the history counts the crashes with the same cause. It is also the maximum "+
 			"age of a crash record that the history does not count. A record stays while its dump exists. 0 turns the "+

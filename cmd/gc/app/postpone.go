@@ -54,14 +54,15 @@ func (r *run) postpone(ctx context.Context, plan *retention.Plan, state *retenti
 	crashes := retention.CountCrashes(plan.Crashes.Postponed)
 	if exceedsPercent(plan) {
 		klog.FromContext(ctx).Error(nil, "[coredump] Postponed removals, because the rules select more dumps or crash records than --max-delete-percent allows; check the rules, or use --force to remove them now",
-			"dumps", n.N, "bytes", n.Bytes, "crashRecords", crashes.N, "percent", r.maxDeletePercent,
-			"byRule", byRule(retention.CountByRule(plan.Postponed)), "until", plan.PostponedUntil)
+			"dumps", n.N, "bytes", n.Bytes, "crashRecords", crashes.N, "logs", retention.CountCrashes(plan.Logs.Postponed).N,
+			"percent", r.maxDeletePercent, "byRule", byRule(retention.CountByRule(plan.Postponed)), "until", plan.PostponedUntil)
 	}
 }
 
 // exceedsPercent reports whether a plan postpones some removals only because they are too many.
 func exceedsPercent(p *retention.Plan) bool {
-	return len(p.Crashes.Postponed) > 0 || slices.ContainsFunc(p.Postponed, func(a retention.Action) bool { return !a.Distrusted })
+	return len(p.Crashes.Postponed)+len(p.Logs.Postponed) > 0 ||
+		slices.ContainsFunc(p.Postponed, func(a retention.Action) bool { return !a.Distrusted })
 }
 
 // save writes the state, except in a dry run.

@@ -134,7 +134,8 @@ func (r *run) exitCode(ctx context.Context, err error) int {
 	case err != nil:
 		return exitUnavailable
 	case len(r.skipped) > 0 || len(r.result.Failed) > 0 || len(r.plan.Postponed) > 0,
-		r.result.FailedCrashes.N > 0 || len(r.plan.Crashes.Postponed) > 0:
+		r.result.FailedCrashes.N > 0 || len(r.plan.Crashes.Postponed) > 0,
+		r.result.FailedLogs.N > 0 || len(r.plan.Logs.Postponed) > 0:
 		return exitIncomplete
 	}
 	return exitDone

@@ -37,6 +37,8 @@ func (r *run) logSummary(ctx context.Context, err error) {
 		"removedCrashRecords", removedCrashes.N, "failedCrashRecords", r.result.FailedCrashes.N,
 		"postponedCrashRecords", postponedCrashes.N,
 		"keptCrashRecords", r.plan.Crashes.Kept.N, "keptCrashRecordBytes", r.plan.Crashes.Kept.Bytes,
+		"removedLogs", r.result.RemovedLogs, "failedLogs", r.result.FailedLogs.N,
+		"keptLogs", r.plan.Logs.Kept.N, "keptLogBytes", r.plan.Logs.Kept.Bytes,
 		"unrelatedObjects", r.inventory.Unrelated.N, "unrelatedBytes", r.inventory.Unrelated.Bytes,
 		"seconds", time.Since(r.started).Seconds(),
 	}

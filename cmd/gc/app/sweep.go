@@ -26,7 +26,7 @@ func (r *run) sweep(ctx context.Context, bucket storage.Bucket, state *retention
 	if err := r.execute(ctx, bucket, &retention.Plan{Policy: r.policy, Actions: first}); err != nil {
 		return err
 	}
-	rest := &retention.Plan{Policy: r.policy, Now: r.plan.Now}
+	rest := &retention.Plan{Policy: r.policy, Now: r.plan.Now, KeptBytes: r.plan.KeptBytes}
 	s := retention.Sweep{Histories: &r.histories, Plan: rest, Result: &r.result, Next: state.NextSweep}
 	failed, err := s.Run(ctx, r.inventory)
 	if err := r.reportHistories(ctx, failed, err); err != nil {
@@ -40,6 +40,7 @@ func (r *run) sweep(ctx context.Context, bucket storage.Bucket, state *retention
 	}
 	r.postpone(ctx, rest, state, &state.PostponedSweep)
 	r.plan.Crashes = rest.Crashes
+	r.plan.Logs = rest.Logs
 	rest.Actions = last
 	return r.execute(ctx, bucket, rest)
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"example.io/coredump/pkg/retention"
+	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/bytesize"
 )
 
@@ -26,11 +27,12 @@ const tableRows = 1000
 func printPlan(to io.Writer, p *retention.Plan) error {
 	buf := bufio.NewWriter(to)
 	printActions(buf, p, p.Actions)
-	printCrashes(buf, p, p.Crashes.Actions)
+	printCrashes(buf, p, "CRASH RECORDS", storage.CrashKey.Dir, p.Crashes.Actions)
+	printCrashes(buf, p, "LOGS", storage.CrashKey.LogDir, p.Logs.Actions)
 	for _, c := range p.Crashes.Histories {
 		fmt.Fprintf(buf, "\nWould remove the history of crashes of the deleted namespace %s (UID %s).\n", c.Namespace, c.Owner)
 	}
-	if len(p.Postponed) > 0 || len(p.Crashes.Postponed) > 0 {
+	if exceedsPercent(p) || waitsForLimits(p) {
 		var reasons []string
 		if exceedsPercent(p) {
 			reasons = append(reasons, "the rules select more than --max-delete-percent allows")
@@ -42,13 +44,14 @@ func printPlan(to io.Writer, p *retention.Plan) error {
 			"records after %v if the rules still select them, or now with --force:\n\n",
 			strings.Join(reasons, ", and "), duration.HumanDuration(retention.RemovalDelay))
 		printActions(buf, p, p.Postponed)
-		printCrashes(buf, p, p.Crashes.Postponed)
+		printCrashes(buf, p, "CRASH RECORDS", storage.CrashKey.Dir, p.Crashes.Postponed)
+		printCrashes(buf, p, "LOGS", storage.CrashKey.LogDir, p.Logs.Postponed)
 	}
 	fmt.Fprintf(buf, "\nWould keep %d dumps, %s", p.Kept.N, bytesize.Phrase(p.Kept.Bytes))
 	for _, also := range []struct {
 		what string
 		kept retention.Count
-	}{{"stored programs", p.KeptModules}, {"crash records", p.Crashes.Kept}} {
+	}{{"stored programs", p.KeptModules}, {"crash records", p.Crashes.Kept}, {"logs", p.Logs.Kept}} {
 		if also.kept.N > 0 {
 			fmt.Fprintf(buf, ", and %d %s, %s", also.kept.N, also.what, bytesize.Phrase(also.kept.Bytes))
 		}
@@ -91,16 +94,18 @@ func printActions(buf io.Writer, p *retention.Plan, actions []retention.Action) 
 	w.Flush()
 }
 
-// printCrashes prints the number of crash records for each directory, because there can be many.
-func printCrashes(buf io.Writer, p *retention.Plan, actions []retention.CrashAction) {
+// printCrashes prints the number of crash records or logs for each directory.
+func printCrashes(
+	buf io.Writer, p *retention.Plan, title string, dir func(storage.CrashKey) string, actions []retention.CrashAction,
+) {
 	if len(actions) == 0 {
 		return
 	}
 	w := tabwriter.NewWriter(buf, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "\nCRASH RECORDS\tWOULD REMOVE\tBYTES\tREASON")
+	fmt.Fprintln(w, "\n"+title+"\tWOULD REMOVE\tBYTES\tREASON")
 	for i, a := range actions {
 		n := retention.CountCrashes(actions[i : i+1])
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\n", a.Dir(), n.N, bytesize.Format(n.Bytes), p.Policy.Reason(a.Rule, retention.Key{Namespace: a.Namespace}))
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\n", dir(a.CrashKey), n.N, bytesize.Format(n.Bytes), p.Policy.Reason(a.Rule, retention.Key{Namespace: a.Namespace}))
 	}
 	w.Flush()
 }

@@ -1,0 +1,123 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// logPlanner selects the logs that are removed without their records. Call directory for each
+// directory, and then finish. Logs get the space that dumps and modules leave below the size
+// limits, so they never displace those.
+type logPlanner struct {
+	planner
+	// used contains the bytes that remain in each namespace, including the logs so far.
+	used map[string]int64
+	// oldest contains the remaining logs, but of very many only the oldest ones.
+	oldest []keptLog
+	// actions contains the index in Plan.Logs.Actions, and selected the number of logs in them.
+	actions  map[logRule]int
+	selected int
+}
+
+type keptLog struct {
+	CrashRecord
+	dir *Crashes
+}
+
+type logRule struct {
+	Rule
+	dir *Crashes
+}
+
+// newLogPlanner returns a logPlanner that sets plan.Logs. It needs plan.KeptBytes.
+func newLogPlanner(policy Policy, plan *Plan) *logPlanner {
+	p := &logPlanner{planner: planner{Policy: policy, plan: plan}, used: map[string]int64{}, actions: map[logRule]int{}}
+	maps.Copy(p.used, plan.KeptBytes)
+	return p
+}
+
+// directory applies all rules except RuleMaxBytes. removed contains the actions for the records of
+// the directory, which also remove their logs.
+func (p *logPlanner) directory(c *Crashes, removed []CrashAction) {
+	var kept []keptLog
+	for _, log := range c.logs {
+		if slices.ContainsFunc(removed, func(a CrashAction) bool { return a.find(log.id) != nil }) {
+			continue
+		}
+		p.plan.Logs.Kept.add(int64(log.bytes))
+		p.used[c.Namespace] += int64(log.bytes)
+		if rule := p.expired(c, log); rule != "" {
+			p.removeLog(rule, keptLog{log, c})
+		} else {
+			kept = append(kept, keptLog{log, c})
+		}
+	}
+	kept = p.fit(RuleMaxBytesPerNamespace, kept, p.used[c.Namespace], p.limits(Key{Namespace: c.Namespace}).MaxBytes)
+	if p.oldest = append(p.oldest, kept...); len(p.oldest) > 2*maxListed {
+		slices.SortFunc(p.oldest, oldestFirst)
+		p.oldest = p.oldest[:maxListed]
+	}
+}
+
+// finish applies RuleMaxBytes.
+func (p *logPlanner) finish() {
+	var total int64
+	for _, size := range p.used {
+		total += size
+	}
+	p.fit(RuleMaxBytes, p.oldest, total, p.MaxTotalBytes)
+}
+
+// expired returns the first rule that selects a log by its age, or "".
+func (p *logPlanner) expired(c *Crashes, log CrashRecord) Rule {
+	maxAge := p.limits(Key{Namespace: c.Namespace}).MaxAge
+	switch {
+	case maxAge > 0 && p.age(log.Created()) > maxAge && !p.recentlyStored(c.Namespace, log.Stored()):
+		return RuleMaxAge
+	case p.OrphanGrace > 0 && p.age(log.Stored()) > p.OrphanGrace && !c.mayHaveRecord(log):
+		return RuleOrphan
+	}
+	return ""
+}
+
+// fit removes the oldest logs until the used bytes are within a limit, and returns the others.
+func (p *logPlanner) fit(rule Rule, logs []keptLog, used, limit int64) []keptLog {
+	if limit <= 0 || used <= limit {
+		return logs
+	}
+	slices.SortFunc(logs, oldestFirst)
+	for ; len(logs) > 0 && used > limit; logs = logs[1:] {
+		used -= int64(logs[0].bytes)
+		p.removeLog(rule, logs[0])
+	}
+	return logs
+}
+
+func oldestFirst(a, b keptLog) int {
+	return cmp.Or(cmp.Compare(a.stored, b.stored), bytes.Compare(a.id.id[:], b.id.id[:]))
+}
+
+// removeLog moves a log from the kept ones to an action. It leaves those beyond maxSelected to
+// later runs.
+func (p *logPlanner) removeLog(rule Rule, log keptLog) {
+	plan := &p.plan.Logs
+	size := int64(log.bytes)
+	p.used[log.dir.Namespace] -= size
+	if p.selected++; p.selected > maxSelected {
+		plan.excess.add(size)
+		return
+	}
+	plan.Kept = plan.Kept.plus(Count{-1, -size})
+	i, ok := p.actions[logRule{rule, log.dir}]
+	if !ok {
+		i = len(plan.Actions)
+		p.actions[logRule{rule, log.dir}] = i
+		plan.Actions = append(plan.Actions, CrashAction{Rule: rule, Crashes: Crashes{CrashKey: log.dir.CrashKey}})
+	}
+	plan.Actions[i].Records = append(plan.Actions[i].Records, log.CrashRecord)
+}
