@@ -35,6 +35,7 @@ func checkRoles(t *testing.T, all objects) {
 	}
 	own := "coredump.example.io/"
 	metadata := []string{"get", "list", "watch"}
+	inView := []string{"coredump-viewer", "coredump-log-reader"}
 	want := map[string]map[string][]string{
 		"coredump-viewer": {
 			own + "coredumps": metadata, own + "coredumpendpoints": metadata, own + "podcrashes": metadata, own + "crashgroups": metadata,
@@ -42,9 +43,11 @@ func checkRoles(t *testing.T, all objects) {
 		"coredump-downloader": {
 			own + "coredumps": metadata, own + "coredumpendpoints": metadata, own + "podcrashes": metadata, own + "crashgroups": metadata,
 			own + "coredumps/dump": {"get"}, own + "coredumps/proxy": {"get"}, own + "coredumpendpoints/dump": {"get"}, own + "coredumpendpoints/proxy": {"get"},
+			own + "podcrashes/log": {"get"},
 		},
-		"coredump-presigner": {own + "coredumps/presign": {"create"}},
-		"coredump-apiserver": {"/namespaces": {"get", "list"}},
+		"coredump-log-reader": {own + "podcrashes/log": {"get"}},
+		"coredump-presigner":  {own + "coredumps/presign": {"create"}},
+		"coredump-apiserver":  {"/namespaces": {"get", "list"}},
 		"coredump-nodehandler": {"/pods": {"get", "list", "watch"}, "/namespaces": {"get"},
 			"batch/jobs": {"get"}, "argoproj.io/workflows": {"get"}, "events.k8s.io/events": {"create", "patch"}},
 		"coredump-gc": {"/namespaces": {"get", "list"}},
@@ -67,13 +70,15 @@ func checkRoles(t *testing.T, all objects) {
 		}
 		for label := range role.Labels {
 			if strings.Contains(label, "aggregate-to-") &&
-				(name != "coredump-viewer" || label != "rbac.authorization.k8s.io/aggregate-to-view") {
+				(!slices.Contains(inView, name) || label != "rbac.authorization.k8s.io/aggregate-to-view") {
 				t.Errorf("%s has the label %s", name, label)
 			}
 		}
 	}
-	if get[*rbacv1.ClusterRole](t, all, "coredump-viewer").Labels["rbac.authorization.k8s.io/aggregate-to-view"] != "true" {
-		t.Error("coredump-viewer is not part of view")
+	for _, name := range inView {
+		if get[*rbacv1.ClusterRole](t, all, name).Labels["rbac.authorization.k8s.io/aggregate-to-view"] != "true" {
+			t.Errorf("%s is not part of view", name)
+		}
 	}
 	checkBindings(t, all)
 }

@@ -2,8 +2,8 @@
 ---
 # Roles for users. Bind them in individual namespaces with RoleBindings.
 #
-# coredump-viewer can list crashes and dumps and read their details, but not download dumps. It is
-# part of view, edit and admin.
+# coredump-viewer can list crashes and dumps and read their details, but not download dumps or
+# read logs. It is part of view, edit and admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -14,6 +14,19 @@ rules:
 - apiGroups: [coredump.example.io]
   resources: [coredumps, coredumpendpoints, podcrashes, crashgroups]
   verbs: [get, list, watch]
+---
+# coredump-log-reader can read the stored logs of containers that failed without a core dump. It is
+# part of view, edit and admin, which can also read pods/log.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: coredump-log-reader
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+- apiGroups: [coredump.example.io]
+  resources: [podcrashes/log]
+  verbs: [get]
 ---
 # coredump-downloader can also download dumps. They contain all secrets of the process, so grant
 # this role as carefully as access to Secrets and pods/exec. It is not part of any other role, but
@@ -30,7 +43,7 @@ rules:
   resources: [coredumps, coredumpendpoints, podcrashes, crashgroups]
   verbs: [get, list, watch]
 - apiGroups: [coredump.example.io]
-  resources: [coredumps/dump, coredumps/proxy, coredumpendpoints/dump, coredumpendpoints/proxy]
+  resources: [coredumps/dump, coredumps/proxy, coredumpendpoints/dump, coredumpendpoints/proxy, podcrashes/log]
   verbs: [get]
 ---
 # coredump-presigner can request presigned URLs, if the API server has --presign-ttl. Until a URL

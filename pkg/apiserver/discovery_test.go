@@ -32,6 +32,7 @@ func TestDiscovery(t *testing.T) {
 		"coredumps/proxy  CoreDump true [get] [] []",
 		"crashgroups crashgroup CrashGroup true [get list watch] [cgrp] []",
 		"podcrashes podcrash PodCrash true [get list watch] [pcrash] []",
+		"podcrashes/log  PodCrashLog true [get] [] []",
 	}
 	if !slices.Equal(lines, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(lines, "\n"), strings.Join(want, "\n"))

@@ -118,7 +118,8 @@ func (c Config) resources(store *storage.Dumps, index *journal.Index, modules *s
 	checker := access.NewChecker(c.Namespaces, c.Generic.Authorization.Authorizer)
 	withCrashes := journal.Records{Index: index, Crashes: true}
 	shared := generic.NewStore(store, journal.Records{Index: index}, checker, c.WatchInterval, c.Now, store.Budget())
-	crashes := generic.NewStore(store.Crashes(), withCrashes, checker, c.WatchInterval, c.Now, store.Budget())
+	stored := store.Crashes()
+	crashes := generic.NewStore(stored, withCrashes, checker, c.WatchInterval, c.Now, store.Budget())
 	shared.Neighbors = history.NewReader(store)
 	crashes.Neighbors = shared.Neighbors
 	groupReader := crashgroup.NewReader(store, checker, c.Now)
@@ -134,11 +135,13 @@ func (c Config) resources(store *storage.Dumps, index *journal.Index, modules *s
 	})
 	dumps := coredump.NewREST(shared)
 	endpoints := coredumpendpoint.NewREST(shared)
+	podCrashes := podcrash.NewREST(crashes)
 	resources := map[string]rest.Storage{
 		"coredumps":               dumps,
 		"coredumps/dump":          dumps.NewDownloadREST(downloads),
 		"coredumps/proxy":         dumps.NewDownloadREST(downloads),
-		"podcrashes":              podcrash.NewREST(crashes),
+		"podcrashes":              podCrashes,
+		"podcrashes/log":          &podcrash.LogREST{Crashes: podCrashes, Stored: stored},
 		"crashgroups":             crashgroup.NewREST(groups, groupReader),
 		"coredumpendpoints":       endpoints,
 		"coredumpendpoints/dump":  endpoints.NewDownloadREST(downloads),

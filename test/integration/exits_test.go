@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/cluster"
 )
 
@@ -22,7 +23,7 @@ func (f *fixture) storeExits(t *testing.T, namespace string, since time.Time) {
 	for i, death := range []clustertest.Death{clustertest.KeyError, clustertest.OOMKill, clustertest.ExitCode} {
 		c := death.Record(f.newCrash(t, namespace, time.Now().Add(time.Duration(i-60)*time.Minute)))
 		c.Spec.Process.Exit.RecordedSince = &metav1.Time{Time: since}
-		f.storeCrash(t, c)
+		storagetest.PutExit(t, f.bucket(t), crashKey(t, c), c, "fatal")
 	}
 }
 
@@ -75,4 +76,6 @@ func TestProgramsOfReleaseWorkWithExits(t *testing.T) {
 			}
 		}
 	}
+	name := f.admin(t, "get", "podcrashes", "-n", ns, "-o", "jsonpath={.items[0].metadata.name}")
+	contains(t, f.admin(t, "get", "--raw", api+"/namespaces/"+ns+"/podcrashes/"+name+"/log"), "fatal")
 }

@@ -8,8 +8,11 @@ package integration
 import (
 	"net/http"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/rest"
+
+	"example.io/coredump/pkg/storage/storagetest"
 )
 
 // TestRBACMatrix sends each request as users with different permissions.
@@ -39,6 +42,11 @@ func TestRBACMatrix(t *testing.T) {
 	proxyOnly := f.user(t, "rbac-proxy", ns, "")
 	admin := f.user(t, "rbac-admin", ns, "admin") // the administrator of the namespace has only the permissions of view for this API
 
+	withoutLogs := f.user(t, "rbac-without-logs", ns, "coredump-viewer")
+	editor := f.user(t, "rbac-editor", ns, "edit")
+	k, exit := storagetest.Exit(ns, d.Spec.NamespaceUID, "web-2", time.Now())
+	storagetest.PutExit(t, f.bucket(t), k, exit, "fatal")
+
 	base := api + "/namespaces/" + ns
 	requests := []struct {
 		name, path string
@@ -56,18 +64,21 @@ func TestRBACMatrix(t *testing.T) {
 		{"list podcrashes", base + "/podcrashes"},
 		{"list crashgroups", base + "/crashgroups"},
 		{"list of all namespaces", api + "/coredumps"},
+		{"log of podcrash", base + "/podcrashes/" + exit.Name + "/log"},
 	}
 	for _, user := range []struct {
 		name, config string
 		allowed      string // y or n for each request
 	}{
-		{"nobody", nobody, "nnnnnnnnnnnnn"},
-		{"viewer", viewer, "yynnnnyynnyyn"},
-		{"downloader", downloader, "yyyyyyyyyyyyn"},
-		{"downloader elsewhere", elsewhere, "nnnnnnnnnnnnn"},
-		{"resourceNames", one, "nnyynnnnnnnnn"},
-		{"proxy without dump", proxyOnly, "nnnnnnnnnnnnn"},
-		{"admin of the namespace", admin, "yynnnnyynnyyn"},
+		{"nobody", nobody, "nnnnnnnnnnnnnn"},
+		{"viewer", viewer, "yynnnnyynnyyny"},
+		{"editor", editor, "yynnnnyynnyyny"},
+		{"coredump-viewer alone", withoutLogs, "yynnnnyynnyynn"},
+		{"downloader", downloader, "yyyyyyyyyyyyny"},
+		{"downloader elsewhere", elsewhere, "nnnnnnnnnnnnnn"},
+		{"resourceNames", one, "nnyynnnnnnnnnn"},
+		{"proxy without dump", proxyOnly, "nnnnnnnnnnnnnn"},
+		{"admin of the namespace", admin, "yynnnnyynnyyny"},
 	} {
 		config, err := f.cluster.Config(user.config)
 		if err != nil {

@@ -42,7 +42,7 @@ func WithMemory(handler http.Handler, b *budget.Budget, codecs runtime.Negotiate
 	handler = withURLMemory(handler, b, codecs)
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		ctx := req.Context()
-		if info, ok := request.RequestInfoFrom(ctx); ok && info.IsResourceRequest && info.Subresource == "" && info.Verb != "watch" {
+		if info, ok := request.RequestInfoFrom(ctx); ok && readsObjects(info) {
 			memory := b.Begin(info.Namespace)
 			defer memory.Release()
 			if err := memory.Wait(ctx, requestMemory); err != nil {
@@ -53,6 +53,12 @@ func WithMemory(handler http.Handler, b *budget.Budget, codecs runtime.Negotiate
 		}
 		handler.ServeHTTP(w, req)
 	})
+}
+
+// readsObjects reports whether a request is a get or a list of a resource, or a get of a log.
+func readsObjects(info *request.RequestInfo) bool {
+	inMemory := info.Subresource == "" || info.Subresource == "log"
+	return info.IsResourceRequest && inMemory && info.Verb != "watch"
 }
 
 // anyKind accepts tables and all other kinds of responses.
