@@ -55,6 +55,7 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		"selinux":                 "nodehandler.seLinuxOptions.type=spc_t",
 		"suid-dumpable":           "nodehandler.extraArgs={--suid-dumpable=2}",
 		"exits":                   "capture.exits=true",
+		"exits exit-logs":         "capture.exits=true,capture.exitLogs=true",
 		"thin-records":            "retention.maxRecordsPerGroup=20",
 		"store-modules":           "capture.storeModules=true",
 		"file-store":              "store.url=file:///store,store.existingClaim=coredump-store",

@@ -73,6 +73,9 @@ capture:
   # Also records containers that fail without a core dump, except in mode file. Update the kubectl
   # plugin first (docs/exits.md).
   exits: false
+  # With exits, also stores the end of the log of these containers, which users with the role view
+  # can read. Update gc first (docs/operations.md).
+  exitLogs: false
 
 # gc enforces these limits for stored dumps.
 retention:

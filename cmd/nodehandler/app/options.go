@@ -44,6 +44,7 @@ type options struct {
 	minFreePercent int
 	includeEnviron bool
 	exits          bool
+	exitLogs       bool
 	cgroupRoot     string
 
 	criEndpoint            string
@@ -89,6 +90,8 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	fs.StringVar(&o.kernel.Mode, "capture", spool.ModePipe, "How dumps get to nodehandler: pipe (the kernel runs corepipe, which writes them to DIRECTORY), socket (the kernel sends them to nodehandler) or file (pods write core files to DIRECTORY).")
 	fs.BoolVar(&o.exits, "capture-exits", false, "Also record containers that fail without a core dump: panics and uncaught exceptions from their log, OOM kills, and exit codes. "+
 		"It has no effect in mode file. Update the kubectl plugin first: the command gate of older versions fails for each new exit code.")
+	fs.BoolVar(&o.exitLogs, "capture-exit-logs", false, "With --capture-exits, also store the last 32 KiB of the log of these containers. "+
+		"Users with the role view can read it. Update gc first, because older versions never remove logs.")
 	fs.StringVar(&o.cgroupRoot, "cgroup-root", "/host/sys/fs/cgroup", "Path at which the host's /sys/fs/cgroup is mounted. With --capture-exits, "+
 		"the memory of each container is read from it every 5 seconds, and more often while it grows toward the limit. If empty, no memory is read.")
 	fs.StringVar(&o.kernel.HostDir, "host-dir", "/opt/coredump", "Directory on the host for the programs corepipe and corestack, and for a backup of the host's core_pattern. It must be mounted at the same path in the container, and not with noexec.")
@@ -123,7 +126,7 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	fs = nfs.FlagSet("crash context")
 	fs.StringVar(&o.criEndpoint, "cri-endpoint", "", "Socket of the container runtime (unix:///...). By default, the sockets of containerd, CRI-O and cri-dockerd are tried.")
 	fs.StringVar(&o.context.Logs.Root, "pod-logs", "/var/log/pods", "Directory of the pod logs. If empty, no logs are stored.")
-	fs.IntVar(&o.context.Logs.Lines, "log-lines", 500, "Maximum number of log lines of the container that are stored with a dump. 0 means none.")
+	fs.IntVar(&o.context.Logs.Lines, "log-lines", 500, "Maximum number of log lines of the container that are stored with a dump, or by --capture-exit-logs. 0 means none.")
 	fs.BoolVar(&o.context.Cmdline, "include-cmdline", false, "Store the command line of the process and the commands of the pod spec.")
 	fs.BoolVar(&o.includeEnviron, "include-environ", false, "Store the names of the environment variables of the process.")
 	fs.BoolVar(&o.capture.EnvironValues, "include-environ-values", false, "Store the names and values of environment variables, also those in the pod spec. The values are often secrets.")

@@ -49,6 +49,9 @@ func (o *options) openRecorder(bucket storage.Bucket, p *pods) (*spool.Spool, *c
 	if err != nil {
 		return nil, nil, nil, errors.Join(err, s.Close())
 	}
+	if o.exitLogs {
+		r.LogLines = o.context.Logs.Lines
+	}
 	return s, r, watcher, nil
 }
 

@@ -89,6 +89,11 @@ func (s *crashStore) Put(_ context.Context, k storage.CrashKey, c *v1alpha1.PodC
 	return nil
 }
 
+func (s *crashStore) PutWithLog(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash, _ []byte) error {
+	c.Status.Log = v1alpha1.LogStored
+	return s.Put(ctx, k, c)
+}
+
 func (s *crashStore) PutCore(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash) error {
 	return s.Put(ctx, k, c)
 }

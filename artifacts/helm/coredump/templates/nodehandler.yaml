@@ -94,6 +94,9 @@ spec:
         - --cri-endpoint=unix:///host{{ $capture.runtimeSocket }}
         {{- end }}
         {{- end }}
+        {{- if $capture.exitLogs }}
+        - --capture-exit-logs
+        {{- end }}
         {{- if $capture.exits }}
         - --capture-exits
         {{- end }}

@@ -15,8 +15,8 @@ import (
 
 const (
 	// maxWaiting limits the records that wait for the store, and maxCollections the collections.
-	// Each has less than 20 KiB. While the store is unavailable, further crashes are only added to
-	// collections.
+	// Each has less than 20 KiB, or 80 KiB with a log. While the store is unavailable, further
+	// crashes are only added to collections.
 	maxWaiting, maxCollections = 1000, 1000
 	// maxCores limits all waiting objects when another one would only say what became of a core. A
 	// policy can allow dumps, but no records.
@@ -38,6 +38,9 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 	if !known.open && !now.Before(r.due(known)) && len(r.waiting) < maxWaiting {
 		f.Entries = []string{c.Entry}
 		next := known.after(f, now)
+		if err := r.addLog(f, c, &next.loop, now); err != nil {
+			return err
+		}
 		if err := r.save(f.name(recordSuffix), f); err != nil {
 			return err
 		}
@@ -49,6 +52,12 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 	if err != nil {
 		return err
 	}
+	loop := known.loop // changes only if the file is saved
+	if all == f {
+		if err := r.addLog(f, c, &loop, now); err != nil {
+			return err
+		}
+	}
 	if key.stack == "" {
 		all.Crash.Status.Summary = &v1alpha1.CrashSummary{Problems: []string{"the container crashed with too many different stacks"}}
 	}
@@ -56,6 +65,7 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 	if err := r.save(key.file(), all); err != nil {
 		return err
 	}
+	known.loop = loop
 	if !known.open {
 		known.open = true
 		r.wake()

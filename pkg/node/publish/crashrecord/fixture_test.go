@@ -55,6 +55,11 @@ func (s *memoryStore) Put(_ context.Context, k storage.CrashKey, c *v1alpha1.Pod
 	return nil
 }
 
+func (s *memoryStore) PutWithLog(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash, _ []byte) error {
+	c.Status.Log = v1alpha1.LogStored
+	return s.Put(ctx, k, c)
+}
+
 func (s *memoryStore) PutCore(_ context.Context, k storage.CrashKey, c *v1alpha1.PodCrash) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,5 +9,8 @@ var (
 	recordsTotal = metrics.Counters("crash_records_total",
 		"Objects with records of crashes, by result: stored, lost (too many waited for the store, or the record was invalid).",
 		metrics.Label("result", "stored", "lost"))
+	logsTotal = metrics.Counters("exit_logs_total",
+		"Logs of failed containers (--capture-exit-logs), by result: stored, refused (the store accepted only the record).",
+		metrics.Label("result", "stored", "refused"))
 	recordsWaiting = metrics.Gauge("crash_records_waiting", "Objects with records of crashes that wait on the node for the store.")
 )

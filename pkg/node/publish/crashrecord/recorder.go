@@ -6,7 +6,7 @@
 // A Recorder first saves a record in the spool, and then writes it to the store, which may be
 // unavailable:
 //
-//	<spool>/records/<id>.json       the record of a crash
+//	<spool>/records/<id>.json       the record of a crash, and the log of an exit
 //	<spool>/records/<id>.core.json  what became of its core, if that was unknown before
 //	<spool>/records/<series>.open   crashes without a core that are being collected
 //
@@ -35,6 +35,8 @@ import (
 type Store interface {
 	// Put stores the record of a crash, unless it exists.
 	Put(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash) error
+	// PutWithLog stores a log before its record, and sets c.Status.Log.
+	PutWithLog(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash, log []byte) error
 	// PutCore stores what became of a core that is Pending in the record.
 	PutCore(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash) error
 }
@@ -47,6 +49,10 @@ type Spool interface {
 
 // Recorder records crashes. It is safe for concurrent use.
 type Recorder struct {
+	// LogLines limits the lines in the log of an exit. With 0, no log is stored. Set it before the
+	// first call of a method.
+	LogLines int
+
 	spool Spool
 	store Store
 	dir   string

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -20,7 +19,7 @@ import (
 const (
 	// checkInterval is the maximum time between checks for collections that are due.
 	checkInterval = 10 * time.Second
-	// putTimeout limits the time to write one object.
+	// putTimeout limits the time to write one record with its log.
 	putTimeout = 30 * time.Second
 	// maxFailures is the number of records that may fail in one attempt to store all.
 	maxFailures = 3
@@ -109,12 +108,8 @@ func (r *Recorder) storeFile(ctx context.Context, name string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, putTimeout)
 	defer cancel()
-	put := r.store.Put
-	if strings.HasSuffix(name, coreSuffix) {
-		put = r.store.PutCore
-	}
 	result := "stored"
-	if err := put(ctx, f.Key, f.Crash); errors.Is(err, storage.ErrInvalid) {
+	if err := r.put(ctx, name, f); errors.Is(err, storage.ErrInvalid) {
 		klog.FromContext(ctx).Error(err, "[coredump] Removed an invalid record of a crash", "dump", name)
 		result = "lost"
 	} else if err != nil {

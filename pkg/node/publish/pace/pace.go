@@ -6,7 +6,7 @@
 // A loop has a budget of five records, and gains another one every 110 seconds. An hour therefore
 // contains at most 37 records, and with the default back-off of the kubelet no crash waits. After
 // its first hour, a loop is old: it pauses for a sixth of its age after each record, up to
-// MaxDelay.
+// MaxDelay. The first three records of a loop have a log, and then about one in each hour.
 //
 // The package reads no clock, so that a simulation can use it.
 package pace
@@ -36,6 +36,10 @@ const (
 	oldAfter = time.Hour
 	// agePerDelay is the ratio of the age of an old loop to its delay.
 	agePerDelay = 6
+
+	firstLogs = 3
+	// logInterval is less than twice MaxDelay, so that each second record of an old loop has a log.
+	logInterval = 50 * time.Minute
 )
 
 // Loop is the pace of the crashes that can share a record. Its user calls Crashed for each crash.
@@ -49,6 +53,9 @@ type Loop struct {
 	pause    time.Duration
 	// rested is the time from which the loop has its whole budget again.
 	rested time.Time
+	// logs is the number of crashes that have kept their log, and logged the time of the last one.
+	logs   int
+	logged time.Time
 }
 
 // Crashed notes a crash, also one that keeps its core and has a record of its own. If the loop has
@@ -57,6 +64,7 @@ func (l *Loop) Crashed(now time.Time) {
 	if l.Ended(now) {
 		l.began = now
 		l.pause = 0
+		l.logs = 0
 	}
 	l.crashed = now
 }
@@ -81,6 +89,17 @@ func (l *Loop) Recorded(now time.Time) (delay time.Duration) {
 	delay = min(age/agePerDelay, MaxDelay).Truncate(time.Minute)
 	l.pause = delay - transit
 	return delay
+}
+
+// LogDue reports whether a crash that begins a record keeps its log.
+func (l *Loop) LogDue(now time.Time) bool {
+	return l.logs < firstLogs || now.Sub(l.logged) >= logInterval
+}
+
+// Logged notes that a crash has kept its log.
+func (l *Loop) Logged(now time.Time) {
+	l.logs++
+	l.logged = now
 }
 
 // Ended reports whether the next crash begins a new loop.

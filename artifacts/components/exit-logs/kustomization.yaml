@@ -1,0 +1,9 @@
+# With the component exits, also stores the end of the log of containers that fail without a core
+# dump. Update gc first, because older versions never remove logs.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+
+patches:
+- target: {kind: DaemonSet, name: coredump-nodehandler}
+  patch: |
+    - {op: add, path: /spec/template/spec/containers/0/args/0, value: --capture-exit-logs}

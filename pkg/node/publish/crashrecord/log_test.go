@@ -1,0 +1,144 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package crashrecord
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/node/pod/exits"
+	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
+)
+
+// exitSpool is a Spool for exits, which have no entries.
+type exitSpool string
+
+func (s exitSpool) Path() string      { return string(s) }
+func (exitSpool) Remove(string) error { return nil }
+
+func logRecorder(t *testing.T, dir string, b storage.Bucket, lines int) *Recorder {
+	r, err := New(exitSpool(dir), storage.NewCrashes(b))
+	must(t, err)
+	r.LogLines = lines
+	return r
+}
+
+// lineAt returns the last line of a run that ends at a time.
+func lineAt(end time.Time) string { return fmt.Sprint("password ", end.Unix()) }
+
+// exitNow returns an exit with a log of two lines.
+func exitNow() *publish.Crash {
+	e := &exits.Exit{}
+	e.Code = 1
+	e.Finished = time.Now()
+	c := publish.NewExit(e)
+	c.Container = identity.Container{Namespace: "shop", NamespaceUID: "ns-1", Pod: "web-0", PodUID: "p-1", Container: "app", Verified: true}
+	c.Log = []byte("starting\n" + lineAt(e.Finished) + "\n")
+	c.Words.Lines = []string{lineAt(e.Finished)}
+	return c
+}
+
+// checkedRecords returns the times of the records by their LogState. It checks that each promised
+// log exists with the last line of its own run, and that no record contains a text of a log.
+func checkedRecords(t *testing.T, b storage.Bucket) map[v1alpha1.LogState][]time.Time {
+	t.Helper()
+	times := map[v1alpha1.LogState][]time.Time{}
+	for obj, err := range b.List(t.Context(), storage.CrashesPrefix, "") {
+		must(t, err)
+		k, _, _ := storage.ParseCrashKey(obj.Key)
+		data := storagetest.Read(t, b, obj.Key)
+		if strings.Contains(string(data), "password") {
+			t.Errorf("the record contains a text of the log: %s", data)
+		}
+		c, err := storage.DecodeCrash(k, data, obj.LastModified)
+		must(t, err)
+		times[c.Status.Log] = append(times[c.Status.Log], c.Spec.Process.Time.Time)
+		want := lineAt(c.Spec.Process.Time.Time)
+		log, err := storage.NewCrashes(b).Log(t.Context(), c)
+		if (err == nil) != (c.Status.Log == v1alpha1.LogStored) {
+			t.Errorf("%s says %q, but the read of its log returns %v", c.Name, c.Status.Log, err)
+		} else if err == nil && (log.Text != want+"\n" || !slices.Equal(log.Lines, []string{want})) {
+			t.Errorf("%s has the log %+v, want %q", c.Name, log, want)
+		}
+	}
+	return times
+}
+
+func TestLoopStoresAFewLogsAndThenOneAnHour(t *testing.T) {
+	for pause, hours := range map[time.Duration]int{20 * time.Second: 4, 5 * time.Minute: 24} {
+		synctest.Test(t, func(t *testing.T) {
+			b := &storagetest.Memory{}
+			r := logRecorder(t, required.MemoryDir(t), b, 1)
+			for range time.Duration(hours) * time.Hour / pause {
+				must(t, r.Add(t.Context(), nil, exitNow()))
+				time.Sleep(pause)
+				must(t, r.endCollections(false))
+				must(t, r.storeAll(t.Context()))
+			}
+			must(t, r.Finish(t.Context()))
+			records := checkedRecords(t, b)
+			logs := records[v1alpha1.LogStored]
+			if len(logs) < hours+2 || len(logs) > hours+4 || len(records[v1alpha1.LogSkipped]) == 0 || len(records) != 2 {
+				t.Fatalf("%d hours of exits each %v leave %v, want 3 logs and one an hour, and others skipped", hours, pause, records)
+			}
+			for i := 3; i < len(logs); i++ {
+				if gap := logs[i].Sub(logs[i-1]); gap < 50*time.Minute || gap > 80*time.Minute {
+					t.Errorf("with exits each %v, log %d follows after %v, want about an hour", pause, i, gap)
+				}
+			}
+		})
+	}
+}
+
+func TestLogNeedsTheSettingAtTheCrashAndAtTheUpload(t *testing.T) {
+	for _, lines := range [][2]int{{0, 1}, {1, 0}} {
+		b := &storagetest.Memory{}
+		dir := required.MemoryDir(t)
+		must(t, logRecorder(t, dir, b, lines[0]).Add(t.Context(), nil, exitNow()))
+		must(t, logRecorder(t, dir, b, lines[1]).Finish(t.Context()))
+		if got := checkedRecords(t, b); len(got[""]) != 1 {
+			t.Errorf("with the limits %v, the records are %v, want one that mentions no log", lines, got)
+		}
+	}
+}
+
+// A kill leaves the spool and the bucket as they are before or after a request. The test copies
+// both at each of these moments, and lets another Recorder continue.
+func TestKilledRecorderPromisesOnlyWrittenLogs(t *testing.T) {
+	b := &storagetest.Memory{}
+	dir := required.MemoryDir(t)
+	kills := 0
+	kill := func(op storagetest.Op, key string) error {
+		kills++
+		checkedRecords(t, b)
+		left := &storagetest.Memory{}
+		for key, data := range b.Content() {
+			storagetest.Put(t, left, key, []byte(data))
+		}
+		spool := filepath.Join(required.MemoryDir(t), "copy")
+		must(t, os.CopyFS(spool, os.DirFS(dir)))
+		must(t, logRecorder(t, spool, left, 1).Finish(t.Context()))
+		if got := checkedRecords(t, left); len(got[v1alpha1.LogStored]) != 1 || len(left.Content()) != 2 {
+			t.Errorf("after a kill at %s %s, the records are %v, want one with its log, and no other object", op, key, got)
+		}
+		return nil
+	}
+	r := logRecorder(t, dir, &storagetest.Faulty{Bucket: b, Before: kill, After: kill}, 1)
+	must(t, r.Add(t.Context(), nil, exitNow()))
+	must(t, r.Finish(t.Context()))
+	if files, _ := os.ReadDir(r.dir); kills != 4 || len(files) != 0 {
+		t.Errorf("%d kills were simulated, and %v remain on the node; want 4 and nothing", kills, files)
+	}
+}
