@@ -53,6 +53,9 @@ func (m *model) runGC(ctx context.Context, speed time.Duration) (time.Duration, 
 		m.check("gc", fmt.Errorf("%w: %s", err, tail(out)))
 	}
 	m.check("dumps after gc", m.bucket.CheckDumps(ctx))
+	if speed == 1 { // a shortened run can end between a record and its log
+		m.check("logs after gc", m.bucket.CheckLogs())
+	}
 	m.report("_rss_gc_mib", float64(m.gc.peak.Load()))
 	return took, requests
 }

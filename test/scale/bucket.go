@@ -28,6 +28,7 @@ type Bucket struct {
 	clock atomic.Int64 // Unix time
 	byDir map[string]*loops
 	all   []*loops     // sorted by dir
+	dirs  []*loops     // all, and then their logs
 	mu    sync.RWMutex // protects their records
 }
 
@@ -45,6 +46,11 @@ func newBucket(c *Cluster, p pacing, end time.Time) *Bucket {
 		b.byDir[l.dir] = l
 	}
 	slices.SortFunc(b.all, func(x, y *loops) int { return strings.Compare(x.dir, y.dir) })
+	b.dirs = slices.Clone(b.all)
+	for _, l := range b.all {
+		b.dirs = append(b.dirs, l.logs)
+		b.byDir[l.logs.dir] = l.logs
+	}
 	return b
 }
 
@@ -97,7 +103,7 @@ func (b *Bucket) Open(ctx context.Context, key, etag string, offset, length int6
 		return b.Memory.Open(ctx, key, etag, offset, length)
 	}
 	if length < 0 {
-		length = recordSize
+		length = l.size
 	}
 	data, err := l.content(r)
 	return io.NopCloser(io.NewSectionReader(bytes.NewReader(data), offset, length)), err

@@ -31,7 +31,7 @@ type Program struct {
 // in COREDUMP_HELM; see hack/test-env.sh.
 func FromChart(ctx context.Context, repo, name string, values ...string) (p Program, err error) {
 	values = append([]string{"clusterName=test,image.registry=registry.example.com,store.url=s3://unused",
-		"tls.existingSecret=unused,tls.caBundle=unused,capture.exits=true"}, values...)
+		"tls.existingSecret=unused,tls.caBundle=unused,capture.exits=true,capture.exitLogs=true"}, values...)
 	cmd := exec.CommandContext(ctx, os.Getenv("COREDUMP_HELM"), "template", filepath.Join(repo, "artifacts", "helm", "coredump"),
 		"--namespace=coredump-system", "--show-only=templates/"+name+".yaml", "--set="+strings.Join(values, ","))
 	cmd.Stderr = os.Stderr

@@ -78,6 +78,7 @@ func (l *loops) crash(r record) *v1alpha1.PodCrash {
 	}
 
 	w := l.schedule[r.index()]
+	c.Status.Log = w.log
 	c.Status.RepeatDelaySeconds = int32(w.delay / time.Second)
 	if w.delay > pace.MinDelay {
 		c.Status.RepeatsDueTime = &metav1.Time{Time: l.storedAt(r).Add(w.delay)}
@@ -97,8 +98,11 @@ func (l *loops) repeats(pod, first, last int) *v1alpha1.CrashRepeats {
 	return &v1alpha1.CrashRepeats{Count: int64(last - first), LastTime: metav1.NewTime(l.crashTime(pod, last))}
 }
 
-// content returns the JSON of a record, followed by spaces up to recordSize.
+// content returns a log, or the JSON of a record, followed by spaces up to recordSize.
 func (l *loops) content(r record) ([]byte, error) {
+	if l.logs == nil {
+		return storedLog(), nil
+	}
 	data, err := json.Marshal(l.crash(r))
 	if len(data) > recordSize {
 		return nil, fmt.Errorf("%s has %d bytes, but the model allows %d", l.key(r), len(data), recordSize)

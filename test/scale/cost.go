@@ -3,7 +3,11 @@
 
 package scale
 
-import "context"
+import (
+	"context"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+)
 
 // The prices of Amazon S3 in dollars: for a list or a write, for a read, and for a byte in a month.
 const (
@@ -34,13 +38,18 @@ func (r Requests) MonthOfGC() float64 {
 	return (float64(r.Lists+r.Writes)*ListPrice + float64(r.Reads)*ReadPrice) * float64(Month/gcInterval)
 }
 
-// MonthOfNodes returns the price in dollars of the records of the last Month, of a write to a
-// journal for each, and of keeping the current objects for a month. The cores have only four bytes.
+// MonthOfNodes returns the price in dollars of the records and logs of the last Month, of a write
+// to a journal for each record, and of keeping the current objects for a month. The cores have only
+// four bytes.
 func (b *Bucket) MonthOfNodes(ctx context.Context) (dollars float64) {
 	for _, l := range b.all {
 		for pod := range l.pods() {
-			records := len(l.written(pod, b.end)) - len(l.written(pod, b.end.Add(-Month)))
-			dollars += 2 * float64(records) * ListPrice
+			for _, w := range l.written(pod, b.end)[len(l.written(pod, b.end.Add(-Month))):] {
+				dollars += 2 * ListPrice
+				if w.log == v1alpha1.LogStored {
+					dollars += ListPrice
+				}
+			}
 		}
 	}
 	for obj := range b.List(ctx, "", "") {

@@ -6,6 +6,7 @@
 // A Cluster describes namespaces whose containers crash at regular intervals. Its Bucket keeps
 // eight bytes for each of their records, and computes keys and content from a few real records.
 // Records appear when the clock of the bucket reaches the time at which a node would write them.
+// So do their logs, which all have the same content.
 // Server offers the bucket to real programs with the protocol of S3, and counts their requests.
 //
 // The nodes follow package pace. Simulate runs the code of gc once for each simulated hour, which

@@ -82,8 +82,8 @@ func (b *Bucket) computedPage(prefix, after string, most int) (page []storage.Ob
 	defer b.mu.RUnlock()
 	now := b.Now()
 	from := max(prefix, after+"\x00")
-	first := sort.Search(len(b.all), func(i int) bool { return b.all[i].dir+afterAll >= from })
-	for _, l := range b.all[first:] {
+	first := sort.Search(len(b.dirs), func(i int) bool { return b.dirs[i].dir+afterAll >= from })
+	for _, l := range b.dirs[first:] {
 		for _, r := range l.records[l.search(from):] {
 			if l.storedAt(r).After(now) {
 				continue

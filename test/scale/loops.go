@@ -12,6 +12,7 @@ import (
 	"sort"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/publish/pace"
 	"example.io/coredump/pkg/storage"
 )
@@ -36,12 +37,17 @@ type loops struct {
 	hashes []string
 	// records is sorted. It contains future records, but no deleted ones.
 	records []record
+	// suffix ends the keys, and size is that of each object in bytes.
+	suffix string
+	size   int64
+	// logs is the same for the directory with the logs. In that, it is nil.
+	logs *loops
 }
 
 // newLoops returns a namespace without records. Its pods begin to crash at different times, so that
 // the records of a cluster arrive evenly.
 func newLoops(c *Cluster, number int, s schedule, end time.Time) *loops {
-	l := &loops{Namespace: c.Namespaces[number], number: number, clusterUID: c.UID, schedule: s}
+	l := &loops{Namespace: c.Namespaces[number], number: number, clusterUID: c.UID, schedule: s, suffix: ".json", size: recordSize}
 	l.dir = storage.CrashKey{Namespace: l.Name, Owner: l.UID}.Dir()
 	random := rand.New(rand.NewPCG(l.Seed, 0))
 	spread := max(l.Interval, pace.MaxDelay)
@@ -51,6 +57,7 @@ func newLoops(c *Cluster, number int, s schedule, end time.Time) *loops {
 		l.began = append(l.began, end.Add(-phase-past[len(past)-1].at).Truncate(time.Second))
 		l.hashes = append(l.hashes, storage.HashPod(l.podName(pod)))
 	}
+	l.logs = l.newLogs()
 	return l
 }
 
@@ -63,6 +70,11 @@ func (l *loops) fill(from int) {
 		}
 	}
 	slices.Sort(l.records)
+	for _, r := range l.records {
+		if l.schedule[r.index()].log == v1alpha1.LogStored {
+			l.logs.records = append(l.logs.records, r)
+		}
+	}
 }
 
 func (l *loops) podName(pod int) string {
@@ -93,14 +105,14 @@ func (l *loops) id(r record) string {
 	return string(hex.AppendEncode(id, digits[:5]))
 }
 
-func (l *loops) key(r record) string { return l.dir + l.id(r) + "." + l.hashes[r.pod()] + ".json" }
+func (l *loops) key(r record) string { return l.dir + l.id(r) + "." + l.hashes[r.pod()] + l.suffix }
 
 func (l *loops) object(r record) storage.Object {
 	var etag [16]byte
 	random := rand.NewPCG(uint64(l.number), uint64(r))
 	binary.BigEndian.PutUint64(etag[:], random.Uint64())
 	binary.BigEndian.PutUint64(etag[8:], random.Uint64())
-	return storage.Object{Key: l.key(r), Size: recordSize, ETag: hex.EncodeToString(etag[:]), LastModified: l.storedAt(r)}
+	return storage.Object{Key: l.key(r), Size: l.size, ETag: hex.EncodeToString(etag[:]), LastModified: l.storedAt(r)}
 }
 
 // search returns the index of the first record that does not sort before a key.

@@ -24,6 +24,7 @@ func TestFastForwardLeavesWhatHourlyRunsLeave(t *testing.T) {
 	flags := []string{"--max-records-per-group=20"}
 	slow, err := Simulate(t.Context(), c, end, flags)
 	required.NoError(t, err)
+	required.NoError(t, slow.CheckLogs())
 	fast, err := FastForward(t.Context(), c, end, flags)
 	required.NoError(t, err)
 	if diff := cmp.Diff(describe(t, slow), describe(t, fast)); diff != "" {

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/publish/pace"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -22,6 +23,7 @@ type write struct {
 	at time.Duration
 	// delay is status.repeatDelaySeconds.
 	delay time.Duration
+	log   v1alpha1.LogState
 }
 
 // schedule contains the records of a pod in the order in which its node writes them.
@@ -35,11 +37,17 @@ func currentPace(interval, total time.Duration) (s schedule) {
 	began := time.Unix(0, 0)
 	var loop pace.Loop
 	first := 0
+	log := v1alpha1.LogSkipped
 	for crash := range int(total/interval) + 1 {
 		now := began.Add(time.Duration(crash) * interval)
 		loop.Crashed(now)
+		if crash == first && loop.LogDue(now) {
+			loop.Logged(now)
+			log = v1alpha1.LogStored
+		}
 		if due := duration.Later(now, loop.Due()); due.Before(now.Add(interval)) {
-			s = append(s, write{first: first, last: crash, at: due.Sub(began), delay: loop.Recorded(due)})
+			s = append(s, write{first: first, last: crash, at: due.Sub(began), delay: loop.Recorded(due), log: log})
+			log = v1alpha1.LogSkipped
 			first = crash + 1
 		}
 	}

@@ -50,7 +50,7 @@ func (s *Server) Take() (all Requests, byNamespace map[string]Requests) {
 
 // count counts a request for a key or a prefix.
 func (s *Server) count(key string, r Requests) {
-	for _, prefix := range []string{storage.CrashesPrefix, "_gc/history/", "_node/late/"} {
+	for _, prefix := range []string{storage.CrashesPrefix, storage.LogsPrefix, "_gc/history/", "_node/late/"} {
 		key = strings.TrimPrefix(key, prefix)
 	}
 	namespace, _, _ := strings.Cut(key, "/")
