@@ -58,8 +58,9 @@ type loggedSearch struct {
 
 type loggedTrace struct {
 	loggedParser
-	// gap counts the lines since its last one, which has that age.
+	// gap counts the lines since its last one.
 	gap int
+	// age is that of its last line, or of the last trace that is its consequence.
 	age time.Duration
 	// survived and final are true if the log says that the program continues, or gives up.
 	survived, final bool
@@ -117,12 +118,14 @@ func (s *loggedSearch) advance(t *loggedTrace, age time.Duration) bool {
 	if err == "" || !frames.known() {
 		return err == "" // Python names the error last
 	}
-	t.age = age
-	t.work = 0
-	consequence := s.last.isCause() && s.last.final && s.last.age-age < justBefore
-	if !t.survived && !consequence && !slices.Contains(supervisors, err) {
+	if t.survived || slices.Contains(supervisors, err) {
+		return true
+	}
+	if gaveUp := s.last.isCause() && s.last.final; !gaveUp { // otherwise, this one is a consequence
 		s.last = t
 	}
+	s.last.age = age
+	s.last.work = 0
 	return true
 }
 

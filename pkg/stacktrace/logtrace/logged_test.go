@@ -49,6 +49,7 @@ var loggedTraces = [][2]string{
 	{"[FTL] Host terminated unexpectedly\nSystem.FormatException: SECRET\n   at A.Load()", "logged System.FormatException A.Load"},
 	// A worker outranks its supervisor, but no other uncaught error.
 	{caught + "Worker exiting (pid: 7)\n" + later + halt, "logged KeyError load"},
+	{caught + "Worker exiting\n" + later + strings.Replace(halt, "gunicorn.", caught+"gunicorn.", 1), "logged KeyError load"},
 	{caught + "loaded 3 carts\n" + later + halt, "gunicorn.errors.HaltServer <module>"},
 	{uncaught + "KeyError\n" + uncaught + "subprocess.CalledProcessError: a", "logged KeyError <module>"},
 	{caught + uncaught + "OSError", "OSError <module>"},
