@@ -146,5 +146,6 @@ func FuzzOfExit(f *testing.F) {
 			t.Errorf("the class is %q, want one of the list", w.Class)
 		}
 		End(FromAPI([]byte(log)))
+		Relayed([]byte("Child (7"+relayedBegin+log), 7)
 	})
 }
