@@ -4,7 +4,6 @@
 package lastwords
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,56 +19,6 @@ const (
 	// maxWork is the number of ordinary lines that can follow the cause of an exit.
 	maxWork = 2
 )
-
-var (
-	complaints = newPhrases(`errors|fatal|panic|panicked|unable|invalid|unknown|unrecognized|unsupported|unexpected,
-		denied|missing|must|failed|failure|aborted|aborting|illegal|bad|refusing|undefined|malformed, no such,
-		can|could|did|do|does|should|is|was|wo not, not found|set|allowed|supported, is required, giving up`)
-	// tolerated matches the errors that a program survives, and counters without errors.
-	tolerated = newPhrases(`retrying|ignoring|ignored|continuing|skipping|deprecated, will retry, falling back,
-		using default|defaults, 0|no failed|errors, not delete|remove * no such file`)
-	hints  = newPhrases(`--help, for help|usage, for more information|details, hint, run with, complete log`)
-	ending = newPhrases(`shutdown|closing|closed|stopping|stopped|exit|exiting|exited|terminating|terminated|aborting,
-		cleaning|removing|releasing|flushing|draining|bye|goodbye|done|reason, shut|shutting down, giving up`)
-
-	usage   = regexp.MustCompile(`^\s*(?i:usage|use)( of \S+)?:`)
-	request = regexp.MustCompile(`(GET|POST|PUT|DELETE|HEAD|PATCH) +"?/\S*( HTTP/[\d.]+)?"? \d{3}\b`)
-	clock   = regexp.MustCompile(`:\d\d:\d\d`)
-)
-
-// weak is the weight of a warning. It says why only if the program has nothing better to say.
-const weak = 1
-
-// weight returns 0 for a line that is no error. A known cause outweighs any level.
-func (m *message) weight() (weight int) {
-	complains := m.level >= errorLevel || complaints.in(m.words) || slices.ContainsFunc(m.words, isException)
-	switch {
-	case m.class == "" && !complains, m.class == "" && m.indented(), m.class == "" && m.level == infoLevel:
-		return 0
-	case m.level == infoLevel, m.level == warningLevel, m.level != fatalLevel && tolerated.in(m.words):
-		return weak
-	case m.class.precise():
-		weight = 8
-	case m.class != "":
-		weight = 4
-	}
-	if m.level == fatalLevel {
-		return weight + 3
-	}
-	if complains {
-		return weight + 2
-	}
-	return weight
-}
-
-// continues reports whether the line can be a further one of another message.
-func (m *message) continues(first *message) bool {
-	return m.level == noLevel && m.time.Sub(first.time) < sameWrite && !clock.MatchString(m.header())
-}
-
-func (m *message) isRequest() bool {
-	return m.level < errorLevel && strings.Contains(m.shown, "/") && request.MatchString(m.shown)
-}
 
 // suspect is an error in a burst.
 type suspect struct {
@@ -143,16 +92,19 @@ func (b *burst) addError(s suspect) {
 
 // addOther examines a line after an error.
 func (b *burst) addOther(m *message) {
-	last := b.errors[len(b.errors)-1]
+	last := &b.errors[len(b.errors)-1]
 	isDetail := m.continues(last.message) // or buffered output, which arrives at the exit
 	switch {
 	case m.indented(), ending.in(m.words), hints.in(m.words), strings.HasSuffix(m.shown, "?"):
 	case isDetail && !strings.Contains(m.shown, " "), isDetail && last.class == wrongProcessor: // bash adds a line
-	case isDetail:
-		b.doubted = len(b.errors)
 	default:
 		b.doubted = len(b.errors)
-		b.work++
+		if last.namesException() {
+			last.weight = min(last.weight, handled)
+		}
+		if !isDetail {
+			b.work++
+		}
 	}
 }
 

@@ -106,12 +106,18 @@ func appendTexts(texts []string, fields map[string]any, depth int) []string {
 }
 
 func (m *message) readLevel() {
-	if first, _, ok := strings.Cut(m.shown, ": "); ok && !strings.Contains(first, " ") && isException(strings.ToLower(first)) {
+	if m.namesException() {
 		m.level = cmp.Or(m.level, errorLevel) // its message can quote the level of a server
 	}
 	for _, groups := range levelPlace.FindAllStringSubmatch(m.header(), 4) {
 		m.level = cmp.Or(m.level, levelOf(strings.Join(groups[1:], "")))
 	}
+}
+
+// namesException reports whether the line begins with the type of an exception.
+func (m *message) namesException() bool {
+	first, _, _ := strings.Cut(strings.ToLower(m.header()), ": ")
+	return first != "error" && !strings.Contains(first, " ") && isException(first)
 }
 
 func levelOf(name string) level {
