@@ -19,6 +19,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/gate"
 	"example.io/coredump/cmd/kubectl-coredump/info"
 	"example.io/coredump/cmd/kubectl-coredump/list"
+	"example.io/coredump/cmd/kubectl-coredump/logs"
 	"example.io/coredump/cmd/kubectl-coredump/report"
 	"example.io/coredump/cmd/kubectl-coredump/snapshot"
 	"example.io/coredump/cmd/kubectl-coredump/ui"
@@ -40,7 +41,7 @@ Exit codes:
   1    another error; see the message
   2    invalid command line
   3    a permission is missing or your login has expired; see the message
-  4    the dump does not exist, or is not uploaded yet; for gate: there is no pod of the new version
+  4    the dump or log does not exist, or is not uploaded yet; for gate: there is no pod of the new version
   5    the server is unreachable or the connection failed; run the same command to resume
   6    the dump in the object store is damaged or has changed; the download is deleted
   7    the disk is full; free some space and run the same command to resume
@@ -71,7 +72,7 @@ func Command(a *cli.App) *cobra.Command {
 	a.Config.AddFlags(cmd.PersistentFlags())
 	cluster.CompleteFlags(a, cmd)
 	for _, command := range []func(*cli.App) *cobra.Command{
-		list.Command, info.Command, ui.Command, report.Command, download.Command,
+		list.Command, info.Command, logs.Command, ui.Command, report.Command, download.Command,
 		debug.Command, snapshot.Command, compare.Command, gate.Command, version.Command,
 	} {
 		cmd.AddCommand(command(a))

@@ -32,7 +32,7 @@ func TestIncompleteCommandLines(t *testing.T) {
 		c.Expect(2, []string{"error: specify a pod, a crash, a crash group, a workload or --selector; `kubectl coredump list` shows the crashes\n"}, command)
 	}
 	c.Expect(2, []string{`unknown command "dowload". Did you mean download?`}, "dowload", "x")
-	c.Expect(2, []string{`unknown command "bogus"` + "\n"}, "bogus")
+	c.Expect(2, []string{`unknown command "nonsense"` + "\n"}, "nonsense")
 }
 
 func TestCompletion(t *testing.T) {

@@ -9,10 +9,10 @@
 //   - FindRecord: one crash, with or without a core (info, report, ui)
 //   - FindDownloads: dumps that the user can download (download, debug, compare)
 //   - FindGroups, NamedGroup: crash groups (list, ui, info)
-//   - Pods: pods (snapshot, info)
+//   - Pods: pods (snapshot)
+//   - Runs: the runs of containers, also without the coredump API (info, logs)
 //
-// CrashContext downloads the log and the description of the pod, which only crashes with a core
-// have.
+// ReadLog finds the log of a crash. CrashContext downloads the files that are stored with a core.
 package cluster
 
 import (

@@ -67,6 +67,8 @@ type Cluster struct {
 	Groups      []v1alpha1.CrashGroup // nil for a server without crashgroups
 	Apps        map[string]any        // items of the lists in the API group apps
 	Pods        map[string]*corev1.Pod
+	Logs        map[string]*v1alpha1.PodCrashLog // by the name of the crash; others have expired
+	PodLogs     map[string]string                // by the ID of the container
 	Events      []corev1.Event
 	Denied      map[string]bool // such as "get coredumps/dump"
 	Released    bool            // the server is from release 21d51f4: crashes and dumps lack their workload and group
@@ -86,7 +88,7 @@ type Cluster struct {
 // New returns a cluster without dumps. Its user runs a command, or those below it.
 func New(t testing.TB, command func(*cli.App) *cobra.Command) *Cluster {
 	c := &Cluster{
-		TB: t, command: command, Dir: t.TempDir(),
+		TB: t, command: command, Dir: t.TempDir(), Logs: map[string]*v1alpha1.PodCrashLog{}, PodLogs: map[string]string{},
 		Bodies: map[string][]byte{}, Cores: map[string][]byte{}, Contexts: map[string][]byte{}, Denied: map[string]bool{}, Pods: map[string]*corev1.Pod{},
 	}
 	c.HTTP = httptest.NewServer(c.handler())

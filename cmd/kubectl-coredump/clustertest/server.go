@@ -73,6 +73,8 @@ func (c *Cluster) handler() http.Handler {
 	})
 	mux.HandleFunc("GET "+namespace+"/coredumps/{name}", c.get)
 	mux.HandleFunc("GET "+namespace+"/coredumps/{name}/{part}", c.get)
+	mux.HandleFunc("GET "+namespace+"/podcrashes/{name}/log", c.storedLog)
+	mux.HandleFunc("GET "+pods+"/{name}/log", c.podLog)
 	mux.HandleFunc("POST "+pods, func(w http.ResponseWriter, r *http.Request) {
 		pod := &corev1.Pod{}
 		decode(r, pod)

@@ -1,0 +1,99 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+)
+
+// stops describes the reasons in the status of a pod that the kubelet has stopped. They are from
+// eviction, preemption, nodeshutdown and active_deadline.go in k8s.io/kubernetes/pkg/kubelet.
+var stops = map[string]string{
+	"Evicted":          "was evicted",
+	"Preempting":       "was preempted",
+	"Terminated":       "was stopped with its node",
+	"DeadlineExceeded": "was stopped at its deadline",
+}
+
+// Stop says why the kubelet has stopped the whole pod, or returns "" if it has not.
+func (r *ContainerRun) Stop() string { return stops[r.Pod.Status.Reason] }
+
+// LastEnd returns the run that has ended last, or nil. Init containers that have succeeded do not
+// count, and containers that have completed their task only if no other has ended.
+func LastEnd(runs []ContainerRun) *ContainerRun {
+	var failed, completed []ContainerRun
+	for _, r := range runs {
+		switch {
+		case r.Terminated == nil && r.Stop() != "":
+			r.Terminated = &corev1.ContainerStateTerminated{}
+			failed = append(failed, r)
+		case r.Terminated == nil || r.Terminated.ExitCode == 0 && r.Init:
+		case r.Terminated.ExitCode == 0 && r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways:
+			completed = append(completed, r)
+		default:
+			failed = append(failed, r)
+		}
+	}
+	for _, ends := range [][]ContainerRun{failed, completed} {
+		if len(ends) > 0 {
+			return new(slices.MaxFunc(ends, func(a, b ContainerRun) int { return a.EndTime().Compare(b.EndTime()) }))
+		}
+	}
+	return nil
+}
+
+// Lost reports whether the kubelet has not seen the end of a run that has ended. The status then
+// has no times, and the exit code 137 regardless of the real one.
+func (r *ContainerRun) Lost() bool { return r.Terminated.FinishedAt.IsZero() }
+
+// EndTime returns the time of the end. If it is lost, the last change of the pod is an estimate.
+func (r *ContainerRun) EndTime() time.Time {
+	t := r.Terminated.FinishedAt.Time
+	for _, c := range r.Pod.Status.Conditions {
+		if r.Lost() && c.LastTransitionTime.After(t) {
+			t = c.LastTransitionTime.Time
+		}
+	}
+	return t
+}
+
+// DumpsCore reports whether the exit code is that of a signal with a core.
+func (r *ContainerRun) DumpsCore() bool { return ExitSignal(r.Terminated.ExitCode).Fatal() }
+
+// IsKnownBy reports whether a record can describe the end, or is newer. A core is older than the
+// end of its container by the time of the dump.
+func (r *ContainerRun) IsKnownBy(c *v1alpha1.PodCrash) bool {
+	since := r.EndTime()
+	switch {
+	case c.Spec.Process.Snapshot:
+	case r.DumpsCore():
+		since = r.Terminated.StartedAt.Time
+	default:
+		since = since.Add(-time.Minute)
+	}
+	return !c.LastTime().Before(since)
+}
+
+// EndsLike reports whether the end has the container name and the exit code of a record.
+func (r *ContainerRun) EndsLike(c *v1alpha1.PodCrash) bool {
+	return r.Container == c.Spec.ContainerName && r.Terminated.ExitCode == ExitCode(&c.Spec.Process)
+}
+
+// canRepeat reports whether the end can be a repeat that a record counts, or that waits on the node.
+func (r *ContainerRun) canRepeat(c *v1alpha1.PodCrash) bool {
+	return r.EndsLike(c) && r.EndTime().After(c.Spec.Process.Time.Time) && !r.EndTime().After(c.RepeatsDue())
+}
+
+// Follows reports whether the end is a further failure after a record. It is true for nil.
+func (r *ContainerRun) Follows(c *v1alpha1.PodCrash) bool {
+	if c == nil {
+		return true
+	}
+	return r.Terminated.ExitCode != 0 && !r.IsKnownBy(c) && !r.canRepeat(c)
+}

@@ -1,0 +1,102 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package logs contains the command logs, which prints the end of the log of a crash.
+package logs
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/pkg/plugin/crashlog"
+)
+
+const long = `logs prints the end of the log of the run that crashed, also after its pod has been deleted. For a pod, a
+workload or a crash group, it uses the newest crash.
+
+With the setting capture.exitLogs, nodes store the last 32 KiB of the log of a container that fails. To read
+them, you need the role view or coredump-downloader. The log of a core dump needs coredump-downloader.
+
+If nothing is stored, logs reads that run from the pod, as kubectl logs does. A crash loop stores only some
+logs, so you can get that of a similar crash. A note on standard error then says so. If the last end of a
+container has no record, logs prints the log of that run. If there is no log, the exit code is 4.
+
+The program that crashed controls this text. logs removes colors, and escapes other control characters.`
+
+// timeout limits the time for each source of a log, so that the next one is tried.
+const timeout = time.Minute
+
+// options are the flags of the command logs.
+type options struct {
+	filter     cluster.Filter
+	timestamps bool
+}
+
+// Command returns the command logs.
+func Command(a *cli.App) *cobra.Command {
+	o := &options{filter: cluster.Filter{Latest: 1}}
+	cmd := &cobra.Command{
+		Use:   "logs NAME",
+		Short: "Print the end of the log of a crash",
+		Long:  long + "\n\n" + cluster.NamesHelp,
+		Example: "  kubectl coredump logs deployment/checkout -n shop\n" +
+			"  kubectl coredump logs group/checkout-0123456789 -n shop --timestamps",
+		Args:              cli.OneArgument,
+		ValidArgsFunction: cluster.Complete(a, cluster.WithGroups(cluster.CrashNames)),
+		RunE:              cluster.Run(a, o.run),
+	}
+	o.filter.AddFlags(cmd.Flags())
+	cmd.Flags().BoolVar(&o.timestamps, "timestamps", false, "begin each line with its time")
+	return cmd
+}
+
+// run prints the log of the crash that the argument names.
+func (o *options) run(ctx context.Context, s *cluster.Session, args []string) error {
+	log, err := o.find(ctx, s, args)
+	if err != nil {
+		return err
+	}
+	fmt.Fprint(s.App.ErrOut, cli.Enclose("", cli.Line(log.Note), "\n"))
+	if len(log.Text) == 0 {
+		fmt.Fprintln(s.App.ErrOut, strings.Join(append(log.Lines(), "The log is empty."), "\n"))
+	}
+	return s.App.Print(func(w io.Writer) {
+		for _, line := range log.All(o.timestamps) {
+			fmt.Fprintln(w, line)
+		}
+	})
+}
+
+// find returns the log of the newest record, or of the last end of a container if there is none.
+func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (log crashlog.Log, err error) {
+	var r cluster.Record
+	t, err := s.Resolve(ctx, s.Namespace, o.filter, args...)
+	if err == nil {
+		r, err = s.FindRecord(ctx, t)
+	}
+	if t.Crash+t.Group == "" && cli.ExitCode(ctx, err) != cli.ExitUsage {
+		if end := cluster.LastEnd(s.Runs(ctx, o.filter, args...)); end != nil && end.Follows(r.PodCrash) {
+			text, podErr := s.RunLog(ctx, end, end.EndTime())
+			note := fmt.Sprintf("This is the log of the last end of container %s in pod %s. No record of it was found.",
+				end.Container, end.Pod.Name)
+			if podErr == nil {
+				return crashlog.Log{Text: text, Note: note}, nil
+			}
+			fmt.Fprintf(s.App.ErrOut, "warning: no record of the last end was found, and %s\n", cli.Message(podErr))
+		}
+	}
+	if err != nil {
+		return log, err
+	}
+	if log, err = s.ReadLog(ctx, r, timeout); err != nil {
+		return log, fmt.Errorf("the log of %s is missing: %w", r.Name, err)
+	}
+	return log, nil
+}
