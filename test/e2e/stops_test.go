@@ -102,7 +102,7 @@ func TestStopsOfTheKubeletAreNoCrashes(t *testing.T) {
 			}
 		}
 	}
-	if _, out, _ := f.runPlugin(t, f.cluster.Admin, "info", "evicted", "-n", ns); !strings.Contains(out, "was evicted") || !strings.Contains(out, "1Mi") {
+	if out, _, _ := f.runPlugin(t, f.cluster.Admin, "info", "evicted", "-n", ns); !strings.Contains(out, "was evicted") || !strings.Contains(out, "1Mi") {
 		t.Errorf("info does not say that the pod was evicted at its limit of 1Mi:\n%s", out)
 	}
 }

@@ -27,7 +27,7 @@ func TestExitsAreListedAndReportedLikeOtherCrashes(t *testing.T) {
 		}
 	}
 	for pod, texts := range map[string][]string{
-		"mailer": {"<h1>render</h1>", "KeyError · mail.py:18", "Exit code"},
+		"mailer": {"<h1>KeyError in render</h1>", "mail.py:18", "Exit code"},
 		"search": {"<h1>out of memory</h1>", "431 of 512 MiB in cache.Put", "Memory limit"},
 	} {
 		code := c.Run("report", pod)

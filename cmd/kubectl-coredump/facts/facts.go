@@ -17,8 +17,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/plugin/crashlog"
 )
 
 // Help describes the flag.
@@ -82,26 +82,42 @@ type crashFacts struct {
 	// Notes explain echoes, stops, and the cores of snapshots. Those of info also name failed
 	// probes.
 	Notes []string `json:"notes,omitempty"`
-	// LastWords are lines of the log, from LastWordsSeconds before the crash. Only info has them.
-	LastWords        []string `json:"lastWords,omitempty"`
-	LastWordsSeconds int64    `json:"lastWordsSeconds,omitempty"`
+	logFacts
 	// Dump is the status of the CoreDump, if there is one, without the summary.
 	Dump *v1alpha1.CoreDumpStatus `json:"dump,omitempty"`
 }
 
+// logFacts contains text from the log. Only info has them.
+type logFacts struct {
+	// LastWords are lines of the log, from LastWordsSeconds before the crash.
+	LastWords        []string `json:"lastWords,omitempty"`
+	LastWordsSeconds int64    `json:"lastWordsSeconds,omitempty"`
+	// LogEnd contains the last lines of the log, if none of them says why.
+	LogEnd []string `json:"logEnd,omitempty"`
+	// LogNote says why the log is missing, or that it is from another crash.
+	LogNote string `json:"logNote,omitempty"`
+}
+
+func ofLog(log crashlog.Log) logFacts {
+	escape := func(lines []string) (escaped []string) {
+		for _, line := range lines {
+			escaped = append(escaped, cli.Line(line))
+		}
+		return escaped
+	}
+	return logFacts{escape(log.Words.Lines), int64(log.Words.Before.Seconds()), escape(log.End), log.Note}
+}
+
 // OfCrash returns the facts of a crash.
-func OfCrash(r cluster.Record, words lastwords.Words) Crash {
+func OfCrash(r cluster.Record, log crashlog.Log) Crash {
 	p := r.Spec.Process
 	s := r.Status.Summary
 	f := crashFacts{
 		Text: crash.Text(p.SignalName, s), Executable: table.Executable(p), Error: table.Reason(p, s), CrashedIn: crash.CrashedIn(s),
-		Count: r.Count(), LastTime: metav1.NewTime(r.LastTime()), LastWordsSeconds: int64(words.Before.Seconds()),
+		Count: r.Count(), LastTime: metav1.NewTime(r.LastTime()), logFacts: ofLog(log),
 	}
 	if remark := crash.FormatRemark(&p); remark != "" {
 		f.Notes = []string{remark}
-	}
-	for _, line := range words.Lines {
-		f.LastWords = append(f.LastWords, cli.Line(line))
 	}
 	if r.Dump != nil {
 		f.Notes = slices.Concat(f.Notes, cluster.SnapshotNotes(r.Dump.Status.Snapshot))

@@ -10,6 +10,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/crashlog"
 )
 
 // Group is a line of list --group, or the text of info about a group.
@@ -27,6 +28,13 @@ type groupFacts struct {
 	// Beginning and Now are the lines History and Now of info.
 	Beginning string `json:"beginning,omitempty"`
 	Now       string `json:"now,omitempty"`
+	logFacts
+}
+
+// WithLog returns the facts with the log of the newest crash.
+func (g Group) WithLog(log crashlog.Log) Group {
+	g.Facts.logFacts = ofLog(log)
+	return g
 }
 
 // OfGroup returns the facts of a crash group at a time.

@@ -14,10 +14,11 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/words"
 )
 
 // describer writes sections with one field per line.
@@ -37,30 +38,18 @@ func (d describer) field(name, value string) {
 }
 
 // describe writes the details of a crash and of its dump, if any.
-func describe(w io.Writer, a *cli.App, r cluster.Record, words lastwords.Words, notes []string) {
+func describe(w io.Writer, a *cli.App, r cluster.Record, log crashlog.Log, notes []string) {
 	d := describer{w, a}
 	fmt.Fprintln(w, cli.Line(r.Name))
-	if s := r.Status.Summary; s != nil {
-		d.sentences(r.Spec.Process.SignalName, s)
-	}
-	if why := crash.FormatRemark(&r.Spec.Process); why != "" {
-		fmt.Fprintln(w, why)
-	}
-	for _, note := range notes {
-		fmt.Fprintln(w, note)
-	}
-	for _, line := range words.Lines {
-		fmt.Fprintln(w, words.Label()+": "+cli.Line(line))
-	}
+	d.why(r.PodCrash, log)
+	d.lines(notes...)
 	if s := r.Status.Summary; s != nil {
 		d.symbolsHint(crash.SummaryCause(s))
 	}
-	if r.Dump == nil {
-		fmt.Fprintln(w, "core: "+cli.Line(coreText(r.Status.Core)))
-	} else {
-		for _, note := range cluster.SnapshotNotes(r.Dump.Status.Snapshot) {
-			fmt.Fprintln(w, note)
-		}
+	if r.Dump != nil {
+		d.lines(cluster.SnapshotNotes(r.Dump.Status.Snapshot)...)
+	} else if r.Spec.Process.Exit == nil {
+		d.lines("core: " + coreText(r.Status.Core))
 	}
 	d.memory(r.PodCrash)
 	d.pod(r.PodCrash)
@@ -75,16 +64,7 @@ func describe(w io.Writer, a *cli.App, r cluster.Record, words lastwords.Words, 
 		}
 	}
 	if _, err := storage.ParseName(r.Namespace, r.Name); err == nil { // an invalid name could contain shell commands
-		d.browser(r.Namespace, r.Name)
-	}
-}
-
-// sentences writes the crash, and why the process did not continue.
-func (d describer) sentences(signal string, s *v1alpha1.CrashSummary) {
-	for _, text := range []string{crash.Text(signal, s), s.Hang} {
-		if text != "" {
-			fmt.Fprintln(d.w, cli.Line(text))
-		}
+		d.commands(r.Namespace, r.Name, log)
 	}
 }
 
@@ -93,9 +73,13 @@ func (d describer) symbolsHint(cause []v1alpha1.CrashFrame) {
 	fmt.Fprint(d.w, cli.Enclose("symbols: ", cli.Line(symbols.Hint(cause)), "\n"))
 }
 
-// browser writes the command that shows a crash or a group in the browser.
-func (d describer) browser(namespace, name string) {
-	fmt.Fprintf(d.w, "\nTo see it in the browser, run kubectl coredump ui %s %s\n", name, d.app.Scope(namespace))
+// commands writes the commands that show the log and the page of a crash or a group.
+func (d describer) commands(namespace, name string, log crashlog.Log) {
+	fmt.Fprintln(d.w)
+	if len(log.Text) > 0 {
+		fmt.Fprintf(d.w, "To see more of the log, run kubectl coredump logs %s %s\n", name, d.app.Scope(namespace))
+	}
+	fmt.Fprintf(d.w, "To see it in the browser, run kubectl coredump ui %s %s\n", name, d.app.Scope(namespace))
 }
 
 func (d describer) pod(c *v1alpha1.PodCrash) {
@@ -145,7 +129,8 @@ func (d describer) crash(c *v1alpha1.PodCrash, now time.Time) {
 		d.field("Time", fmt.Sprintf("%s (%s ago)", p.Time.UTC().Format(time.RFC3339), table.Age(p.Time.Time, now)))
 	}
 	if r := c.Status.Repeats; r != nil {
-		d.field("Repeated", fmt.Sprintf("%d times until %s (%s ago)", r.Count, r.LastTime.UTC().Format(time.RFC3339), table.Age(r.LastTime.Time, now)))
+		d.field("Repeated", fmt.Sprintf("%s until %s (%s ago)",
+			words.Count(r.Count, "time"), r.LastTime.UTC().Format(time.RFC3339), table.Age(r.LastTime.Time, now)))
 	}
 	if s := c.Status.Summary; s != nil {
 		d.summary(s, p.Snapshot)

@@ -11,12 +11,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -33,7 +33,11 @@ func exitNotes(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) (n
 	if p.Exit != nil && p.Exit.StartTime != nil {
 		r.start = p.Exit.StartTime.Time
 	}
-	if p.Exit != nil || p.HasGroup() && crash.KindOf(p.SignalName, c.Status.Summary) == v1alpha1.ErrorSignal {
+	unexplained := p.HasGroup() && crash.KindOf(p.SignalName, c.Status.Summary) == v1alpha1.ErrorSignal
+	if e := p.Exit; e != nil {
+		unexplained = e.Ending == "" || e.Ending == v1alpha1.EndingKubelet
+	}
+	if unexplained {
 		notes = failedProbe(ctx, s, r)
 	}
 	if _, err := storage.ParseName(c.Namespace, p.LastSnapshot); err == nil { // an invalid name could contain shell commands
@@ -42,21 +46,24 @@ func exitNotes(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) (n
 	return notes
 }
 
-// failedProbe returns a sentence if an Event shows that a failed probe has ended a run. The status
-// of the pod does not show that, and nodes may not read Events. The Event is that of killContainer
-// in pkg/kubelet/kuberuntime. The kubelet merges equal Events, and keeps only the first and last
-// time.
-func failedProbe(ctx context.Context, s *cluster.Session, r run) (sentences []string) {
-	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
+// events returns the Events of a pod that can explain the end of a container.
+func events(ctx context.Context, s *cluster.Session, podUID string) []corev1.Event {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
-	selector := fields.Set{"involvedObject.uid": r.podUID, "reason": "Killing"}
-	events, err := s.Core.CoreV1().Events(s.Namespace).List(ctx, metav1.ListOptions{FieldSelector: selector.String()})
+	list, err := s.Core.CoreV1().Events(s.Namespace).List(ctx, metav1.ListOptions{FieldSelector: podexit.EventSelector(podUID)})
 	if err != nil {
 		fmt.Fprintln(s.App.ErrOut, "warning: it is unknown whether a probe failed, because the Events cannot be read: "+cli.Message(err))
 		return nil
 	}
+	return list.Items
+}
+
+// failedProbe returns a sentence if an Event shows that a failed probe has ended a run. Dumps and
+// the records of release 5eb836a2 do not show that. The Event is that of killContainer in
+// pkg/kubelet/kuberuntime. The kubelet merges equal Events, and keeps only the first and last time.
+func failedProbe(ctx context.Context, s *cluster.Session, r run) (sentences []string) {
 	during := func(t metav1.Time) bool { return t.After(r.start) && !t.After(r.end) }
-	for _, e := range events.Items {
+	for _, e := range events(ctx, s, r.podUID) {
 		for _, probe := range []string{"liveness", "startup"} {
 			switch because := " killed the container, because its " + probe + " probe failed."; {
 			case !strings.HasPrefix(e.Message, "Container "+r.container+" failed "+probe+" probe"):

@@ -17,6 +17,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 )
 
+const outOfMemory = "Container app of pod checkout ended 2 minutes ago.\nout of memory\n"
+
 func ago(d time.Duration) metav1.Time { return metav1.NewTime(clustertest.Now.Add(-d)) }
 
 // killing returns the Event of the kubelet for the failed probes of a container.
@@ -29,7 +31,7 @@ func killing(container string, count int32, first, last time.Duration) []corev1.
 
 // ended lets the container of the pod checkout end two minutes ago.
 func ended(c *clustertest.Cluster, code int32, reason string) *corev1.Pod {
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "checkout", UID: "uid-of-checkout"}}
+	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout", UID: "uid-of-checkout"}}
 	p.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	p.Status.Phase = corev1.PodRunning
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", LastTerminationState: corev1.ContainerState{
@@ -49,7 +51,7 @@ func lacks(t *testing.T, c *clustertest.Cluster, text string) {
 func TestInfoShowsExits(t *testing.T) {
 	c := clustertest.New(t, Command)
 	crash := clustertest.KeyError.Record(c.Crash("checkout", time.Hour, clustertest.Limited))
-	c.Expect(0, []string{"\nKeyError in render (mail.py:18)\n", "Exit code:    1, Error", "Ran for:      5 minutes", "#0  render at /app/mail.py:18"}, "info", "checkout")
+	c.Expect(0, []string{"\nKeyError in render (mail.py:18), 5 minutes after its start\n", "Exit code:    1, Error", "Ran for:      5 minutes", "#0  render at /app/mail.py:18"}, "info", "checkout")
 	clustertest.OOMKill.Record(crash)
 	c.Expect(0, []string{"\nout of memory\n", "Memory limit: 512"}, "info", "checkout")
 	lacks(t, c, "<out of memory>")
@@ -84,25 +86,27 @@ func TestInfoNamesOnlyTheProbeOfTheRun(t *testing.T) {
 		}
 		return denied
 	}
-	c.Expect(0, []string{"\nexit code 137\n", "it is unknown whether a probe failed"}, "info", "checkout")
+	c.Expect(0, []string{"\nexit code 137, ", "it is unknown whether a probe failed"}, "info", "checkout")
 }
 
 func TestInfoExplainsAnEndWithoutARecord(t *testing.T) {
 	c := clustertest.New(t, Command)
 	ended(c, 137, "OOMKilled").Labels = map[string]string{"app": "checkout"}
 	for _, arg := range []string{"checkout", "-lapp=checkout"} {
-		c.Expect(4, []string{"has no recorded crashes", "container app ended 2 minutes ago: out of memory.", "Possible reasons:", "capture.exits is off", "opted out",
-			"kubectl logs checkout -c app -n shop --previous"}, "info", arg)
+		c.Expect(4, []string{"has no recorded crashes", outOfMemory, "Possible reasons:", "capture.exits is off", "opted out"}, "info", arg)
 	}
 	c.Expect(4, nil, "info", "checkout", "-c", "proxy")
 	lacks(t, c, "out of memory")
 	ended(c, 139, "Error")
-	c.Expect(4, []string{"exit code 139, usually after SIGSEGV", "dropped root"}, "info", "checkout")
+	c.Expect(4, []string{"Exit code 139 usually follows SIGSEGV", "dropped root"}, "info", "checkout")
 	ended(c, 3, "Error").Spec.RestartPolicy = corev1.RestartPolicyNever
-	c.Expect(4, []string{"ago: exit code 3.", "as in a Job"}, "info", "checkout")
+	c.Expect(4, []string{"\nexit code 3, ", "a pod that runs once"}, "info", "checkout")
 	ended(c, 0, "Completed")
 	c.Events = killing("app", 1, 3*time.Minute, 3*time.Minute)
-	c.Expect(4, []string{"exit code 0, which is no crash", "its liveness probe failed"}, "info", "checkout")
+	c.Expect(4, []string{"\nliveness probe failed", "snapshot: app,unready"}, "info", "checkout")
+	c.Events = nil
+	ended(c, 0, "Completed").Spec.RestartPolicy = corev1.RestartPolicyNever
+	c.Expect(4, []string{"\nexit code 0", "This is no crash."}, "info", "checkout")
 	lacks(t, c, "Possible reasons")
 }
 
@@ -124,7 +128,7 @@ func TestInfoExplainsTheEndOfAPodThatDoesNotRun(t *testing.T) {
 		p.Status.Phase = phase
 		p.OwnerReferences = []metav1.OwnerReference{{Kind: "Job", Name: "migrate", Controller: new(true)}}
 		for _, name := range []string{"migrate", "job/migrate"} {
-			c.Expect(4, []string{"job/migrate in namespace shop", "container app ended 2 minutes ago: out of memory."}, "info", name)
+			c.Expect(4, []string{"job/migrate in namespace shop", outOfMemory}, "info", name)
 		}
 	}
 }

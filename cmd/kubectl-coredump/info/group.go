@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/duration"
@@ -32,24 +33,36 @@ func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resol
 		return err
 	}
 	resolver.Group(ctx, s, g)
-	if output.Facts {
-		return output.Print(s.App.Out, facts.OfGroup(g, s.App.Now()))
-	}
-	if output.Objects() {
+	if output.Objects() && !output.Facts {
 		g.APIVersion = v1alpha1.SchemeGroupVersion.String()
 		g.Kind = "CrashGroup"
 		return output.Print(s.App.Out, g)
 	}
+	limited, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	crashes, err := s.GroupCrashes(limited, g)
+	log := s.GroupLog(ctx, crashes)
+	if err != nil && len(crashes) == 0 {
+		log.Note = "The log is missing, because the crashes cannot be read: " + err.Error()
+	}
+	if output.Facts {
+		return output.Print(s.App.Out, facts.OfGroup(g, s.App.Now()).WithLog(log))
+	}
 	cause := s.ChangeCause(ctx, g)
-	return s.App.Print(func(w io.Writer) { describer{w, s.App}.group(g, cause, s.App.Now()) })
+	return s.App.Print(func(w io.Writer) { describer{w, s.App}.group(g, crashes, log, cause) })
 }
 
 // group writes what an on-call engineer asks first: what crashes, since when, how often, where, and
 // whether it is over.
-func (d describer) group(g *v1alpha1.CrashGroup, changeCause string, now time.Time) {
+func (d describer) group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, log crashlog.Log, changeCause string) {
+	now := d.app.Now()
 	s := &g.Status
 	ago := func(t metav1.Time) string { return duration.Words(now.Sub(t.Time)) + " ago" }
-	fmt.Fprintf(d.w, "%s\n%s\n", cli.Line(g.Name), cli.Line(s.Text))
+	d.lines(g.Name, crash.GroupText(g))
+	if len(crashes) > 0 {
+		d.lines(pages.Advice(&crashes[0])...)
+	}
+	d.log(log)
 	d.symbolsHint(s.Frames)
 	fmt.Fprintln(d.w)
 	beginning, present := crashgroup.Describe(g, now)
@@ -72,22 +85,25 @@ func (d describer) group(g *v1alpha1.CrashGroup, changeCause string, now time.Ti
 	d.field("Versions", shorten(versions))
 	d.field("Nodes", shorten(nodes))
 	d.field("Related", shorten(s.RelatedGroups))
-	d.field("Dumps", fmt.Sprint(s.Dumps))
+	hasCores := crash.GroupExitKind(g) == ""
+	if hasCores {
+		d.field("Dumps", fmt.Sprint(s.Dumps))
+	}
 	d.change(g, changeCause)
 	if len(s.Frames) > 0 && !crash.LacksStack(s.Frames) {
 		d.section("Stack of a typical crash")
 		d.trace(s.Frames)
 	}
-	if _, err := storage.ParseName(g.Namespace, s.NewestDump); err != nil { // an invalid name could contain shell commands
-		fmt.Fprintln(d.w, "\nNo dump can be downloaded.")
-	} else {
+	if _, err := storage.ParseName(g.Namespace, s.NewestDump); err == nil { // an invalid name could contain shell commands
 		d.section("Newest dump")
 		fmt.Fprintf(d.w, "  %s\n\nTo debug it, run kubectl coredump debug %s %s\n", s.NewestDump, s.NewestDump, d.app.Scope(g.Namespace))
 		if pages.CanCompare(g) {
 			fmt.Fprintf(d.w, "To find what the crashes have in common, run kubectl coredump compare %s%s %s\n", cluster.GroupPrefix, g.Name, d.app.Scope(g.Namespace))
 		}
+	} else if hasCores {
+		fmt.Fprintln(d.w, "\nNo dump can be downloaded.")
 	}
-	d.browser(g.Namespace, cluster.GroupPrefix+g.Name)
+	d.commands(g.Namespace, cluster.GroupPrefix+g.Name, log)
 }
 
 // shorten joins the first elements of a list.

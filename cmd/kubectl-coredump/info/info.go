@@ -17,6 +17,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/facts"
 	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/pages"
 )
 
 // options are the flags of the command info.
@@ -37,8 +39,10 @@ func Command(a *cli.App) *cobra.Command {
 			"and the stored files of the core dump. " +
 			"For a pod, a workload or a selector, it shows the newest crash that is not an echo. For a group of `kubectl coredump list --group`, it shows when, how often " +
 			"and where these crashes happened.\n\n" + cluster.NamesHelp + "\n\n" +
-			"If the last end of a container has no record, info describes it from the status of the pod, with the possible reasons. " +
-			"Without any record, the exit code is 4. Events show for about an hour whether a failed probe caused an end.\n\n" +
+			"The first lines name the error, and quote up to three lines of the log that say why. " +
+			"`kubectl coredump logs` prints more of that log.\n\n" +
+			"Without a record, info explains the last end of a container from the status, the Events and the log of its pod. " +
+			"The exit code is then 4, or 5 if the server is down, or 1 if coredump is not installed in the cluster.\n\n" +
 			"info shows up to 17 stacks and 32 libraries; the crash context contains the others. " +
 			"The stack is available seconds after the crash, before the upload of the core. With --output, info " +
 			"prints only dumps that can be downloaded. " + facts.Help + "\n\n" +
@@ -73,7 +77,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	o.filter.OnlyDumps = o.output.OnlyDumps()
 	t, err := s.Resolve(ctx, s.Namespace, o.filter, args...)
 	if err != nil {
-		return err
+		return o.withoutRecord(ctx, s, t, args, err)
 	}
 	if t.Group != "" {
 		if t.Labels+t.Container+t.UID != "" {
@@ -82,30 +86,25 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return printGroup(ctx, s, resolver, t, &o.output)
 	}
 	r, err := s.FindRecord(ctx, t)
-	switch missing := err != nil && cli.ExitCode(ctx, err) == cli.ExitNotFound; {
-	case missing && t.OnlyDumps:
-		return fmt.Errorf("%w\nWith --facts or without --output, info also shows crashes that have no core dump", err)
-	case missing:
-		return fmt.Errorf("%w%s%s", err, cli.Enclose("\n", unrecorded(ctx, s, t, nil), ""), cli.Enclose("\n", removed(s, t), ""))
-	case err != nil:
-		return err
+	if err != nil {
+		return o.withoutRecord(ctx, s, t, args, err)
 	}
 	resolver.Crash(ctx, r.PodCrash)
 	if t.OnlyDumps {
 		return o.output.Print(s.App.Out, r.Dump)
 	}
-	words := lastWords(ctx, s, r.Dump)
-	notes := exitNotes(ctx, s, r.PodCrash)
-	repeatsSoon := !r.Spec.Process.Snapshot && r.Status.RepeatsDueTime == nil && r.RepeatsDue().After(s.App.Now())
-	if t.Pod != "" && !repeatsSoon {
-		fmt.Fprint(s.App.ErrOut, cli.Enclose("warning: a container has ended after this record\n", unrecorded(ctx, s, t, r.PodCrash), "\n\n"))
+	var log crashlog.Log
+	if r.Spec.Process.HasGroup() {
+		log = s.CrashLog(ctx, r)
 	}
+	notes := exitNotes(ctx, s, r.PodCrash)
+	warnOfLaterEnd(ctx, s, t, args, r.PodCrash)
 	if o.output.Facts {
-		f := facts.OfCrash(r, words)
-		f.Facts.Notes = slices.Concat(f.Facts.Notes, notes, memory.Sentences(r.PodCrash))
+		f := facts.OfCrash(r, log)
+		f.Facts.Notes = slices.Concat(f.Facts.Notes, pages.Advice(r.PodCrash), notes, memory.Sentences(r.PodCrash))
 		return o.output.Print(s.App.Out, f)
 	}
-	return s.App.Print(func(w io.Writer) { describe(w, s.App, r, words, notes) })
+	return s.App.Print(func(w io.Writer) { describe(w, s.App, r, log, notes) })
 }
 
 // removed says why the records of a target can be gone. It returns "" for a workload, because gc

@@ -46,7 +46,7 @@ func TestInfoShowsTheStackWithoutACore(t *testing.T) {
 	c.Dump("checkout", 2*time.Hour, []byte("an earlier crash"))
 	crash := c.Crash("checkout", time.Hour, clustertest.Pending)
 	for _, arg := range []string{"checkout", crash.Name, "podcrash.coredump.example.io/" + crash.Name} {
-		c.Expect(0, []string{crash.Name + "\nSIGSEGV in parse (http.c:212)\ncore: not uploaded yet, 50.0Gi\n", "#0  parse at http.c:212"}, "info", arg)
+		c.Expect(0, []string{crash.Name + "\nSIGSEGV in parse (http.c:212)\n", "\ncore: not uploaded yet, 50.0Gi\n", "#0  parse at http.c:212"}, "info", arg)
 	}
 	crash.Status.Core = clustertest.Limited
 	crash.Status.Repeats = &v1alpha1.CrashRepeats{Count: 12, LastTime: metav1.NewTime(clustertest.Now.Add(-5 * time.Minute))}

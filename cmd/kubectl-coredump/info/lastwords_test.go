@@ -25,7 +25,7 @@ func TestLastWordsAreOnlyForUsersWhoMayDownload(t *testing.T) {
 		t.Errorf("the record contains the log:\n%s", &c.Out)
 	}
 	c.Denied["dump"] = true
-	c.Expect(0, []string{"abort in flush"}, "info", "checkout")
+	c.Expect(0, []string{"abort in flush", "requires the role coredump-downloader"}, "info", "checkout")
 	if strings.Contains(c.Out.String(), "PANIC") || c.Err.Len() > 0 {
 		t.Errorf("a viewer must see neither the log nor a warning:\n%s%s", &c.Out, &c.Err)
 	}

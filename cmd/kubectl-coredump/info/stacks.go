@@ -13,7 +13,9 @@ import (
 )
 
 func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {
-	d.field("Code", s.Code)
+	if !crash.LacksStack(s.Frames) { // otherwise it repeats the exit code
+		d.field("Code", s.Code)
+	}
 	d.field("Address", s.Address)
 	d.field("Architecture", s.Architecture)
 	threads := number(int64(s.Threads))
@@ -26,7 +28,7 @@ func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {
 	for _, problem := range s.Problems {
 		d.field("Incomplete", problem)
 	}
-	title := "Stack of the crashing thread"
+	title := crashedStack
 	if snapshot {
 		title = firstStack
 	}
@@ -42,8 +44,8 @@ func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {
 	}
 }
 
-// firstStack is the title of the first stack in a snapshot.
-const firstStack = "Stack of the first thread"
+// crashedStack and firstStack are the titles of the first stack of a crash and of a snapshot.
+const crashedStack, firstStack = "Stack of the crashing thread", "Stack of the first thread"
 
 // stacks writes the stacks of all threads. The first one has the given title.
 func (d describer) stacks(s *v1alpha1.CrashSummary, title string) {
@@ -75,7 +77,7 @@ func DescribeSnapshot(w io.Writer, a *cli.App, c *v1alpha1.PodCrash) {
 	d := describer{w, a}
 	fmt.Fprintln(w, cli.Line(c.Name))
 	if s := c.Status.Summary; s != nil {
-		d.sentences("", s)
+		d.lines(crash.Text("", s), s.Hang)
 		for _, problem := range s.Problems {
 			d.field("Incomplete", problem)
 		}

@@ -24,7 +24,7 @@ func TestInfoSaysWhyAPodWasEvicted(t *testing.T) {
 			ContainerStatuses: []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Terminated: state}}},
 		}
 		c.Expect(4, []string{"Pod checkout was evicted, which is no crash.", why}, "info", "checkout")
-		for _, text := range []string{"days ago", "Possible reasons", "kubectl logs"} {
+		for _, text := range []string{"days ago", "Possible reasons", " logs "} {
 			lacks(t, c, text)
 		}
 		c.Dump("checkout", time.Hour, []byte("core"))
@@ -40,10 +40,10 @@ func TestInfoClaimsNoMoreThanTheStatusShows(t *testing.T) {
 	ended(c, 0, "").Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "RestartingAllContainers"}
 	c.Expect(4, []string{"was removed (RestartingAllContainers), but not when or how it ended."}, "info", "checkout")
 	ended(c, 1, "OOMKilled").Spec.RestartPolicy = corev1.RestartPolicyNever
-	c.Expect(4, []string{"exit code 1, and one of its processes ran out of memory at some time before."}, "info", "checkout")
-	lacks(t, c, "as in a Job")
+	c.Expect(4, []string{"\nexit code 1, ", "One of its processes ran out of memory at some time before."}, "info", "checkout")
+	lacks(t, c, "runs once")
 	ended(c, 139, "Error").Status.Reason = "DeadlineExceeded"
-	c.Expect(4, []string{"stopped at its deadline", "usually after SIGSEGV"}, "info", "checkout")
+	c.Expect(4, []string{"stopped at its deadline", "usually follows SIGSEGV"}, "info", "checkout")
 	ended(c, 0, "").Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "The node had condition: [DiskPressure]."}
 	c.Expect(4, []string{"was evicted", "DiskPressure"}, "info", "checkout")
 	ended(c, 143, "Error").Generation = 2

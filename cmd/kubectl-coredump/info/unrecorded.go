@@ -7,115 +7,110 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/corefile"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/util/duration"
 )
 
-// unrecorded returns lines about the last run of a container of a target, if it has ended without a
-// record. newest is the newest record of the target, or nil. The lines depend on nothing that is
-// hidden from the user, so they do not reveal the records of privileged processes.
-func unrecorded(ctx context.Context, s *cluster.Session, t cluster.Target, newest *v1alpha1.PodCrash) string {
-	if t.Crash != "" {
-		return ""
-	}
-	e := lastEnd(ctx, s, t)
-	if e == nil || newest != nil && e.isKnownBy(newest) {
-		return ""
-	}
-	crashed := e.dumpsCore() || e.Reason == "OOMKilled"
-	lines := describeStop(e.pod, crashed)
+// installation is the last line in a cluster without the coredump API.
+const installation = "With coredump installed, this explanation would outlive the pod, " +
+	"and you would get crash counts, memory charts and core dumps."
+
+// withoutRecord explains a target from its pods, after err has ended the search for its record. The
+// result has the exit code of err.
+func (o *options) withoutRecord(ctx context.Context, s *cluster.Session, t cluster.Target, args []string, err error) error {
+	code := cli.ExitCode(ctx, err)
+	missing := code == cli.ExitNotFound
 	switch {
-	case lines != nil && !crashed:
-		return cli.Lines(strings.Join(lines, "\n"))
-	case e.lost():
-		return cli.Line(fmt.Sprintf("The status of pod %s shows that container %s was removed (%s), but not when or how it ended.",
-			e.pod.Name, e.container, e.Reason))
+	case missing && t.OnlyDumps:
+		return fmt.Errorf("%w\nWith --facts or without --output, info also shows crashes that have no core dump", err)
+	case missing:
+		err = fmt.Errorf("%w%s", err, cli.Enclose("\n", removed(s, t), ""))
 	}
-	probe := failedProbe(ctx, s, run{string(e.pod.UID), e.container, e.StartedAt.Time, e.FinishedAt.Time})
-	if e.ExitCode == 0 && probe == nil && newest != nil {
-		return ""
+	if t.OnlyDumps || t.Crash != "" || code == cli.ExitUsage {
+		return err
 	}
-	lines = append(lines, fmt.Sprintf("The status of pod %s shows that container %s ended %s ago: %s.",
-		e.pod.Name, e.container, duration.Words(s.App.Now().Sub(e.FinishedAt.Time)), e.describe()))
-	lines = append(lines, probe...)
-	if newest != nil && e.canRepeat(newest, s.App.Now()) {
-		lines = append(lines, "If this end repeats the crash, it can wait on the node for up to 30 minutes before it is counted.")
-	} else if reasons := e.possibleReasons(); len(reasons) > 0 {
-		lines = append(lines, "This end has no record. Possible reasons:")
-		for _, reason := range reasons {
-			lines = append(lines, "  - "+reason)
-		}
+	runs := s.Runs(ctx, o.filter, args...)
+	if len(runs) == 0 {
+		return err
 	}
-	lines = append(lines, fmt.Sprintf("To see its output, run kubectl logs %s -c %s %s", e.pod.Name, e.container, s.App.Scope(s.Namespace))+e.previous())
-	return cli.Lines(strings.Join(lines, "\n"))
+	d := describer{s.App.Out, s.App}
+	if o.output.Facts { // programs parse the standard output
+		d.w = s.App.ErrOut
+	}
+	d.waiting(runs)
+	if end := cluster.LastEnd(runs); end == nil {
+		d.running(ctx, s, runs)
+	} else if d.end(ctx, s, end) && missing {
+		d.reasons(end)
+	}
+	fmt.Fprintln(d.w)
+	s.App.PrintError(ctx, err)
+	if cli.APIMissing(err) {
+		d.lines(installation)
+	}
+	return cli.Exit(code)
 }
 
-// canRepeat reports whether the end can be a repeat that an old crash loop delays. A crash that
-// keeps its core does not say whether it is part of one.
-func (e *end) canRepeat(c *v1alpha1.PodCrash, now time.Time) bool {
-	recentCore := c.RepeatDelay() == 0 && now.Sub(c.LastTime()) < 30*time.Minute
-	waits := recentCore || crashgroup.RepeatsWait(c.Status.RepeatsDueTime, now)
-	return waits && e.container == c.Spec.ContainerName && e.ExitCode == cluster.ExitCode(&c.Spec.Process)
-}
-
-func (e *end) dumpsCore() bool { return cluster.ExitSignal(e.ExitCode).Fatal() }
-
-// describe returns the error of the container. A program can also exit with the code of a signal.
-func (e *end) describe() string {
-	text := crash.ExitError(e.ExitCode, e.Reason)
-	switch signal := corefile.SignalName(int(cluster.ExitSignal(e.ExitCode).Signal)); {
-	case e.ExitCode == 0:
-		return "exit code 0, which is no crash"
-	case e.Reason == "OOMKilled" && signal != "SIGKILL": // the runtime keeps that reason for the whole run
-		return crash.ExitError(e.ExitCode, "") + ", and one of its processes ran out of memory at some time before"
-	case text == crash.OutOfMemory:
-		return text
-	case e.Reason != "Error" && e.Reason != "":
-		return text + " (" + e.Reason + ")"
-	case signal != "":
-		return text + ", usually after " + signal
+// warnOfLaterEnd explains the last end of a container of a target, if it follows the newest record.
+// The lines depend on nothing that is hidden from the user, so they do not reveal the records of
+// privileged processes.
+func warnOfLaterEnd(ctx context.Context, s *cluster.Session, t cluster.Target, args []string, newest *v1alpha1.PodCrash) {
+	now := s.App.Now()
+	repeatsSoon := !newest.Spec.Process.Snapshot && newest.Status.RepeatsDueTime == nil && newest.RepeatsDue().After(now)
+	if t.Crash != "" || repeatsSoon {
+		return
 	}
-	return text
+	end := cluster.LastEnd(s.Runs(ctx, t.Filter, args...))
+	if end == nil || end.IsKnownBy(newest) || completed(end) {
+		return
+	}
+	// A crash that keeps its core does not say whether it is part of an old crash loop.
+	recentCore := newest.RepeatDelay() == 0 && now.Sub(newest.LastTime()) < 30*time.Minute
+	waits := recentCore || crashgroup.RepeatsWait(newest.Status.RepeatsDueTime, now)
+	d := describer{s.App.ErrOut, s.App}
+	d.lines("warning: a container has ended after this record")
+	if waits && end.EndsLike(newest) {
+		d.lines(d.ended(end), "If this end repeats the crash, it can wait on the node for up to 30 minutes before it is counted.")
+	} else if d.end(ctx, s, end) {
+		d.reasons(end)
+	}
+	fmt.Fprintln(d.w)
 }
 
-// possibleReasons returns the reasons for which the end can lack a record.
-func (e *end) possibleReasons() []string {
+// completed reports whether a container has ended because its task was done, or its pod was deleted.
+func completed(r *cluster.ContainerRun) bool {
+	final := r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways || r.Pod.DeletionTimestamp != nil
+	return final && r.Terminated.ExitCode == 0 && r.Stop() == ""
+}
+
+// reasons writes the reasons for which an end can lack a record.
+func (d describer) reasons(r *cluster.ContainerRun) {
 	reasons := []string{"The pod or its namespace has opted out with coredump.example.io/capture."}
-	switch {
-	case e.ExitCode == 0:
-		return nil
-	case e.Reason == "StartError":
-		return []string{"The container never ran."}
-	case e.dumpsCore():
-		reasons = append(reasons, "The process dropped root. Its crashes then have no record, or only administrators see them.")
-	default:
+	if !r.DumpsCore() {
 		reasons = slices.Insert(reasons, 0, "The setting capture.exits is off, so only crashes with a core dump are recorded.")
-		switch {
-		case e.describe() == crash.OutOfMemory:
-		case e.pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && e.Reason != "OOMKilled": // as on nodes
-			reasons = append(reasons, "The exit code is the result of the pod, as in a Job, and its log has no fatal trace.")
-		case e.pod.DeletionTimestamp != nil || e.pod.Generation != 1: // it is 0 before Kubernetes 1.33
-			reasons = append(reasons, "The kubelet stopped the container, because its pod was deleted, resized or got a new image.")
-		}
 	}
-	return append(reasons, "The record has not arrived yet, has been deleted, or the node handler was not running.")
-}
-
-// previous returns the flag of kubectl logs for a container that the kubelet has restarted.
-func (e *end) previous() string {
-	current := func(c corev1.ContainerStatus) bool { return c.State.Terminated == e.ContainerStateTerminated }
-	if slices.ContainsFunc(slices.Concat(e.pod.Status.ContainerStatuses, e.pod.Status.InitContainerStatuses), current) {
-		return ""
+	owner := metav1.GetControllerOf(r.Pod)
+	inJob := owner != nil && owner.Kind == "Job"
+	switch {
+	case r.DumpsCore():
+		reasons = append(reasons, "The process dropped root. Its crashes then have no record, or only administrators see them.")
+	case r.Terminated.Reason == oomKilled:
+	case r.Terminated.ExitCode == 0:
+		reasons = append(reasons, "Exit code 0 is only a crash after a failed probe, or if it repeats soon after each start.")
+	case r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && !inJob: // as on nodes
+		reasons = append(reasons, "The exit code is the result of a pod that runs once, and its log has no fatal trace.")
+	case r.Pod.DeletionTimestamp != nil || r.Pod.Generation != 1: // it is 0 before Kubernetes 1.33
+		reasons = append(reasons, "The kubelet stopped the container, because its pod was deleted, resized or got a new image.")
 	}
-	return " --previous"
+	d.section("This end has no record. Possible reasons:")
+	for _, reason := range append(reasons, "The record has not arrived yet, has been deleted, or the node handler was not running.") {
+		d.lines("  - " + reason)
+	}
 }

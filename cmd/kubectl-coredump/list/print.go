@@ -16,8 +16,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/cmd/kubectl-coredump/facts"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/plugin/crashlog"
 )
 
 // print prints crashes in the format of --output.
@@ -42,7 +42,7 @@ func (l *lister) print(ctx context.Context, records []cluster.Record) error {
 	}
 	switch {
 	case l.output.Objects() && l.output.Facts:
-		return printFacts(l, records, func(r cluster.Record) facts.Crash { return facts.OfCrash(r, lastwords.Words{}) })
+		return printFacts(l, records, func(r cluster.Record) facts.Crash { return facts.OfCrash(r, crashlog.Log{}) })
 	case l.output.Objects():
 		return l.marshal(dumps, "CoreDumpList")
 	}

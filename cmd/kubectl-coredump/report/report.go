@@ -20,8 +20,8 @@ import (
 const long = `report writes what is known about a crash as one HTML file, for a ticket, a colleague or a vendor. For a
 pod or a workload, this is the newest crash; for a group of ` + "`kubectl coredump list --group`" + `, it is what its crashes have in common.
 
-The file contains names and line numbers of functions, but neither the memory of the process nor its log. It needs no
-network, and also works after the crash has been deleted.
+The file contains names and line numbers of functions, but no memory of the process. It contains text from the log
+only with --with-log. It needs no network, and also works after the crash has been deleted.
 
 With --output=folded or pprof, report writes the stacks of all threads for flame graphs. For a group, these are the
 threads of its newest crashes, at most 100. flamegraph.pl and speedscope read the format folded. "go tool pprof
@@ -35,6 +35,7 @@ var formats = map[string]string{"html": "crash.html", "folded": "crash.folded", 
 type options struct {
 	filter  cluster.Filter
 	output  string
+	withLog bool
 	symbols symbols.Flags
 }
 
@@ -56,6 +57,7 @@ func Command(a *cli.App) *cobra.Command {
 	o.filter.AddFlags(cmd.Flags())
 	o.symbols.Add(cmd.Flags())
 	cmd.Flags().StringVarP(&o.output, "output", "o", "html", "format of the file: html, folded or pprof")
+	cmd.Flags().BoolVar(&o.withLog, "with-log", false, "include text from the log, which can contain secrets")
 	cli.LimitFlag(cmd, "output", cli.SortedKeys(formats))
 	return cmd
 }
@@ -76,7 +78,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return err
 	}
 	if t.Group != "" {
-		return writeGroup(ctx, s, resolver, t, o.output)
+		return o.writeGroup(ctx, s, resolver, t)
 	}
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
@@ -84,13 +86,17 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	resolver.Crash(ctx, r.PodCrash)
 	if o.output == "html" {
-		return write(s, view(s).Crash(r.PodCrash, nil, nil))
+		v := view(s)
+		if o.withLog {
+			v.Log = s.CrashLog(ctx, r)
+		}
+		return write(s, v.Crash(r.PodCrash, nil, nil))
 	}
 	return writeStacks(s, r.Name, []v1alpha1.PodCrash{*r.PodCrash}, o.output)
 }
 
 // writeGroup writes a report about a crash group.
-func writeGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, t cluster.Target, output string) error {
+func (o *options) writeGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, t cluster.Target) error {
 	g, err := s.NamedGroup(ctx, t)
 	if err != nil {
 		return err
@@ -101,14 +107,18 @@ func writeGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resol
 	}
 	resolver.Group(ctx, s, g)
 	resolver.Crashes(ctx, crashes)
-	if output != "html" {
-		return writeStacks(s, g.Name, crashes, output)
+	if o.output != "html" {
+		return writeStacks(s, g.Name, crashes, o.output)
 	}
 	groups, err := s.FindGroups(ctx, s.Namespace, cluster.Target{}) // the page compares their nodes
 	if err != nil {
 		return err
 	}
-	return write(s, view(s).Group(g, crashes, groups, nil))
+	v := view(s)
+	if o.withLog {
+		v.Log = s.GroupLog(ctx, crashes)
+	}
+	return write(s, v.Group(g, crashes, groups, nil))
 }
 
 // view returns the view that renders reports about the namespace.

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
@@ -26,7 +27,7 @@ import (
 const snapshotTimeout = 3 * time.Second
 
 // shownFiles are the files of a crash context that pages show, in their order.
-var shownFiles = []string{contextarchive.LogFile, contextarchive.PodFile, contextarchive.ContainerFile}
+var shownFiles = []string{contextarchive.PodFile, contextarchive.ContainerFile}
 
 // data implements pages.Cluster with the permissions of the user.
 type data struct {
@@ -104,6 +105,11 @@ func (d *data) Crash(ctx context.Context, namespace, name string) (*v1alpha1.Pod
 		d.symbols.Warn()
 	}
 	return c, err
+}
+
+// Log implements pages.Cluster.
+func (d *data) Log(ctx context.Context, c *v1alpha1.PodCrash) crashlog.Log {
+	return d.CrashLog(ctx, cluster.Record{PodCrash: c})
 }
 
 // Context implements pages.Cluster.

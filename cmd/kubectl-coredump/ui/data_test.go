@@ -96,8 +96,11 @@ func TestPageDataOfACrashContext(t *testing.T) {
 		contextarchive.File{Name: "pod.json", Data: []byte("{}")}, contextarchive.File{Name: "proc/environ", Data: []byte("TOKEN=1")})
 	d := dataOf(c, "")
 	files, err := d.Context(t.Context(), "shop", dump.Name)
-	if err != nil || len(files) != 2 || files[0].Name != "log.txt" || string(files[0].Data) != "bad cart" || files[1].Name != "pod.json" {
-		t.Errorf("Context = %q, %v; want only log.txt with its content, and pod.json", files, err)
+	if err != nil || len(files) != 1 || files[0].Name != "pod.json" {
+		t.Errorf("Context = %q, %v; want only pod.json", files, err)
+	}
+	if log := d.Log(t.Context(), dump.PodCrash()); string(log.Text) != "bad cart" {
+		t.Errorf("Log = %+v, want the content of log.txt", log)
 	}
 	c.Denied["dump"] = true
 	if files, err := d.Context(t.Context(), "shop", dump.Name); !apierrors.IsForbidden(err) {

@@ -22,6 +22,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
@@ -346,6 +347,10 @@ func (c *cluster) Crash(_ context.Context, namespace, name string) (*v1alpha1.Po
 		}
 	}
 	return nil, apierrors.NewNotFound(v1alpha1.Resource("podcrashes"), name)
+}
+
+func (c *cluster) Log(context.Context, *v1alpha1.PodCrash) crashlog.Log {
+	return crashlog.Log{Text: contextarchive.Find(c.context, contextarchive.LogFile)}
 }
 
 func (c *cluster) Context(context.Context, string, string) ([]contextarchive.File, error) {

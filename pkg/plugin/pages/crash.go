@@ -4,17 +4,13 @@
 package pages
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/duration"
@@ -31,7 +27,6 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 	}
 	p := &c.Spec.Process
 	reporting, cause := crash.SplitStack(s)
-	function, location := place(cause, program(c))
 	var problems node
 	if len(s.Problems) > 0 {
 		problems = class("p", "dim", text("Incomplete: "+strings.Join(s.Problems, "; ")+"."))
@@ -44,18 +39,21 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 	if c.Status.Core.State == v1alpha1.CorePending {
 		missing = "The dump is not uploaded yet."
 	}
-	why := reason(c)
-	stacks := all(heading("Stack of the thread that crashed"+crash.FormatRole(s.HangRole)), stack(reporting, cause))
+	title, details := crashTitle(c)
+	var stacks, debug node
 	rest := *s
 	if p.Snapshot {
-		function = cmp.Or(crash.CrashedIn(s), "Snapshot")
-		location = ""
-		why = "snapshot of a running process"
+		title = cmp.Or(crash.CrashedIn(s), "Snapshot")
+		details = "snapshot of a running process"
 		stacks, rest.Stacks = snapshotStacks(s)
+	} else if hasStack(s.Frames) {
+		stacks = all(heading("Stack of the thread that crashed"+crash.FormatRole(s.HangRole)), stack(reporting, cause))
 	}
-	stacks = all(stacks, problems, el("p", nil, copyStacks(s)))
-	if crash.LacksStack(cause) && p.Exit != nil && p.Exit.Memory != nil {
-		stacks = nil
+	if stacks != nil {
+		stacks = all(stacks, el("p", nil, copyStacks(s)))
+	}
+	if p.Exit == nil {
+		debug = all(heading("Debug"), v.commands(c.Namespace, dump, missing))
 	}
 	var others node
 	if v.Base != "" && p.HasGroup() {
@@ -65,36 +63,16 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 		}
 		others = v.link(GroupPath(c.Namespace, crashgroup.Name(c)), label)
 	}
-	var hang node
-	if s.Hang != "" {
-		hang = class("p", "lead", text(s.Hang))
-	}
 	when := fmt.Sprintf("%s ago in pod %s (%s). ",
 		duration.Words(v.Now.Sub(p.Time.Time)), c.Spec.PodName, p.Time.UTC().Format("2 January 15:04:05 UTC"))
-	return v.page(function+" in "+c.Spec.PodName,
-		class("p", "where", textf("%s in namespace %s", c.Workload(), c.Namespace)), el("h1", nil, text(function)),
-		class("p", "lead", errorLine(why, location, p.SignalName)),
-		hang, v.lastSnapshot(c), remark(p), lastWords(lastwords.Of(p, contextarchive.Find(files, contextarchive.LogFile))),
-		class("p", "lead", text(when), others),
+	return v.page(title+" - "+c.Spec.PodName,
+		class("p", "where", textf("%s in namespace %s", c.Workload(), c.Namespace)), el("h1", nil, text(title)),
+		lead(join(" · ", details, SinceStart(c)), s.Hang, crash.FormatRemark(p)), v.lastWords(),
+		lead(Advice(c)...), v.lastSnapshot(c), class("p", "lead", text(when), others),
 		class("div", "columns", el("div", nil,
-			stacks, memoryUsage(c),
-			contextFiles(files, err), otherThreads(&rest)),
-			el("div", nil, heading("Debug"), v.commands(c.Namespace, dump, missing), heading("Where"), fields(c), modules(s))))
-}
-
-// remark says why a record does not count as a crash.
-func remark(p *v1alpha1.Process) node {
-	if p.Remark() == "" {
-		return nil
-	}
-	return class("p", "lead", text(crash.FormatRemark(p)))
-}
-
-// lastWords returns the lines of the log that say why the program ended.
-func lastWords(w lastwords.Words) node {
-	return each(w.Lines, func(line string) node {
-		return class("p", "lead", text(w.Label()+": "), el("code", nil, text(line)))
-	})
+			stacks, problems, memoryUsage(c),
+			v.endOfLog(), contextFiles(files, err), otherThreads(&rest)),
+			el("div", nil, debug, heading("Where"), fields(c), modules(s))))
 }
 
 // fields returns where and in what a crash happened.
@@ -132,36 +110,6 @@ func modules(s *v1alpha1.CrashSummary) node {
 		class("ul", "files", each(s.Modules, func(m v1alpha1.CrashModule) node {
 			return el("li", nil, text(m.Path), el("small", nil, text(join(" ", "build ID", m.BuildID))))
 		})))
-}
-
-// contextFiles returns the end of the log, and the other files closed.
-func contextFiles(files []contextarchive.File, err error) node {
-	switch {
-	case apierrors.IsForbidden(err):
-		return all(heading("Log"), class("p", "dim", text("The log and the pod require the role coredump-downloader in this namespace.")))
-	case apierrors.IsNotFound(err):
-		return nil
-	case err != nil:
-		return all(heading("Log"), class("p", "dim", text("The log cannot be read: "+err.Error())))
-	}
-	return each(files, func(f contextarchive.File) node {
-		if f.Name != contextarchive.LogFile {
-			return el("details", nil, el("summary", nil, text(f.Name)), plain(f.Data))
-		}
-		const most = 20
-		lines := bytes.SplitAfter(bytes.TrimRight(f.Data, "\n"), []byte("\n"))
-		earlier := max(0, len(lines)-most)
-		var before node
-		if earlier > 0 {
-			before = el("details", nil, el("summary", nil, text(words.Count(earlier, "earlier line"))), plain(bytes.Join(lines[:earlier], nil)))
-		}
-		return all(heading("End of the log"), before, plain(bytes.Join(lines[earlier:], nil)))
-	})
-}
-
-// plain returns a text without formatting. The keyboard can scroll it.
-func plain(s []byte) node {
-	return el("pre", attributes{"tabindex", 0}, text(string(lastwords.Invisible.ReplaceAll(s, nil))))
 }
 
 // program returns the file name of the program that crashed.

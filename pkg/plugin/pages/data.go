@@ -7,6 +7,7 @@ import (
 	"context"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
@@ -26,7 +27,9 @@ type Cluster interface {
 	Crashes(ctx context.Context, g *v1alpha1.CrashGroup) ([]v1alpha1.PodCrash, error)
 	// Crash returns a crash.
 	Crash(ctx context.Context, namespace, name string) (*v1alpha1.PodCrash, error)
-	// Context returns the log and the pod from the crash context of a dump. It requires the role
+	// Log returns the end of the log of a crash, or a note that says why it is missing.
+	Log(ctx context.Context, c *v1alpha1.PodCrash) crashlog.Log
+	// Context returns the pod from the crash context of a dump. It requires the role
 	// coredump-downloader.
 	Context(ctx context.Context, namespace, name string) ([]contextarchive.File, error)
 }

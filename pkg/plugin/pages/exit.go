@@ -4,9 +4,13 @@
 package pages
 
 import (
+	"cmp"
 	"fmt"
+	"time"
 
+	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -19,13 +23,48 @@ func ExitFields(p *v1alpha1.Process) [][2]string {
 		return nil
 	}
 	all := [][2]string{{"Exit code", join(", ", fmt.Sprint(e.Code), e.Reason)}}
-	if e.StartTime != nil {
-		all = append(all, [2]string{"Ran for", duration.Words(p.Time.Sub(e.StartTime.Time))})
+	if ran := ranFor(p); ran != "" {
+		all = append(all, [2]string{"Ran for", ran})
 	}
 	if e.MemoryLimit > 0 {
 		all = append(all, [2]string{"Memory limit", bytesize.Format(e.MemoryLimit)})
 	}
 	return all
+}
+
+// ranFor returns the duration of a run that has ended without a core, or "" if it is unknown.
+func ranFor(p *v1alpha1.Process) string {
+	e := p.Exit
+	if e == nil || e.StartTime == nil || e.Ending == v1alpha1.EndingWorkerKilled {
+		return ""
+	}
+	ran := cmp.Or(time.Duration(e.RunMilliseconds)*time.Millisecond, p.Time.Sub(e.StartTime.Time))
+	if ran < time.Second {
+		return "less than a second"
+	}
+	return duration.Words(ran)
+}
+
+// SinceStart says when a container has ended, as in "2 seconds after its start", or returns "".
+// The explanation of an OOM kill names that time itself.
+func SinceStart(c *v1alpha1.PodCrash) string {
+	if ran := ranFor(&c.Spec.Process); ran != "" && crash.KindOf("", c.Status.Summary) != v1alpha1.ErrorOutOfMemory {
+		return ran + " after its start"
+	}
+	return ""
+}
+
+// Advice returns sentences about an end that the log cannot explain.
+func Advice(c *v1alpha1.PodCrash) []string {
+	switch p := &c.Spec.Process; {
+	case p.Exit == nil:
+	case p.Exit.Ending == v1alpha1.EndingWorkerKilled:
+		return []string{"The kernel killed a process of the container for lack of memory, and the container continued."}
+	case p.Exit.Ending.ByKubelet() && p.LastSnapshot == "":
+		return []string{fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
+			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)}
+	}
+	return nil
 }
 
 // lastSnapshot returns a link to the last snapshot before a crash, if it has one.

@@ -34,34 +34,39 @@ func (v View) Group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups 
 	versions := versions(g, groups)
 	beginning, present := crashgroup.Describe(g, v.Now)
 
-	function, location := groupPlace(g)
-	why := groupReason(g)
-	trace := stack(nil, g.Status.Frames)
-	var source, threads node
+	title, details := groupTitle(g)
+	var trace, source, threads, advice, debug node
+	if hasStack(g.Status.Frames) {
+		trace = stack(nil, g.Status.Frames)
+	}
+	if len(crashes) > 0 {
+		advice = lead(Advice(&crashes[0])...)
+	}
+	if crash.GroupExitKind(g) == "" {
+		debug = v.commands(g.Namespace, g.Status.NewestDump, "No dump can be downloaded.")
+	}
 	if typical != nil {
 		summary := typical.Status.Summary
-		reporting, cause := crash.SplitStack(summary)
-		function, location = place(cause, g.Spec.Program)
-		why = reason(typical)
-		trace = stack(reporting, cause)
+		title, details = crashTitle(typical)
+		trace = stack(crash.SplitStack(summary))
 		source = el("p", nil, copyStacks(summary), text(" from "), v.link(CrashPath(typical.Namespace, typical.Name), typical.Spec.PodName))
 		if v.Base == "" { // a report has no page of the crash
 			threads = otherThreads(summary)
 		}
 	}
-	return v.page(function+" in "+name(g.Spec.Workload),
-		class("p", "where", textf("%s in namespace %s", g.Spec.Workload, g.Namespace)), el("h1", nil, text(function)),
-		class("p", "lead", errorLine(why, location, g.Spec.SignalName), text(" "), tag(a.state, a.label)),
+	return v.page(title+" - "+name(g.Spec.Workload),
+		class("p", "where", textf("%s in namespace %s", g.Spec.Workload, g.Namespace)), el("h1", nil, text(title)),
+		class("p", "lead", text(details+" "), tag(a.state, a.label)), v.lastWords(), advice,
 		class("p", "lead", text(join(" ", a.text, beginning))),
 		class("p", "lead", text(join(" ", v.extent(g, crashes), present))), versionChange(g, back),
 		class("div", "columns", el("div", nil,
-			heading("Stack of a typical crash"), trace, source,
-			heading("Debug"), v.commands(g.Namespace, g.Status.NewestDump, "No dump can be downloaded."),
+			part("Stack of a typical crash", trace, source),
+			part("Debug", debug), v.endOfLog(),
 			v.overTime(g, crashes, versions).node(),
-			heading("Newest crashes"), v.newest(crashes), threads), el("div", nil,
-			heading("What these crashes have in common"), findings(common(g, crashes, groups), crashes), sample(g, crashes), v.comparison(g),
-			heading("Versions"), v.versionTable(versions),
-			heading("Nodes"), nodeTable(g.Status.Nodes))))
+			part("Newest crashes", v.newest(crashes)), sample(g, crashes), threads), el("div", nil,
+			part("What these crashes have in common", findings(common(g, crashes, groups), crashes), v.comparison(g)),
+			part("Versions", v.versionTable(versions)),
+			part("Nodes", nodeTable(g.Status.Nodes)))))
 }
 
 // typicalCrash returns the newest crash with the most useful stack, or nil.
@@ -69,7 +74,7 @@ func typicalCrash(crashes []v1alpha1.PodCrash) (typical *v1alpha1.PodCrash) {
 	named := false
 	for i := range crashes {
 		s := crashes[i].Status.Summary
-		if s == nil || len(s.Frames) == 0 {
+		if s == nil || !hasStack(s.Frames) {
 			continue
 		}
 		if isNamed := crash.NamesBug(crash.SummaryCause(s)); typical == nil || isNamed && !named {
@@ -112,18 +117,23 @@ func sample(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash) node {
 	if known >= g.Status.Count {
 		return nil
 	}
+	if known == 0 {
+		return class("p", "dim", text("The details of these crashes have been deleted."))
+	}
 	return class("p", "dim", textf("Pods and times are from the newest stored records, with %s of %s.",
 		words.Number(known), words.Count(g.Status.Count, "crash")))
 }
 
+// findings returns nil if too few pods have crashed, because the crashes of one pod are always
+// similar.
 func findings(found []finding, crashes []v1alpha1.PodCrash) node {
-	switch pods := len(podsOf(crashes)); {
+	switch {
 	case len(found) > 0:
 		return class("ul", "findings", each(found, func(f finding) node {
 			return el("li", nil, el("b", nil, text(f.title)), el("small", nil, text(f.text)))
 		}))
-	case pods < minPods:
-		return class("p", "dim", textf("Unknown. At least %d pods must have crashed, because the crashes of one pod are always similar.", minPods))
+	case len(podsOf(crashes)) < minPods:
+		return nil
 	}
 	return class("p", "dim", text("Nothing. Neither a version, a node, a time nor a fault address sets them apart."))
 }

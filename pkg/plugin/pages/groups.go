@@ -101,7 +101,7 @@ func (v View) sections(sections [states][]row, found int, filter string) node {
 	if v.firstDay {
 		period = "First to last crash in 24 hours"
 	}
-	headings := []string{"Crashed in", "Workload", "History", period, "Since yesterday", "Total", "Last crash"}
+	headings := []string{"Error", "Workload", "History", period, "Since yesterday", "Total", "Last crash"}
 	return class("table", "crashes", el("thead", nil, el("tr", nil, each(headings, func(s string) node {
 		return el("th", attributes{"scope", "col"}, text(s))
 	}))), all(bodies...))

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/net/html"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/test/hostile"
 )
@@ -104,6 +105,8 @@ func TestHostileTexts(t *testing.T) {
 		for i := range own {
 			fill(reflect.ValueOf(&own[i]), s)
 		}
+		view := view
+		view.Log = crashlog.Log{Text: []byte(s), End: []string{s}, Note: s}
 		files := []contextarchive.File{{Name: "log.txt", Data: []byte(s)}, {Name: s, Data: []byte(s)}}
 		for _, page := range [][]byte{
 			groupsPage(nil, Snapshots{Items: own}, ""), groupsPage(nil, Snapshots{Err: errors.New(s)}, ""),

@@ -11,18 +11,42 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/storage/contextarchive"
+	"example.io/coredump/pkg/crash"
 )
 
 func TestPageBeginsWithTheLastWordsOfACrash(t *testing.T) {
 	v := View{Base: "/", Now: time.Now()}
 	c := &v1alpha1.PodCrash{}
 	c.Spec.Process.Time = metav1.NewTime(v.Now)
-	files := []contextarchive.File{{Name: contextarchive.LogFile, Data: []byte(v.Now.Format(time.RFC3339) + " stderr PANIC: <no> file\n")}}
-	contains(t, string(v.Crash(c, files, nil)), "log: <code>PANIC: &lt;no&gt; file</code>", "Stack of the thread")
+	v.Log.Words.Lines = []string{"PANIC: <no> file"}
+	v.Log.Note = "This is another log."
+	for _, page := range [][]byte{v.Crash(c, nil, nil), v.Group(&newCluster(bugs[0]).groups[0], nil, nil, nil)} {
+		contains(t, string(page), "</h1>", "log: <code>PANIC: &lt;no&gt; file</code>", v.Log.Note, "columns")
+	}
 	c.Spec.Process.Echo = true
-	page := string(v.Crash(c, files, nil))
-	if !strings.Contains(page, "This is an echo") || strings.Contains(page, "<code>PANIC") || strings.Contains(page, "All crashes in") {
-		t.Errorf("an echo must be marked, and have neither last words nor a group:\n%s", page)
+	page := string(v.Crash(c, nil, nil))
+	if !strings.Contains(page, "This is an echo") || strings.Contains(page, "All crashes in") {
+		t.Errorf("an echo must be marked, and have no group:\n%s", page)
+	}
+}
+
+func TestPagesOfAnExitBeginWithItsErrorAndHaveNoEmptySection(t *testing.T) {
+	g, crashes := newCluster(bugs[0]).find(t, "shop::Cart::total")
+	c := &crashes[0]
+	exit := &v1alpha1.ContainerExit{Code: 137, Ending: v1alpha1.EndingLivenessProbe}
+	c.Spec.Process = v1alpha1.Process{Time: c.Spec.Process.Time, Exit: exit}
+	crash.SetExit(c, nil)
+	s := c.Status.Summary
+	g.Spec.SignalName = ""
+	g.Status = v1alpha1.CrashGroupStatus{
+		Reason: s.Code, Title: s.Title, Frames: s.Frames, Count: 1, FirstTime: g.Status.LastTime, LastTime: g.Status.LastTime,
+	}
+	for _, page := range [][]byte{view.Crash(c, nil, nil), view.Group(g, crashes[:1], nil, nil)} {
+		contains(t, string(page), "<h1>liveness probe failed</h1>", ",unready")
+		for _, empty := range []string{">Stack", "Copy the stacks", ">Debug", ">Memory", "in common", ">Nodes", ">End of"} {
+			if strings.Contains(string(page), empty) {
+				t.Errorf("the page contains %q, want no section without content", empty)
+			}
+		}
 	}
 }

@@ -4,12 +4,24 @@
 package pages
 
 import (
+	"slices"
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/bytesize"
 )
+
+// stored says whether the dump or the log of a crash was stored.
+func stored(c *v1alpha1.PodCrash) string {
+	switch {
+	case c.Spec.Process.Exit == nil:
+		return core(c.Status.Core)
+	case c.Status.Log == v1alpha1.LogStored:
+		return "log"
+	}
+	return ""
+}
 
 // core describes what became of a core in a few words.
 func core(s v1alpha1.CoreStatus) string {
@@ -31,6 +43,24 @@ func pathText(s string) node {
 }
 
 func heading(s string) node { return el("h2", nil, text(s)) }
+
+// part returns a heading with its content, or nil if all content is nil.
+func part(title string, content ...node) node {
+	if !slices.ContainsFunc(content, func(n node) bool { return n != nil }) {
+		return nil
+	}
+	return all(heading(title), all(content...))
+}
+
+// lead returns a paragraph below the title for each text that is not empty.
+func lead(texts ...string) node {
+	return each(texts, func(s string) node {
+		if s == "" {
+			return nil
+		}
+		return class("p", "lead", text(s))
+	})
+}
 
 func copyButton(label, s string) node { return el("button", attributes{"data-copy", s}, text(label)) }
 

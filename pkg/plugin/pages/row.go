@@ -40,14 +40,13 @@ func (v View) row(r row) node {
 		return el("tr", nil, cell(el("b", nil, text(g.node)), crashes), cell(text("several")),
 			cell(tag(g.state, words.Count(len(r.groups), "function"))), numbers)
 	}
-	function, location := groupPlace(g.CrashGroup)
-	why := join(" · ", groupReason(g.CrashGroup), shorten(location))
+	title, details := groupTitle(g.CrashGroup)
 	var first node
 	if s := &g.Status; g.state == isNew || g.state == hasEnded && v.Now.Sub(s.FirstTime.Time) < 7*day {
 		first = el("small", nil, text(shorten(crashgroup.FirstSeen(g.CrashGroup, v.Now))))
 	}
 	return el("tr", nil,
-		cell(v.link(GroupPath(g.Namespace, g.Name), shorten(function)), el("small", nil, text(why))),
+		cell(v.link(GroupPath(g.Namespace, g.Name), shorten(title)), el("small", nil, text(shorten(details)))),
 		cell(text(shorten(name(g.Spec.Workload))), el("small", nil, text(g.Namespace))),
 		cell(tag(g.state, shorten(g.label)), first), numbers)
 }
@@ -61,7 +60,10 @@ func (v View) links(groups []assessedGroup) node {
 		if i == 0 {
 			separator = ""
 		}
-		function, _ := groupPlace(g.CrashGroup)
+		function, _ := groupTitle(g.CrashGroup)
+		if hasStack(g.Status.Frames) {
+			function, _ = place(g.Status.Frames, g.Spec.Program)
+		}
 		links = append(links, text(separator), v.link(GroupPath(g.Namespace, g.Name), shorten(function)),
 			text(" in "+shorten(name(g.Spec.Workload))))
 	}

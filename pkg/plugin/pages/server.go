@@ -152,6 +152,9 @@ func (s *Server) group(ctx context.Context, v View, r *http.Request) ([]byte, er
 	groups := slices.DeleteFunc(slices.Clone(listed.Items), func(other v1alpha1.CrashGroup) bool {
 		return other.Namespace == g.Namespace && other.Name == g.Name
 	})
+	if len(crashes) > 0 {
+		v.Log = s.cluster.Log(ctx, &crashes[0])
+	}
 	return v.Group(g, crashes, append(groups, *g), s.cluster.Rollback(ctx, g)), nil
 }
 
@@ -162,6 +165,7 @@ func (s *Server) crash(ctx context.Context, v View, r *http.Request) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
+	v.Log = s.cluster.Log(ctx, c)
 	if c.Status.Core.State != v1alpha1.CoreStored { // the crash context is a part of the dump
 		return v.Crash(c, nil, nil), nil
 	}

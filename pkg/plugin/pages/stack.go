@@ -34,7 +34,7 @@ func runningStack(all []v1alpha1.CrashFrame) node {
 // foldedStack hides the inner frames behind a title.
 func foldedStack(title string, inner, cause []v1alpha1.CrashFrame) node {
 	if len(inner)+len(cause) == 0 || crash.LacksStack(cause) {
-		return class("p", "dim", text("The stack is unknown."))
+		return nil
 	}
 	marked := len(cause) - len(crash.WithoutLibraryCall(cause))
 	lines := frames(cause, marked)
@@ -142,7 +142,7 @@ func snapshotStacks(s *v1alpha1.CrashSummary) (shown node, rest []v1alpha1.Threa
 		}
 	}
 	if hanging == nil {
-		return all(heading("Stack of the first thread"), runningStack(s.Frames)), s.Stacks
+		return part("Stack of the first thread", runningStack(s.Frames)), s.Stacks
 	}
 	return all(heading("Threads that can explain a hang"), all(hanging...)), rest
 }

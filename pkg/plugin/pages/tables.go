@@ -16,6 +16,9 @@ import (
 // versionTable returns the number of crashes of each version.
 func (v View) versionTable(versions []version) node {
 	const most = 8
+	if len(versions) == 0 {
+		return nil
+	}
 	return el("table", nil, each(versions[:min(len(versions), most)], func(ver version) node {
 		started := "start unknown"
 		if !ver.start.IsZero() {
@@ -36,6 +39,9 @@ func (v View) versionTable(versions []version) node {
 // nodeTable returns the number of crashes on each node, with a bar.
 func nodeTable(nodes []v1alpha1.CrashNode) node {
 	const most = 8
+	if len(nodes) == 0 {
+		return nil
+	}
 	shown := nodes[:min(len(nodes), most)]
 	var rest node
 	if more := len(nodes) - len(shown); more > 0 {
@@ -53,11 +59,11 @@ func nodeTable(nodes []v1alpha1.CrashNode) node {
 func (v View) newest(crashes []v1alpha1.PodCrash) node {
 	const most = 8
 	if len(crashes) == 0 {
-		return class("p", "dim", text("Their details have been deleted."))
+		return nil
 	}
 	return el("table", nil, each(crashes[:min(len(crashes), most)], func(c v1alpha1.PodCrash) node {
 		return el("tr", nil, cell(v.link(CrashPath(c.Namespace, c.Name), c.Spec.PodName)),
-			cell(text(words.Count(c.Count(), "crash"))), class("td", "dim", text(core(c.Status.Core))),
+			cell(text(words.Count(c.Count(), "crash"))), class("td", "dim", text(stored(&c))),
 			class("td", "dim", text(table.Age(c.LastTime(), v.Now))))
 	}))
 }

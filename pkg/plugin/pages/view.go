@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"example.io/coredump/pkg/plugin/crashlog"
 )
 
 var (
@@ -30,6 +32,9 @@ type View struct {
 	Flags string
 	// Now is the current time.
 	Now time.Time
+	// Log is shown on the page of a crash or a group. It can contain secrets, so a report has it
+	// only on request.
+	Log crashlog.Log
 
 	warnings []string // see Groups
 	firstDay bool     // all groups began in the last 24 hours

@@ -17,7 +17,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/storage/contextarchive"
 )
 
 var view = View{Base: "/token/", Scope: "prod-eu, all namespaces", Now: now}
@@ -59,7 +58,7 @@ func TestCrashesAreSortedByUrgency(t *testing.T) {
 	c := shop()
 	page := save(t, "groups.html", groupsPage(c.groups, Snapshots{}, ""))
 	contains(t, page, "1,857 crashes in 19 groups",
-		">Crashing now<", "shop::Cart::total", "null pointer, field at offset 24 · cart.cpp:118", "checkout", "new in 1.14.2", "359",
+		">Crashing now<", ">null pointer, field at offset 24 in shop::Cart::total<", "cart.cpp:118", "checkout", "new in 1.14.2", "359",
 		"index::Segment::merge", "8 × more",
 		">New<", "score_average", "new in 7.1",
 		">Suspicious node<", "worker-09", "route_match", "10 functions",
@@ -134,7 +133,9 @@ func TestCrash(t *testing.T) {
 	c := newCluster(bugs[0])
 	g, crashes := c.find(t, "shop::Cart::total")
 	crash := &crashes[0]
-	contains(t, save(t, "crash.html", view.Crash(crash, c.context, nil)), "null pointer", "7 minutes ago in pod "+crash.Spec.PodName,
+	view := view
+	view.Log = c.Log(t.Context(), crash)
+	contains(t, save(t, "crash.html", view.Crash(crash, c.context[1:], nil)), "null pointer", "7 minutes ago in pod "+crash.Spec.PodName,
 		view.Base+GroupPath(g.Namespace, g.Name), "cart.cpp:118",
 		"41 earlier lines", "cart 81723 has no currency", "pod.json", "7 threads in ", "ThreadPool::next", "kubectl coredump debug "+crash.Name, "-n shop",
 		"checkout:1.14.2")
@@ -189,7 +190,7 @@ func TestDeadlock(t *testing.T) {
 			Stacks: []v1alpha1.ThreadStack{{Count: 1, ThreadIDs: []int64{1}, State: "chan receive",
 				Frames: parseFrames("runtime.gopark /usr/local/go/src/runtime/proc.go:3\nmain.wait /src/wait.go:4\nmain.main /src/main.go:5", "/app/checkout")}},
 		}
-		contains(t, string(view.Crash(crash, nil, nil)), "main.wait", "deadlock", "wait.go:4", "2 functions that reported the error", "runtime.checkdead", "main.wait", "main.main")
+		contains(t, string(view.Crash(crash, nil, nil)), "deadlock", " in main.wait</h1>", "wait.go:4", "2 functions that reported the error", "runtime.checkdead", "main.wait", "main.main")
 	}
 }
 
@@ -198,8 +199,8 @@ func TestCrashWithoutStack(t *testing.T) {
 	g, crashes := c.find(t, "shop::Cart::total")
 	g.Status.Frames = nil
 	crashes[0].Status.Summary = nil
-	contains(t, string(view.Group(g, nil, nil, nil)), g.Status.Text, "The stack is unknown.")
-	contains(t, string(view.Crash(&crashes[0], nil, nil)), "unknown function in checkout", "SIGSEGV", "The stack is unknown.")
+	contains(t, string(view.Group(g, nil, nil, nil)), g.Status.Text)
+	contains(t, string(view.Crash(&crashes[0], nil, nil)), "SIGSEGV in unknown function in checkout")
 	g.Status.Text = ""
 	contains(t, string(groupsPage(c.groups, Snapshots{}, "")), "unknown function in checkout")
 }
@@ -222,8 +223,9 @@ func TestSnapshot(t *testing.T) {
 func TestLogIsShownWithoutColors(t *testing.T) {
 	c := newCluster(bugs[0])
 	_, crashes := c.find(t, "shop::Cart::total")
-	files := []contextarchive.File{{Name: "log.txt", Data: []byte("\x1b[1;31mpanic:\x1b[0m größer\r\nnext\n")}}
-	contains(t, string(view.Crash(&crashes[0], files, nil)), ">panic: größer\nnext<")
+	view := view
+	view.Log.Text = []byte("\x1b[1;31mpanic:\x1b[0m größer\r\nnext\n")
+	contains(t, string(view.Crash(&crashes[0], nil, nil)), ">panic: größer\nnext<")
 }
 
 // groupsPage returns the first page, as Server does.

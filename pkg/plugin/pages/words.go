@@ -8,15 +8,6 @@ import (
 	"strings"
 )
 
-// errorLine returns the error and its location, and then the signal unless the error names it.
-func errorLine(why, location, signal string) node {
-	line := el("b", nil, text(join(" · ", why, location)))
-	if strings.Contains(why, signal) {
-		return line
-	}
-	return all(line, text(" ("+signal+")"))
-}
-
 // join joins the texts that are not empty.
 func join(separator string, texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(s string) bool { return s == "" }), separator)

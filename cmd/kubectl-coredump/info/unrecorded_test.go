@@ -1,0 +1,75 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package info
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+)
+
+// The exit codes are those of release 5eb836a2.
+func TestInfoExplainsAnEndWithoutTheServer(t *testing.T) {
+	const line = "FATAL cannot connect to postgres: connect ECONNREFUSED 127.0.0.1:5432"
+	const want = "Container app of pod pay-0 ended 2 minutes ago.\n" +
+		"exit code 3: connection refused, 2 seconds after its start\nlog: " + line + "\n"
+	for status, code := range map[int]int{0: 4, http.StatusNotFound: 1, http.StatusServiceUnavailable: 5} {
+		c := clustertest.New(t, Command)
+		c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
+			fails := status != 0 && strings.HasPrefix(r.URL.Path, "/apis/coredump.")
+			if fails {
+				http.Error(w, http.StatusText(status), status)
+			}
+			return fails
+		}
+		c.Restarted(2*time.Minute, line)
+		for _, name := range []string{"pay-0", "pay", "sts/pay"} {
+			c.Expect(code, []string{"error: "}, "info", name)
+			out := c.Out.String()
+			if !strings.HasPrefix(out, want) || strings.HasSuffix(out, installation+"\n") != (code == 1) {
+				t.Errorf("info %s prints after the status %d:\n%s\nwant the last line only without the API, after:\n%s",
+					name, status, out, want)
+			}
+		}
+		for _, args := range [][]string{{"job/pay"}, {"deploy/pay"}, {"other"}, {"pay", "--facts"}, {"pay", "-ojson"}} {
+			if c.Expect(code, nil, append([]string{"info"}, args...)...); c.Out.Len() > 0 {
+				t.Errorf("info %v prints %q, want no standard output", args, &c.Out)
+			}
+		}
+	}
+}
+
+func TestInfoReadsATraceFromThePod(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Restarted(time.Minute, "Traceback (most recent call last):", `  File "/app/mail.py", line 30, in <module>`,
+		`  File "/app/mail.py", line 18, in render`, "KeyError: 'to'")
+	c.Expect(4, []string{"\nKeyError in render (mail.py:18)", "\nlog: KeyError: 'to'\n", "#0  render"}, "info", "pay")
+	c.Denied["get pods/log"] = true
+	c.Expect(4, []string{"\nexit code 3, ", "the log of the pod requires the role view"}, "info", "pay")
+}
+
+func TestInfoExplainsContainersThatHaveNotEnded(t *testing.T) {
+	c := clustertest.New(t, Command)
+	status := c.Restarted(time.Minute)
+	status.LastTerminationState.Terminated = nil
+	c.Expect(4, []string{"runs, and has not ended before.\nend of the log: ERROR of the next run\n"}, "info", "pay")
+	status.State = corev1.ContainerState{
+		Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: `secret "db" not found`},
+	}
+	c.Expect(4, []string{"cannot start: CreateContainerConfigError\n", `secret "db" not found`}, "info", "pay")
+}
+
+func TestInfoQuotesTheReasonOfAFailedStart(t *testing.T) {
+	c := clustertest.New(t, Command)
+	end := c.Restarted(time.Minute).LastTerminationState.Terminated
+	end.Reason = "StartError"
+	end.Message = `exec: "pay": executable file not found in $PATH`
+	c.Expect(4, []string{"\ncannot start", "\nkubelet: " + end.Message}, "info", "pay")
+	lacks(t, c, "The log is missing")
+}

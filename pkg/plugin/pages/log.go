@@ -1,0 +1,58 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package pages
+
+import (
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"example.io/coredump/pkg/storage/contextarchive"
+	"example.io/coredump/pkg/util/words"
+)
+
+// lastWords returns the lines of the log that say why the program ended, and what is missing.
+func (v View) lastWords() node {
+	label, lines := v.Log.Excerpt()
+	var note node
+	if v.Log.Note != "" {
+		note = class("p", "dim", text(v.Log.Note))
+	}
+	return all(each(lines, func(line string) node {
+		return class("p", "lead", text(label+": "), el("code", nil, text(line)))
+	}), note)
+}
+
+// endOfLog returns the last lines of the log, and the earlier ones closed.
+func (v View) endOfLog() node {
+	const most = 20
+	lines := v.Log.All(true)
+	if len(lines) == 0 {
+		return nil
+	}
+	earlier := max(0, len(lines)-most)
+	var before node
+	if earlier > 0 {
+		before = fold(words.Count(earlier, "earlier line"), []node{plain(lines[:earlier]...)})
+	}
+	return part("End of the log", before, plain(lines[earlier:]...))
+}
+
+// contextFiles returns the files of a crash context, closed.
+func contextFiles(files []contextarchive.File, err error) node {
+	switch {
+	case apierrors.IsForbidden(err):
+		return class("p", "dim", text("The description of the pod requires the role coredump-downloader in this namespace."))
+	case apierrors.IsNotFound(err):
+		return nil
+	case err != nil:
+		return class("p", "dim", text("The description of the pod cannot be read: "+err.Error()))
+	}
+	return each(files, func(f contextarchive.File) node { return fold(f.Name, []node{plain(string(f.Data))}) })
+}
+
+// plain returns lines without formatting. The keyboard can scroll them.
+func plain(lines ...string) node {
+	return el("pre", attributes{"tabindex", 0}, text(strings.Join(lines, "\n")))
+}
