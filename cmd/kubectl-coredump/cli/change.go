@@ -8,10 +8,12 @@ import (
 )
 
 // Change is like Line for the summary of a change, and keeps its arrows.
-func Change(summary string) string {
-	parts := strings.Split(summary, "→")
+func Change(summary string) string { return keepArrows(summary, Line) }
+
+func keepArrows(text string, escape func(string) string) string {
+	parts := strings.Split(text, "→")
 	for i := range parts {
-		parts[i] = Line(parts[i])
+		parts[i] = escape(parts[i])
 	}
 	return strings.Join(parts, "→")
 }

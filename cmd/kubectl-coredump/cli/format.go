@@ -92,7 +92,7 @@ func (o *Output) Print(w io.Writer, obj any) error {
 	}
 	parts := strings.Split(b.String(), "\t") // templates often separate fields with tabs
 	for i := range parts {
-		parts[i] = Lines(parts[i])
+		parts[i] = keepArrows(parts[i], Lines)
 	}
 	_, err = io.WriteString(w, strings.Join(parts, "\t"))
 	return err
