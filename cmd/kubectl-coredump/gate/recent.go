@@ -63,13 +63,12 @@ func (c *check) recentPods(crashes []*v1alpha1.PodCrash, started time.Time) int 
 // repeatsWait reports whether repeats of a crash since --since can wait on the node. The status of
 // the pod refutes that if each repeat ends the container, and the container has left its loop.
 func (c *check) repeatsWait(pc *v1alpha1.PodCrash) bool {
-	const loopEnds = 16 * time.Minute // as on the node
 	p := &pc.Spec.Process
 	endsContainer := p.Exit != nil || p.PID == 1
 	for _, e := range c.ends[pc.Spec.PodName] {
 		// The status of a node that has lost its connection can be older than the record.
 		isCurrent := e.container == pc.Spec.ContainerName && !e.time.Before(pc.LastTime())
-		if endsContainer && isCurrent && !e.since(c.since) && !e.since(c.now.Add(-loopEnds)) {
+		if endsContainer && isCurrent && !e.since(c.since) && !e.since(c.now.Add(-crash.LoopEndsAfter)) {
 			return false
 		}
 	}

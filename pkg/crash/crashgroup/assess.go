@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -29,10 +30,6 @@ const (
 	IntroducedFor = 7 * day
 	// quietFor is the time after the last crash after which a group may have ended.
 	quietFor = 7 * day
-	// activeFor is the longest time without a visible crash in a crash loop: the kubelet waits for
-	// 5 minutes, and nodes of release 21d51f4 collect repeats for 10 minutes. Old loops state their
-	// longer delay.
-	activeFor = 16 * time.Minute
 )
 
 // Assessment describes a crash group at a time. Its texts contain data of the pods.
@@ -68,7 +65,7 @@ func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 	if label := whyEnded(s, now); label != "" {
 		return Assessment{State: Ended, Label: label}
 	}
-	recent := now.Sub(s.LastTime.Time) < activeFor || RepeatsWait(s.RepeatsDueTime, now)
+	recent := now.Sub(s.LastTime.Time) < crash.LoopEndsAfter || RepeatsWait(s.RepeatsDueTime, now)
 	a := Assessment{State: New, Active: recent && withoutPods(s) == ""}
 	a.podsKnown = len(runningVersions(s)) > 0
 	age := now.Sub(s.FirstTime.Time)

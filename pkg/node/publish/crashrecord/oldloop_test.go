@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/publish/pace"
@@ -82,7 +83,7 @@ func TestOldLoopWritesTwoRecordsAnHour(t *testing.T) {
 					}
 					f.add(t, fmt.Sprint("parse", random.IntN(tc.stacks)), reason)
 				}
-				time.Sleep(pace.EndsAfter + time.Second)
+				time.Sleep(crash.LoopEndsAfter + time.Second)
 				stop()
 				f.checkCount(t)
 				records := 0
@@ -112,7 +113,7 @@ func TestOldLoopDelaysNothingNew(t *testing.T) {
 		"label":    func(c *publish.Crash) { c.Container.Labels = map[string]string{"app.kubernetes.io/version": "2"} },
 		"pod":      func(c *publish.Crash) { c.Container.PodUID = "p-2" },
 		"group":    func(c *publish.Crash) { c.Trace.Stacks[0].Frames[0].Function = "render" },
-		"loop":     func(*publish.Crash) { time.Sleep(pace.EndsAfter) },
+		"loop":     func(*publish.Crash) { time.Sleep(crash.LoopEndsAfter) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -181,7 +182,7 @@ func TestRememberedLoopsGiveWayToNewPods(t *testing.T) {
 			time.Sleep(time.Second / 2)
 		}
 		f.checkCount(t)
-		time.Sleep(pace.EndsAfter)
+		time.Sleep(crash.LoopEndsAfter)
 		if f.tick(t); len(f.collections) != 0 {
 			t.Errorf("%d loops are remembered after their end, want none", len(f.collections))
 		}

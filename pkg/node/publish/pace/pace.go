@@ -14,6 +14,7 @@ package pace
 import (
 	"time"
 
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -23,10 +24,6 @@ const (
 	// MaxDelay is the longest time for which any crash waits. It must stay well below
 	// history.LateAfter.
 	MaxDelay = 30 * time.Minute
-	// EndsAfter is the time without a crash after which a loop has ended. The kubelet waits for up
-	// to 5 minutes, and resets its back-off when a container has run for 10 minutes. Change it
-	// together with activeFor in package crashgroup and loopEnds in package gate.
-	EndsAfter = 16 * time.Minute
 
 	// transit is the part of a delay that a record needs to reach a watch.
 	transit  = 10 * time.Second
@@ -71,7 +68,7 @@ func (l *Loop) Crashed(now time.Time) {
 
 // Due returns the time from which the next record is allowed. The end of a loop ends its pause.
 func (l *Loop) Due() time.Time {
-	pause := min(l.pause, l.crashed.Add(EndsAfter).Sub(l.recorded))
+	pause := min(l.pause, l.crashed.Add(crash.LoopEndsAfter).Sub(l.recorded))
 	return duration.Later(l.recorded.Add(max(minPause, pause)), l.rested.Add(-(burst-1)*interval))
 }
 
@@ -103,7 +100,7 @@ func (l *Loop) Logged(now time.Time) {
 }
 
 // Ended reports whether the next crash begins a new loop.
-func (l *Loop) Ended(now time.Time) bool { return now.Sub(l.crashed) >= EndsAfter }
+func (l *Loop) Ended(now time.Time) bool { return now.Sub(l.crashed) >= crash.LoopEndsAfter }
 
 // Rested reports whether the loop has its whole budget. A new Loop in its place then writes no more
 // records than the first hour of a loop allows.
