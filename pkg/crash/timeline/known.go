@@ -21,6 +21,9 @@ const (
 	loop     = 10 * time.Minute // twice the longest back-off of the kubelet
 )
 
+// stableDays is longer than that weekend: a single version that ran so long has been accepted.
+const stableDays = 4
+
 // Reasons for which a bug can be new or known. They fit after "because".
 const (
 	DoubtUpgrade = "an earlier release of the node handler could not distinguish this bug from others"
@@ -55,7 +58,7 @@ func (t *Timeline) Knows(g *v1alpha1.CrashGroup) (known bool, doubt string) {
 // versions.
 func (e *evidence) provesTrial() bool {
 	switch {
-	case e.ran >= 7*Trial, e.streak >= 14:
+	case e.longest >= stableDays*Trial, e.ran >= 7*Trial, e.streak >= 14:
 		return true
 	case e.loops:
 		return false

@@ -14,6 +14,8 @@ import (
 // use is the time for which versions have run with a bug, at least.
 type use struct {
 	ran time.Duration
+	// longest is the largest part of ran that a single version has.
+	longest time.Duration
 	// complete is the part of ran without a canary or a partition: only pods that never became
 	// ready can have kept a version from all pods.
 	complete time.Duration
@@ -29,6 +31,7 @@ func (t *Timeline) sumRuns(crashed []v1alpha1.CrashVersion) (sum use) {
 	}
 	for _, r := range runs {
 		sum.ran += r.ran
+		sum.longest = max(sum.longest, r.ran)
 		sum.complete += r.complete
 	}
 	return sum
