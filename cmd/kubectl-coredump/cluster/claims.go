@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -39,6 +40,7 @@ func (s *Session) UpdateClaims(ctx context.Context, namespace string, groups []v
 	workloads, err := rollout.Read(ctx, s.Core, namespace)
 	for _, w := range workloads {
 		key := workload{w.Namespace, w.Name}
+		err = cmp.Or(err, s.inheritPrimary(ctx, w, byWorkload[key]))
 		w.UpdateClaims(byWorkload[key], s.App.Now())
 		delete(byWorkload, key)
 	}

@@ -27,6 +27,7 @@ func (c *check) joinBuilds(addSymbols func(*v1alpha1.CrashGroup) *v1alpha1.PodCr
 		g := &c.groups[i]
 		c.stripped[g.Name] = !crash.NamesBug(g.Status.Frames)
 		keys[i] = symbols.KeyOf(g, addSymbols(g))
+		g.Spec.Workload = c.workload.Name // the crashes of the primary of Flagger count as its own
 	}
 	for i, joined := range symbols.JoinBuilds(c.groups, keys) {
 		if isCurrent(c.groups[i]) {

@@ -40,7 +40,8 @@ type controller struct {
 type revision struct {
 	version          string
 	created, changed time.Time
-	numbers          []int // of its rollouts
+	numbers          []int  // of its rollouts
+	desired          string // the annotation desired-replicas
 }
 
 func (r *revision) number() int { return r.numbers[len(r.numbers)-1] }

@@ -103,7 +103,7 @@ func (c *controller) revision(r *revision) object {
 		return object{"metadata": meta, "revision": r.number(), "data": object{"spec": spec}}
 	}
 	key := map[string]string{deployment: "deployment.kubernetes.io/revision", argo: "rollout.argoproj.io/revision"}[c.kind]
-	annotations := object{key: fmt.Sprint(r.number())}
+	annotations := object{key: fmt.Sprint(r.number()), "deployment.kubernetes.io/desired-replicas": r.desired}
 	if earlier := r.numbers[:len(r.numbers)-1]; len(earlier) > 0 {
 		annotations[key+"-history"] = strings.ReplaceAll(strings.Trim(fmt.Sprint(earlier), "[]"), " ", ",")
 	}

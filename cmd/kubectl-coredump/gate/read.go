@@ -79,10 +79,16 @@ func read(ctx context.Context, s *cluster.Session, workload string) (*check, err
 		c.crashes = append(c.crashes, *r.PodCrash)
 	}
 	c.groups, err = s.WorkloadGroups(ctx, s.Namespace, w.Name)
+	if err != nil || w.Primary == nil {
+		return c, err
+	}
+	stable, err := s.WorkloadGroups(ctx, s.Namespace, w.Primary.Name)
+	c.groups = append(c.groups, stable...) // see joinBuilds
 	return c, err
 }
 
-// newVersion returns a workload that has pods of its current version.
+// newVersion returns a workload that has pods of its current version. After a promotion by
+// Flagger, that is the primary.
 func newVersion(ctx context.Context, s *cluster.Session, workload string) (*rollout.Workload, error) {
 	all, err := rollout.Read(ctx, s.Core, s.Namespace)
 	i := slices.IndexFunc(all, func(w *rollout.Workload) bool { return w.Name == workload })
@@ -95,6 +101,8 @@ func newVersion(ctx context.Context, s *cluster.Session, workload string) (*roll
 		return nil, cli.NotFoundf("%s is paused, and its new version has not started", workload)
 	case all[i].Current == nil:
 		return nil, cli.NotFoundf("the rollout of %s has not started yet", workload)
+	case all[i].Pods == 0 && all[i].Promoted && all[i].Primary.Pods > 0:
+		return all[i].Primary, nil
 	case all[i].Pods == 0:
 		return nil, cli.NotFoundf("%s has no pod of the new version yet", workload)
 	}

@@ -75,7 +75,7 @@ func (t *Timeline) canLoop(e *evidence, crashed []v1alpha1.CrashVersion) bool {
 	limit := loop / time.Duration(max(t.Pods, 1))
 	unwatched := e.earlier == 0 && t.Current.Created.Before(e.observed) && t.Current.Started.After(e.observed)
 	return unwatched || e.between < limit || slices.ContainsFunc(crashed, func(v v1alpha1.CrashVersion) bool {
-		return v.Count >= enough && v.LastTime.Sub(v.FirstTime.Time)/time.Duration(v.Count) < limit
+		return v.Count >= enough && meanTime(&v) < limit
 	})
 }
 

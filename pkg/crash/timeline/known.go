@@ -14,6 +14,9 @@ import (
 // Trial is the time after which a bug is known, if the workload has run with it.
 const Trial = 24 * time.Hour
 
+// LoopFailures is the least number of failures of a container in a crash loop.
+const LoopFailures = 3
+
 // A bad version can crash for a long weekend before its owners react. A bug needs more proof if the
 // mean time between its crashes is less than these.
 const (

@@ -71,7 +71,25 @@ func (t *Timeline) firstRollout(i int, crashed *v1alpha1.CrashVersion) (ran time
 	}
 	// Argo aborts a rollout without a trace.
 	if i+1 < len(t.Versions) && t.Versions[i+1].First == v.First+1 && (!t.Argo || v.Revision == t.Stable && v != t.Current) {
-		ran = max(ran, t.Versions[i+1].Created.Sub(start))
+		end := t.Versions[i+1].Created
+		if t.mayHaveStopped(v, crashed) {
+			end = duration.Earlier(end, t.runs[t.indexOf(crashed)].seen)
+		}
+		ran = max(ran, end.Sub(start))
 	}
 	return ran
+}
+
+// mayHaveStopped reports whether a version can have lost its pods long before the next rollout. If
+// the controller does not say so, a crash loop suggests it: with pods, the loop would continue.
+func (t *Timeline) mayHaveStopped(v *Version, crashed *v1alpha1.CrashVersion) bool {
+	if v.Desired != nil {
+		return *v.Desired == 0
+	}
+	return !v.Running && crashed.Count >= LoopFailures*int64(max(t.Pods, 1)) && meanTime(crashed) < loop
+}
+
+// meanTime returns the mean time between the crashes of a version, from its first to its last one.
+func meanTime(v *v1alpha1.CrashVersion) time.Duration {
+	return v.LastTime.Sub(v.FirstTime.Time) / time.Duration(max(v.Count, 1))
 }

@@ -59,7 +59,7 @@ func (w *Workload) Origin(t *timeline.Timeline, g *v1alpha1.CrashGroup, blamed b
 		return nil
 	}
 	c := w.Change(t, bad, g)
-	canUndo := w.Current != nil && !w.Paused && !w.Argo
+	canUndo := w.Current != nil && !w.Paused && !w.Argo && w.Primary == nil && !w.isPrimary
 	if blamed && canUndo && crashed(*w.Current) && s.EndedWith == "" {
 		c.UndoRevision = good.Number
 	}

@@ -16,6 +16,7 @@ import (
 // contains the permissions that it needs. If it returns an error, it also returns the workloads
 // that it could read before.
 func Read(ctx context.Context, c kubernetes.Interface, namespace string) (all []*Workload, err error) {
+	defer func() { linkPrimaries(all) }()
 	apps := c.AppsV1()
 	o := metav1.ListOptions{}
 	sets, err := apps.ReplicaSets(namespace).List(ctx, o)

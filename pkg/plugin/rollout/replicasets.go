@@ -17,6 +17,10 @@ import (
 // deploymentNumber is the annotation of a ReplicaSet that contains the number of its last rollout.
 const deploymentNumber = "deployment.kubernetes.io/revision"
 
+// desiredReplicas is the annotation with spec.replicas of the Deployment. The controller updates it
+// whenever it scales a ReplicaSet, so it stays 0 if the Deployment had no pods at the next rollout.
+const desiredReplicas = "deployment.kubernetes.io/desired-replicas"
+
 func ofDeployment(d *appsv1.Deployment, sets []appsv1.ReplicaSet) *Workload {
 	w := newWorkload("deployment", &d.ObjectMeta, appsv1.DefaultDeploymentUniqueLabelKey)
 	w.progressed = progressed(d.Status.Conditions)
@@ -51,6 +55,9 @@ func (w *Workload) setReplicaSets(sets []appsv1.ReplicaSet, number, current stri
 			v.First, _ = strconv.ParseInt(first, 10, 64)
 		}
 		v.Running = s.Status.Replicas > 0
+		if desired, err := strconv.Atoi(s.Annotations[desiredReplicas]); err == nil {
+			v.Desired = &desired
+		}
 		if v.Revision == current {
 			w.Pods = int(s.Status.Replicas)
 		}

@@ -28,10 +28,15 @@ type Workload struct {
 	RevisionLabel string
 	// Paused reports whether the rollout is paused.
 	Paused bool
+	// Primary is the copy that runs the stable version if Flagger manages the workload, or else
+	// nil. Promoted reports whether Flagger has copied the current version to it.
+	Primary  *Workload
+	Promoted bool
 
 	// progressed is a time during the current rollout, or the zero time if the cluster knows none.
 	progressed time.Time
 	sources    map[string]source // by revision
+	isPrimary  bool              // Flagger has created the workload
 }
 
 // source is the object that defines a version. It can contain passwords.
@@ -44,6 +49,7 @@ func newWorkload(kind string, m *metav1.ObjectMeta, revisionLabel string) *Workl
 	return &Workload{
 		Workload:  timeline.Workload{Created: m.CreationTimestamp.Time},
 		Namespace: m.Namespace, Name: kind + "/" + m.Name, RevisionLabel: revisionLabel, sources: map[string]source{},
+		isPrimary: ownedByFlagger(m),
 	}
 }
 
