@@ -32,10 +32,12 @@ type check struct {
 	now     time.Time
 	// stripped contains the names of the groups that lack the name of the function without symbols.
 	stripped map[string]bool
-	// exitCodes is true if a container that has only an exit code can stop the rollout.
+	// exitCodes is true if a container that has only an exit code counts without a crash loop.
 	exitCodes bool
 	// ends is the result of endsOf for pods.
 	ends map[string][]*end
+	// loops is the result of findLoops.
+	loops []Loop
 	// timeline is that of workload and groups.
 	timeline *timeline.Timeline
 }
@@ -61,10 +63,12 @@ func (c *check) result() *Result {
 	}
 	started := c.started()
 	c.ends = endsOf(c.pods)
+	c.loops = c.findLoops()
+	r.Loops = c.loops
 	records := c.byGroup()
 	for _, g := range groups {
 		c.timeline.SetNames(g)
-		if found := c.compare(g, records[g.Name], started); found != nil && c.counts(crash.GroupExitKind(g)) {
+		if found := c.compare(g, records[g.Name], started); found != nil && c.counts(crash.GroupExitKind(g), g.Name) {
 			r.Crashes = append(r.Crashes, *found)
 		}
 		delete(records, g.Name)

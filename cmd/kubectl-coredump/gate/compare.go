@@ -32,8 +32,13 @@ func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, st
 	found.Pods = c.recentPods(records, started)
 	c.count(found, g, records, started)
 	known, doubt := c.timeline.Knows(g)
+	looping := loopsOf(c.loops, g.Name)
+	if known && slices.ContainsFunc(looping, func(l Loop) bool { return l.quick }) {
+		known, doubt = c.timeline.KnowsLoop(g, len(looping))
+		found.onlyLoopIsNew = !known
+	}
 	switch {
-	case found.Count == 0 && found.Pods == 0:
+	case found.Count == 0 && found.Pods == 0 && len(looping) == 0:
 		return nil
 	case known && c.muchWorse(g, found.rated):
 		found.Kind = Worse

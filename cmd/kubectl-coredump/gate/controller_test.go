@@ -52,6 +52,8 @@ type pod struct {
 	crashed       time.Time // the last time at which a crash ended its container
 	exitCode      int       // of that end; 0 means 139
 	looping       bool
+	failures      int
+	status        object // replaces the status that the other fields describe
 }
 
 // apply changes the template. A version that the cluster still knows gets a new number.

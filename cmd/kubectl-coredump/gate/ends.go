@@ -22,6 +22,8 @@ type end struct {
 	code               int32
 	time               time.Time
 	restarted          bool
+	ran                time.Duration // 0 if it could not start
+	failures           int32         // see loopFailures
 }
 
 // since reports whether the container has failed since a time, or waits for its restart.
@@ -33,8 +35,19 @@ func endsOf(pods []corev1.Pod) map[string][]*end {
 	for i := range pods {
 		p := &pods[i]
 		for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-			if t := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); t != nil && t.ExitCode != 0 {
-				ends[p.Name] = append(ends[p.Name], &end{s.Name, s.ImageID, t.ExitCode, t.FinishedAt.Time, s.State.Running != nil})
+			t := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
+			if t == nil {
+				continue
+			}
+			e := &end{
+				container: s.Name, imageID: s.ImageID, code: t.ExitCode, time: t.FinishedAt.Time,
+				restarted: s.State.Running != nil, failures: loopFailures(p, &s),
+			}
+			if t.StartedAt.Unix() > 0 {
+				e.ran = t.FinishedAt.Sub(t.StartedAt.Time)
+			}
+			if e.code != 0 || e.failures > 0 {
+				ends[p.Name] = append(ends[p.Name], e)
 			}
 		}
 	}
@@ -70,10 +83,15 @@ func (c *check) unrecorded(since time.Time) (crashed, others int) {
 			case explained[e], !e.since(duration.Later(since, c.now.Add(-timeline.Trial))):
 			case cluster.ExitSignal(e.code).Fatal():
 				crashed++
-			default:
+			case e.failures == 0:
 				others++
 			}
 		}
 	}
 	return crashed, others
+}
+
+// killedWorker reports whether a record describes an OOM kill that its container has survived.
+func killedWorker(p *v1alpha1.Process) bool {
+	return p.Exit != nil && p.Exit.Ending == v1alpha1.EndingWorkerKilled
 }

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"path"
 	"strings"
@@ -112,18 +113,18 @@ func (c *controller) revision(r *revision) object {
 }
 
 func (c *controller) pod(p *pod) object {
-	container := object{"name": "app", "state": object{"running": object{}}}
+	container := object{"name": "app", "state": object{"running": object{}}, "ready": !p.looping, "restartCount": p.failures}
 	if !p.crashed.IsZero() {
 		container["lastState"] = object{"terminated": object{"exitCode": cmp.Or(p.exitCode, 139), "finishedAt": p.crashed}}
 	}
 	if p.looping {
 		container["state"] = object{"waiting": object{"reason": "CrashLoopBackOff"}}
+		container["restartCount"] = max(0, p.failures-1)
 	}
 	kind, owner := c.owner(p.version)
-	return object{
-		"metadata": c.meta(p.name, p.version, p.started, kind, owner),
-		"status":   object{"startTime": p.started.Add(-c.slow), "containerStatuses": []object{container}},
-	}
+	status := object{"startTime": p.started.Add(-c.slow), "containerStatuses": []object{container}}
+	maps.Copy(status, p.status)
+	return object{"metadata": c.meta(p.name, p.version, p.started, kind, owner), "status": status}
 }
 
 // record returns the record of crashes of a pod in a function. times is sorted.

@@ -68,7 +68,7 @@ func (c *check) repeatsWait(pc *v1alpha1.PodCrash) bool {
 	for _, e := range c.ends[pc.Spec.PodName] {
 		// The status of a node that has lost its connection can be older than the record.
 		isCurrent := e.container == pc.Spec.ContainerName && !e.time.Before(pc.LastTime())
-		if endsContainer && isCurrent && !e.since(c.since) && !e.since(c.now.Add(-crash.LoopEndsAfter)) {
+		if endsContainer && !killedWorker(p) && isCurrent && !e.since(c.since) && !e.since(c.now.Add(-crash.LoopEndsAfter)) {
 			return false
 		}
 	}
@@ -82,12 +82,14 @@ func (c *check) stillEnds(pc *v1alpha1.PodCrash) bool {
 	})
 }
 
-// counts reports whether a kind of error can stop a rollout. A pod that exits once while it waits
-// for its database would otherwise stop each one.
-func (c *check) counts(kind v1alpha1.ErrorKind) bool {
-	return kind != v1alpha1.ErrorExit || c.exitCodes
+// counts reports whether a group with a kind of error can stop a rollout. A plain exit needs a
+// crash loop: a pod that exits once while it waits for its database would otherwise stop each
+// rollout.
+func (c *check) counts(kind v1alpha1.ErrorKind, group string) bool {
+	return kind != v1alpha1.ErrorExit || c.exitCodes || len(loopsOf(c.loops, group)) > 0
 }
 
 func (c *check) isCrash(pc *v1alpha1.PodCrash) bool {
-	return pc.Spec.Process.HasGroup() && c.counts(crash.KindOf(pc.Spec.Process.SignalName, pc.Status.Summary))
+	p := &pc.Spec.Process
+	return p.HasGroup() && c.counts(crash.KindOf(p.SignalName, pc.Status.Summary), crashgroup.Name(pc))
 }

@@ -47,6 +47,8 @@ type Result struct {
 	Since metav1.Time `json:"since"`
 	// Crashes contains an element for each crash group, new ones first.
 	Crashes []Crash `json:"crashes"`
+	// Loops contains the containers that are in a crash loop.
+	Loops []Loop `json:"loops,omitempty"`
 	// Ungrouped is the number of further crashes that cannot be compared: containers that a signal
 	// has ended without a record, and pods with records that have no group.
 	Ungrouped int `json:"ungrouped,omitempty"`
@@ -85,6 +87,8 @@ type Crash struct {
 	named     bool
 	exit      bool // the containers ended without a core
 	firstSeen string
+	// onlyLoopIsNew is true if earlier versions had the crash, but no provable loop.
+	onlyLoopIsNew bool
 }
 
 // exitCode returns the exit code of the command.
@@ -92,7 +96,7 @@ func (r *Result) exitCode(failIfWorse bool) int {
 	switch {
 	case r.Has(New), failIfWorse && r.Has(Worse):
 		return cli.ExitNewCrash
-	case r.Has(Unclear), r.Ungrouped > 0:
+	case r.Has(Unclear), r.Ungrouped > 0, len(loopsOf(r.Loops, "")) > 0:
 		return cli.ExitOther
 	}
 	return 0

@@ -18,7 +18,11 @@ import (
 // sentence describes the result for users. watched is the time for which the pods are known to have
 // run. It contains data of the crashed process.
 func (r *Result) sentence(watched time.Duration) string {
-	switch {
+	switch unrecorded := loopsOf(r.Loops, ""); {
+	case len(unrecorded) > 0 && !r.Has(New, Unclear):
+		l := unrecorded[0]
+		return fmt.Sprintf("container %s of pod %s is in a crash loop (%d failures, exit code %d), "+
+			"which cannot be compared with earlier crashes because it has no record", l.Container, l.Pod, l.Failures, l.ExitCode)
 	case r.Ungrouped > 0 && !r.Has(New, Unclear):
 		return words.Count(r.Ungrouped, "crash") + " of new pods cannot be compared with earlier crashes, because the record or its group is missing"
 	case len(r.Crashes) == 0:
@@ -84,6 +88,9 @@ func (c *Crash) where() string {
 
 // history describes the observed time before the first crash.
 func (c *Crash) history() string {
+	if c.onlyLoopIsNew {
+		return ", but the crash loop is new"
+	}
 	if c.ObservedTime == nil {
 		return "; earlier crashes may be unknown"
 	}
@@ -97,6 +104,8 @@ func printResult(w io.Writer, r *Result, scope string) {
 	}
 	if r.Has(New, Unclear, Worse) {
 		fmt.Fprintf(w, "For details, run kubectl coredump info group/%s %s\n", cli.Line(r.Crashes[0].Group), scope)
+	} else if unrecorded := loopsOf(r.Loops, ""); len(unrecorded) > 0 {
+		fmt.Fprintf(w, "For details, run kubectl coredump info %s %s\n", cli.Line(unrecorded[0].Pod), scope)
 	}
 	if c := r.Change; r.exitCode(true) != 0 {
 		fmt.Fprint(w, cli.Enclose("Changed in "+cli.Line(c.Version)+": ", cli.Change(c.Summary), "\n"))

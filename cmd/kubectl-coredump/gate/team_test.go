@@ -243,6 +243,7 @@ func (t *team) crash(p *pod, end time.Time) {
 		}
 		for ; at.Before(end) && !b.repaired; at = next(at) {
 			t.crashes = append(t.crashes, event{p, b, at})
+			p.failures++
 			if at.After(p.crashed) {
 				p.crashed = at
 			}

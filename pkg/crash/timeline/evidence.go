@@ -54,7 +54,8 @@ func (t *Timeline) evidence(g *v1alpha1.CrashGroup) *evidence {
 	}
 	e.watched = started.Sub(e.observed) - withdrawn
 	e.use = t.sumRuns(g.Status.Versions)
-	e.days, e.streak = t.countDays(&g.Status)
+	// The current version alone proves no day, because its rollout erases the trace of a rollback.
+	e.days, e.streak = t.countDays(&g.Status, 1, time.Time{})
 	switch {
 	case e.earlier > 0:
 		e.between = min(max(e.ran, time.Duration(e.days-1)*Trial), e.watched) / time.Duration(e.earlier)
@@ -79,12 +80,11 @@ func (t *Timeline) canLoop(e *evidence, crashed []v1alpha1.CrashVersion) bool {
 	})
 }
 
-// countDays returns the number of days with a crash up to the last crash of another version before
-// the current rollout, and the most of them in a row. The current version alone proves no day,
-// because its rollout erases the trace of a rollback.
-func (t *Timeline) countDays(s *v1alpha1.CrashGroupStatus) (count, longest int) {
-	var last time.Time
-	days := slices.Clone(s.Days)
+// countDays returns the number of days with a least number of crashes before the current rollout,
+// and the most of them in a row. The days end at last, or with the last crash of another version if
+// that is later.
+func (t *Timeline) countDays(s *v1alpha1.CrashGroupStatus, least int64, last time.Time) (count, longest int) {
+	days := slices.DeleteFunc(slices.Clone(s.Days), func(d v1alpha1.CrashDay) bool { return d.Count < least })
 	for _, v := range s.Versions {
 		if t.withdrawn(&v) {
 			days = slices.DeleteFunc(days, func(d v1alpha1.CrashDay) bool {

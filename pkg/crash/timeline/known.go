@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -86,4 +87,25 @@ func (t *Timeline) Introduces(g *v1alpha1.CrashGroup) bool {
 	}
 	known, doubt := t.Knows(g)
 	return !known && doubt == ""
+}
+
+// KnowsLoop is like Knows for containers that are in a crash loop with the bug. Earlier versions
+// must have looped too: one that fails once while it waits for its database proves nothing.
+func (t *Timeline) KnowsLoop(g *v1alpha1.CrashGroup, containers int) (known bool, doubt string) {
+	if known, doubt := t.Knows(g); !known {
+		return false, doubt
+	}
+	daily := int64(containers) * int64(Trial/crash.LoopEndsAfter)
+	if days, _ := t.countDays(&g.Status, daily, t.now); days >= stableDays {
+		return true, ""
+	}
+	for _, v := range g.Status.Versions {
+		looped := v.Count >= LoopFailures && meanTime(&v) < crash.LoopEndsAfter
+		untilRollout := t.Current.Started.Sub(v.LastTime.Time) < time.Hour // repeats can wait on a node
+		if looped && untilRollout && v.Revision != t.Current.Revision && !t.withdrawn(&v) {
+			watched := duration.Words(v.LastTime.Sub(v.FirstTime.Time))
+			return false, "the loop of the previous version is known only for " + watched
+		}
+	}
+	return false, ""
 }

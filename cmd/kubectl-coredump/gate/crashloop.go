@@ -1,0 +1,103 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/timeline"
+)
+
+// Loop is a container of the version that has failed at least three times, and is not ready.
+type Loop struct {
+	Pod       string `json:"pod"`
+	Container string `json:"container"`
+	Failures  int32  `json:"failures"`
+	// ExitCode is that of the last failure. It can be 0: the container must not end at all.
+	ExitCode int32 `json:"exitCode"`
+	// Group is the crash group of that failure. It is empty if there is no record.
+	Group string `json:"group,omitempty"`
+
+	quick bool // its last run was short and has just ended, so it is no rare crash of an old pod
+}
+
+// loopFailures returns the number of failures of a container in a crash loop, or else 0. The
+// kubelet counts a restart only when the next run begins.
+func loopFailures(p *corev1.Pod, s *corev1.ContainerStatus) int32 {
+	failures := s.RestartCount
+	if s.State.Running == nil {
+		failures++
+	}
+	if s.Ready || isOver(p) || failures < timeline.LoopFailures { // an init container is ready once it has succeeded
+		return 0
+	}
+	return failures
+}
+
+// isOver reports whether a pod is being deleted, or has ended, for example by an eviction.
+func isOver(p *corev1.Pod) bool {
+	return p.DeletionTimestamp != nil || p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded
+}
+
+// findLoops returns the crash loops in the pods of the version.
+func (c *check) findLoops() (found []Loop) {
+	for _, pod := range cli.SortedKeys(c.ends) {
+		for _, e := range c.ends[pod] {
+			if e.failures > 0 {
+				found = append(found, Loop{
+					Pod: pod, Container: e.container, Failures: e.failures, ExitCode: e.code, Group: c.groupOf(pod, e),
+					quick: e.ran < crash.LoopEndsAfter && e.since(c.now.Add(-crash.LoopEndsAfter)),
+				})
+			}
+		}
+	}
+	return found
+}
+
+// groupOf returns the group of the newest record with the exit code of an end, or "". A recent core
+// stands in for that record, because a wrapper can change the code.
+func (c *check) groupOf(pod string, e *end) string {
+	var same, wrapped []*v1alpha1.PodCrash
+	for i := range c.crashes {
+		pc := &c.crashes[i]
+		switch p := &pc.Spec.Process; {
+		case pc.Spec.PodName != pod || !p.HasGroup() || !c.standsFor(pc, e):
+		case killedWorker(p):
+		case cluster.ExitCode(p) == e.code:
+			same = append(same, pc)
+		case p.Exit != nil:
+		case c.repeatsWait(pc), e.time.Sub(pc.LastTime()) < crash.LoopEndsAfter:
+			wrapped = append(wrapped, pc)
+		}
+	}
+	if len(same) == 0 {
+		same = wrapped
+	}
+	if len(same) == 0 {
+		return ""
+	}
+	byTime := func(a, b *v1alpha1.PodCrash) int { return a.LastTime().Compare(b.LastTime()) }
+	name := crashgroup.Name(slices.MaxFunc(same, byTime))
+	if !slices.ContainsFunc(c.groups, func(g v1alpha1.CrashGroup) bool { return g.Name == name }) {
+		return ""
+	}
+	return name
+}
+
+// loopsOf returns the loops with a group, or those without one.
+func loopsOf(all []Loop, group string) (found []Loop) {
+	for _, l := range all {
+		if l.Group == group {
+			found = append(found, l)
+		}
+	}
+	return found
+}

@@ -1,0 +1,70 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"testing"
+	"time"
+
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+)
+
+// fails lets the container of the first pod end some times, and wait for its restart. change edits
+// its status, and that of the pod.
+func (h *history) fails(code int32, times int, change ...func(container, pod object)) *history {
+	container := object{
+		"name": "app", "restartCount": times - 1, "state": object{"waiting": object{}},
+		"lastState": object{"terminated": object{"exitCode": code, "finishedAt": h.now.Add(-time.Second)}},
+	}
+	h.pods[0].status = object{"containerStatuses": []object{container}}
+	for _, f := range change {
+		f(container, h.pods[0].status)
+	}
+	return h
+}
+
+// exits adds the record of an exit of the first pod, and those of the same exit in v1.
+func (h *history) exits(code int32, earlier ...time.Duration) *history {
+	death := clustertest.Death{Code: code}
+	h.dies(death, 30*day, "v1", earlier...).dies(death, 30*day, "v2", time.Second)
+	h.records[len(h.records)-1].Spec.PodName = h.pods[0].name
+	return h
+}
+
+func TestCrashLoopsFailTheGate(t *testing.T) {
+	v2 := func() *history { return upgrade().installed(41 * day) }
+	runs := func(c, _ object) { c["state"] = object{"running": object{}} }
+	ready := func(c, _ object) { c["ready"] = true }
+	evicted := func(_, p object) { p["phase"] = "Failed" }
+	inInit := func(c, p object) {
+		p["initContainerStatuses"] = []object{c}
+		p["containerStatuses"] = nil
+	}
+	afterHours := func(c, _ object) {
+		c["lastState"].(object)["terminated"].(object)["startedAt"] = clustertest.Now.Add(-5 * hour)
+	}
+	never := newHistory(deployment).createdWith("v2", 12*minute).runs("v2", 1, 12*minute).installed(hour)
+	back := newHistory(deployment).version("v2", 20*day, 1, 3).version("v3", 10*minute, 2).runs("v2", 1, 5*minute)
+	loop := func(d time.Duration) []time.Duration { return every(5*minute, d, 13*minute) }
+	back.installed(41*day).dies(clustertest.Death{Code: 1}, 30*day, "v2", loop(5*day)...)
+	expect(t, map[string]expectation{
+		"exit code 1":                 {v2().fails(1, 3).exits(1), 8, "1 of 3 new pods crashes with exit code 1"},
+		"exit code 0":                 {v2().fails(0, 3).exits(0), 8, "with exit code 0"},
+		"init container":              {v2().fails(1, 3, inInit).exits(1), 8, "with exit code 1"},
+		"startup probe":               {v2().fails(143, 4, runs).exits(143), 8, "with exit code 143"},
+		"has never worked":            {never.fails(1, 3).exits(1), 8, "with exit code 1"},
+		"no record":                   {v2().fails(1, 3), 1, "container app of pod web-v2-1 is in a crash loop (3 failures, exit code 1)"},
+		"two failures":                {v2().fails(1, 2).exits(1), 0, "no crash"},
+		"third run":                   {v2().fails(1, 3, runs).exits(1), 0, "no crash"},
+		"runs at last":                {v2().fails(1, 9, runs, ready).exits(1), 0, "no crash"},
+		"init has succeeded":          {v2().fails(0, 9, inInit, ready).exits(1), 0, "no crash"},
+		"evicted":                     {v2().fails(1, 3, evicted).exits(1), 0, "no crash"},
+		"known loop":                  {v2().fails(1, 3).exits(1, loop(5*day)...), 0, "no new crash"},
+		"known exit":                  {v2().fails(1, 3).exits(1, daily...), 8, "in v1, but the crash loop is new"},
+		"known exit after a long run": {v2().fails(1, 3, afterHours).exits(1, daily...), 0, "no new crash"},
+		"rollback to a known loop":    {back.fails(1, 3).exits(1), 0, "no new crash"},
+		"both loop":                   {v2().fails(1, 3).exits(1, loop(3*hour)...), 1, "the loop of the previous version is known only"},
+	})
+	v2().fails(1, 9, runs, ready).exits(1).cluster(t).Expect(8, nil, "gate", "deployment/web", "--exit-codes")
+}
