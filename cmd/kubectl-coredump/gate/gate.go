@@ -25,6 +25,8 @@ import (
 type options struct {
 	selector    string
 	since       string
+	wait        time.Duration
+	timeout     time.Duration
 	failIfWorse bool
 	exitCodes   bool
 	output      string
@@ -38,24 +40,25 @@ func Command(a *cli.App) *cobra.Command {
 		Use:   "gate WORKLOAD",
 		Short: "Check in a pipeline whether a new version has new crashes",
 		Long: "gate compares the crashes of the version that is being rolled out with those of earlier versions. " +
-			"It prints one sentence, and exits with one of these codes:\n" +
+			"It prints the result, and exits with one of these codes:\n" +
 			"  0  the version has no new crash\n" +
 			"  8  the version has a new crash\n" +
 			"  1  the evidence is not sufficient; the sentence says why\n" +
-			"All other codes mean that gate could not check the version. With 4, there is no pod of it yet.\n\n" +
+			"All other codes mean that gate could not check the version. With 4, its pods have not started.\n\n" +
 			"WORKLOAD is deployment/NAME, statefulset/NAME, daemonset/NAME, or rollout/NAME for Argo Rollouts. " +
 			"The kind is optional, and a crash group, a pod or a crash stands for its workload. You need the ClusterRole view.\n\n" +
-			"A crash is known if the workload has run with it for a day. A crash loop, in which each pod crashes every ten minutes, needs a week. " +
-			"So does a crash that happens more than eight times a day in a StatefulSet, an Argo Rollout, or a DaemonSet with OnDelete, " +
-			"unless the first version of the workload had it. " +
+			"With --wait, gate watches the rollout. It ends as soon as the version fails, " +
+			"and passes when all new pods have been ready for that time. Without it, gate checks once.\n\n" +
+			"A container that has failed three times and is not ready is in a crash loop. " +
+			"That fails the gate whatever the exit code is, unless earlier versions had the same loop.\n\n" +
+			"A crash is known if the workload has run with it for a day. Frequent crashes can need four days. " +
 			"Versions that were rolled back or never replaced the older pods do not count, so a second attempt with the same bug fails, too.\n\n" +
 			"A crash before --since counts while its repeats can still wait on the node, and while its container is in a crash loop. " +
 			"gate knows crashes by a signal that dumps core, in pods that have not opted out. " +
-			"With the setting capture.exits, it also knows panics, uncaught exceptions and OOM kills. Other exits count only with --exit-codes. " +
-			"To compare stripped programs, specify the new and the earlier builds with --symbol-path; a crash of each must still be stored.\n\n" +
-			"gate does not wait: run it after the new pods have done some work.",
-		Example: "  kubectl rollout status deployment/checkout -n shop --timeout=10m\n" +
-			"  kubectl coredump gate deployment/checkout -n shop --since=10m",
+			"With the setting capture.exits, it also knows panics, uncaught exceptions and OOM kills. Other exits count only in a crash loop, or with --exit-codes. " +
+			"To compare stripped programs, specify the new and the earlier builds with --symbol-path; a crash of each must still be stored.",
+		Example: "  kubectl set image deployment/checkout app=registry.example.com/checkout:1.1.0 -n shop\n" +
+			"  kubectl coredump gate deployment/checkout -n shop --wait=5m",
 		ValidArgsFunction: cluster.Complete(a, cluster.WorkloadNames),
 		Args:              o.checkArguments,
 		RunE:              cluster.Run(a, o.run),
@@ -64,6 +67,9 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringVarP(&o.selector, "selector", "l", "", "instead of WORKLOAD, the workload of the pods with these labels, for example app=checkout")
 	f.StringVar(&o.since, "since", "",
 		"only crashes within this duration (10m), or since this time (RFC 3339); by default since the beginning of the rollout")
+	f.DurationVar(&o.wait, "wait", 0, "watch until the version fails, or until the new pods have run for this time")
+	f.DurationVar(&o.timeout, "timeout", 10*time.Minute,
+		"with --wait, exit with 4 if the new pods are not ready after this time; 0 for no limit")
 	f.BoolVar(&o.failIfWorse, "fail-if-worse", false, "also exit with 8 if a known crash happens 5 times or more, at 10 times the rate of its worst day")
 	f.BoolVar(&o.exitCodes, "exit-codes", false, "also count containers of which only the exit code is known, if the nodes record exits")
 	f.StringVarP(&o.output, "output", "o", "", "output format: json")
@@ -72,7 +78,13 @@ func Command(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (o *options) checkArguments(_ *cobra.Command, args []string) error {
+func (o *options) checkArguments(cmd *cobra.Command, args []string) error {
+	if o.wait < 0 || o.timeout < 0 {
+		return cli.Usagef("--wait and --timeout must not be negative")
+	}
+	if o.wait == 0 && cmd.Flags().Changed("timeout") {
+		return cli.Usagef("--timeout requires --wait")
+	}
 	if len(args) > 1 || (len(args) == 0) == (strings.TrimSpace(o.selector) == "") {
 		return cli.Usagef("specify one workload, for example deployment/checkout, or else --selector")
 	}
@@ -105,14 +117,20 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		fmt.Fprintf(s.App.ErrOut, "warning: the clock of the server is %s ahead of the local one; "+
 			"if it is also ahead of the nodes, --since hides crashes\n", duration.Words(ahead))
 	}
-	c, err := read(ctx, s, workload)
+	look := func(ctx context.Context) (*check, error) {
+		c, err := read(ctx, s, workload, o.wait > 0)
+		if err != nil {
+			return nil, err
+		}
+		c.since = since
+		c.exitCodes = o.exitCodes
+		c.joinBuilds(func(g *v1alpha1.CrashGroup) *v1alpha1.PodCrash { return resolver.Group(ctx, s, g) })
+		return c, nil
+	}
+	r, err := o.await(ctx, s, look)
 	if err != nil {
 		return err
 	}
-	c.since = since
-	c.exitCodes = o.exitCodes
-	c.joinBuilds(func(g *v1alpha1.CrashGroup) *v1alpha1.PodCrash { return resolver.Group(ctx, s, g) })
-	r := c.result()
 	if o.output != "" {
 		err = cli.Marshal(s.App.Out, r, o.output)
 	} else {

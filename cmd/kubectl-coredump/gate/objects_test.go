@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/util/duration"
 )
 
 type object = map[string]any
@@ -113,7 +114,8 @@ func (c *controller) revision(r *revision) object {
 }
 
 func (c *controller) pod(p *pod) object {
-	container := object{"name": "app", "state": object{"running": object{}}, "ready": !p.looping, "restartCount": p.failures}
+	running := object{"running": object{"startedAt": duration.Later(p.started, p.crashed)}}
+	container := object{"name": "app", "state": running, "ready": !p.looping, "restartCount": p.failures}
 	if !p.crashed.IsZero() {
 		container["lastState"] = object{"terminated": object{"exitCode": cmp.Or(p.exitCode, 139), "finishedAt": p.crashed}}
 	}

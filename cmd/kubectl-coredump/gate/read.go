@@ -50,7 +50,7 @@ func findWorkload(ctx context.Context, s *cluster.Session, selector string, args
 
 // read returns the check of a workload. It reads pods, crashes and groups in the order in which
 // they learn of a crash.
-func read(ctx context.Context, s *cluster.Session, workload string) (*check, error) {
+func read(ctx context.Context, s *cluster.Session, workload string, needsPods bool) (*check, error) {
 	w, err := newVersion(ctx, s, workload)
 	if err != nil {
 		return nil, err
@@ -62,8 +62,9 @@ func read(ctx context.Context, s *cluster.Session, workload string) (*check, err
 	}
 	c := &check{workload: w, now: s.ServerTime()}
 	current := metav1.ListOptions{LabelSelector: w.RevisionLabel + "=" + w.Current.Revision}
-	switch pods, err := s.Core.CoreV1().Pods(s.Namespace).List(ctx, current); {
-	case apierrors.IsForbidden(err), apierrors.IsNotFound(err): // release 21d51f4 did not need the permission
+	pods, err := s.Core.CoreV1().Pods(s.Namespace).List(ctx, current)
+	switch hidden := apierrors.IsForbidden(err) || apierrors.IsNotFound(err); {
+	case hidden && !needsPods: // release 21d51f4 did not need the permission
 		fmt.Fprintf(s.App.ErrOut, "warning: checking without the status of the pods: %s\n", cli.Message(err))
 	case err != nil:
 		return nil, fmt.Errorf("list the pods of %s: %w", workload, err)

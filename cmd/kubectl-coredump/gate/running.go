@@ -1,0 +1,59 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// runningSince returns the time since which all pods of the version run, or the zero time. All
+// crashes in r must be known. These do not restart the time, which could otherwise never end.
+func (c *check) runningSince(r *Result) (since time.Time) {
+	for i := range c.pods {
+		p := &c.pods[i]
+		if isOver(p) {
+			continue
+		}
+		start := readySince(p)
+		for j := range c.crashes {
+			pc := &c.crashes[j]
+			known := func(found Crash) bool { return found.Group == crashgroup.Name(pc) }
+			if at := pc.Spec.Process.Time.Time; pc.Spec.PodUID == string(p.UID) && slices.ContainsFunc(r.Crashes, known) {
+				start = duration.Earlier(cmp.Or(start, at), at)
+			}
+		}
+		if start.IsZero() {
+			return start
+		}
+		since = duration.Later(since, duration.Later(start, p.CreationTimestamp.Time)) // a node's clock can be slow
+	}
+	return since
+}
+
+// readySince returns the time since which all containers of a pod are ready, or the zero time.
+func readySince(p *corev1.Pod) (since time.Time) {
+	for _, s := range p.Status.ContainerStatuses {
+		if !s.Ready || s.State.Running == nil {
+			return time.Time{}
+		}
+		since = duration.Later(since, s.State.Running.StartedAt.Time)
+	}
+	for _, condition := range p.Status.Conditions {
+		switch {
+		case condition.Type != corev1.ContainersReady: // it includes sidecars
+		case condition.Status != corev1.ConditionTrue:
+			return time.Time{}
+		default:
+			since = duration.Later(since, condition.LastTransitionTime.Time)
+		}
+	}
+	return since
+}

@@ -1,0 +1,95 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package gate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// patience is the time for which --wait continues without sufficient evidence. A record arrives
+// some seconds after its crash, and further crashes can prove that it is new.
+const patience = time.Minute
+
+// watch is the state of --wait. Its times are those of the server.
+type watch struct {
+	*options
+	began time.Time
+	// first is the result of the first check.
+	first *Result
+	// running is the time since which all new pods run, and unclear that since which the evidence
+	// is not sufficient. Both are zero otherwise.
+	running, unclear time.Time
+}
+
+// await returns the result of a check. With --wait, it repeats the check until that is final.
+func (o *options) await(ctx context.Context, s *cluster.Session, look func(context.Context) (*check, error)) (*Result, error) {
+	if o.wait == 0 {
+		c, err := look(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return c.result(), nil
+	}
+	if o.timeout > 0 { // the clock of the server stands still while it is unreachable
+		var cancel context.CancelFunc
+		unreachable := cli.Errorf(cli.ExitIncomplete, "the server has not responded within --timeout and --wait")
+		ctx, cancel = context.WithTimeoutCause(ctx, o.timeout+o.wait+2*patience, unreachable)
+		defer cancel()
+	}
+	fmt.Fprintf(s.App.ErrOut, "Waiting until the new pods have run for %s.\n", duration.Words(o.wait))
+	w := &watch{options: o, began: s.ServerTime()}
+	var r *Result
+	err := s.App.Poll(ctx, 2*s.App.PollInterval, func(ctx context.Context) (bool, error) {
+		c, err := look(ctx)
+		if err == nil {
+			r = c.result()
+			return w.isFinal(c, r)
+		}
+		if cli.ExitCode(ctx, err) == cli.ExitNotFound && !w.timedOut(s.ServerTime()) {
+			w.running = time.Time{}
+			return false, nil
+		}
+		return false, err
+	})
+	return r, err
+}
+
+func (w *watch) timedOut(now time.Time) bool { return w.timeout > 0 && now.Sub(w.began) >= w.timeout }
+
+// isFinal reports whether the command ends with a result. Pods that start after --timeout do not
+// prolong the time, so that it also ends while a workload is scaled up.
+func (w *watch) isFinal(c *check, r *Result) (bool, error) {
+	w.first = cmp.Or(w.first, r)
+	if r.Workload == w.first.Workload && r.Revision != w.first.Revision {
+		return false, fmt.Errorf("version %s has replaced %s during the check", r.DisplayName, w.first.DisplayName)
+	}
+	switch r.exitCode(w.failIfWorse) {
+	case cli.ExitNewCrash:
+		return true, nil
+	case cli.ExitOther:
+		w.unclear = cmp.Or(w.unclear, c.now)
+		return c.now.Sub(w.unclear) >= patience, nil
+	}
+	w.unclear = time.Time{}
+	since := c.runningSince(r)
+	if !w.timedOut(c.now) || w.running.IsZero() {
+		w.running = since
+	}
+	if !since.IsZero() {
+		return c.now.Sub(w.running) >= w.wait, nil
+	}
+	canRecover := !w.running.IsZero() && c.now.Sub(w.running) < w.wait+patience
+	if w.timedOut(c.now) && !canRecover {
+		waited := duration.Words(c.now.Sub(w.began))
+		return false, cli.NotFoundf("not all new pods of %s are ready after %s", r.Workload, waited)
+	}
+	return false, nil
+}
