@@ -10,6 +10,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -22,9 +25,10 @@ import (
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/drivers"
 	"example.io/coredump/pkg/storage/history"
+	"example.io/coredump/test/required"
 )
 
-// gateImage is the image of deployment/checkout without its tag. The version v2 crashes.
+// gateImage is the image of deployment/checkout without its tag. Only the version v1 works.
 const gateImage = "registry.example.com/shop/gate"
 
 // newCrash is the end of the sentence about the version v2.
@@ -34,7 +38,7 @@ const newCrash = ", only in v2, and not in the 41 days before\n"
 func TestGateStopsARolloutThatCrashes(t *testing.T) {
 	f := &shared
 	f.deploy(t, pipe)
-	for tag, name := range map[string]string{"v1": "pause", "v2": "crash"} {
+	for tag, name := range map[string]string{"v1": "pause", "v2": "crash", "v3": "crash"} {
 		if err := f.node.LoadImage(t.Context(), gateImage+":"+tag, image.Image{Files: map[string]string{"app/server": program(name)}}); err != nil {
 			t.Fatal(err)
 		}
@@ -82,6 +86,31 @@ func TestGateStopsARolloutThatCrashes(t *testing.T) {
 		}
 		return nil
 	})
+	testDocumentedPipeline(t, ns)
+}
+
+// testDocumentedPipeline runs the script in docs/rollouts.md with a bad and a good image.
+func testDocumentedPipeline(t *testing.T, ns string) {
+	f := &shared
+	document, err := os.ReadFile(filepath.Join(f.repo, "docs", "rollouts.md"))
+	required.NoError(t, err)
+	_, script, _ := strings.Cut(string(document), "```bash\n")
+	script, _, _ = strings.Cut(script, "```")
+	run := func(tag, wait string, code int, want string) {
+		t.Helper()
+		adapt := strings.NewReplacer("-n shop", "-n "+ns, " app=", " gate=", "--wait=5m", "--wait="+wait)
+		cmd := exec.CommandContext(t.Context(), "bash", "-c", adapt.Replace(script))
+		cmd.Env = append(os.Environ(), "KUBECONFIG="+f.cluster.Admin, "PATH="+f.path(), "IMAGE="+gateImage+":"+tag)
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), want) {
+			t.Fatalf("the pipeline for %s: %v; want exit code %d and %q:\n%s", tag, err, code, want, out)
+		}
+	}
+	run("v3", "5m", 8, "Changed in v2: image v1 → v2\n") // v2 has introduced its bug
+	if got := f.admin(t, "get", "-n", ns, "deployment/checkout", "-o", "wide"); !strings.Contains(got, gateImage+":v1") {
+		t.Errorf("want that the pipeline has returned to v1:\n%s", got)
+	}
+	run("v1", "1s", 0, "no crash in ")
 }
 
 // countCrashes stores the object in which gc says since when all crashes of the cluster are

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/test/required"
+	"example.io/coredump/test/transcript"
 )
 
 const changeSecret = "hunter2"
@@ -94,4 +95,14 @@ func TestRolloutHasOneNameEverywhere(t *testing.T) {
 	// The fields of release 5eb836a2 keep their values.
 	c.Expect(8, []string{`"version": "1.0.0",`}, "gate", "checkout", "-o", "json")
 	c.Expect(0, []string{`"name": "sha256:0895700724dc"`}, "info", c.group, "-o", "json")
+}
+
+func TestDocumentedSessionOfGate(t *testing.T) {
+	document := clustertest.Read(t, "../../../docs/rollouts.md")
+	session := transcript.Commands(string(document))[0]
+	c := badRollout(t, func(app *corev1.Container) { app.Image = "checkout:1.1.0" })
+	c.Expect(8, nil, strings.Fields(session.Line)[2:]...)
+	if got := strings.ReplaceAll(c.Err.String()+c.Out.String(), " --server="+c.HTTP.URL, ""); got != session.Output {
+		t.Errorf("%s prints\n%swant the output in docs/rollouts.md:\n%s", session.Line, got, session.Output)
+	}
 }
