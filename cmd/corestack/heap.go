@@ -10,6 +10,8 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/language"
 	"example.io/coredump/pkg/stacktrace/language/golang"
+	"example.io/coredump/pkg/stacktrace/language/java"
+	"example.io/coredump/pkg/stacktrace/language/javascript"
 	"example.io/coredump/pkg/stacktrace/language/python"
 )
 
@@ -26,10 +28,15 @@ func heapOf(core *corefile.Core, files []stacktrace.File, used int64) (*stacktra
 	if heap, err := golang.ReadHeap(process); heap != nil || err != nil {
 		return heap, err
 	}
-	symbols := language.Find(process, []language.Language{python.Language})
-	if symbols[0] != nil {
+	symbols := language.Find(process, []language.Language{python.Language, java.Language, javascript.Language})
+	switch {
+	case symbols[0] != nil:
 		debug.SetMemoryLimit(pythonMemory)
 		return python.ReadHeap(process, symbols[0], used)
+	case symbols[1] != nil:
+		return java.ReadHeap(process, symbols[1])
+	case symbols[2] != nil:
+		return javascript.ReadHeap(process), nil
 	}
 	return nil, nil
 }

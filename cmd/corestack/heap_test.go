@@ -80,6 +80,7 @@ func TestHeapProfileOfRunningProgram(t *testing.T) {
 	server := buildGo(t, "testdata/server.go")
 	for name, program := range map[string][]string{
 		"leak": {server}, "leak with another rate": {server, "frequent"}, "leak in PIE": {buildGo(t, "testdata/server.go", "-buildmode=pie")},
+		"leak with a variable that resembles the rate": {server, "no-chunks"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			heap, err := readHeap(t, own, 6, program...) // between 96 and 112 MiB
@@ -99,6 +100,7 @@ func TestHeapProfileOfRunningProgram(t *testing.T) {
 			}
 		})
 	}
+	t.Run("limits", func(t *testing.T) { testHeapLimits(t, own, server) })
 	t.Run("not Go", func(t *testing.T) {
 		if heap, err := readHeap(t, own, 1, "cat"); err != nil || heap != nil {
 			t.Errorf("ReadHeap = %+v, %v; want neither a profile nor an error", heap, err)

@@ -13,8 +13,8 @@ import (
 
 // ReadHeap returns the heap limit of Node.js if an option sets it. The default is unknown, because
 // the symbols for debuggers do not describe it.
-func ReadHeap(p *stacktrace.Process, _ map[string]uint64) (*stacktrace.Heap, error) {
-	return &stacktrace.Heap{Language: stacktrace.JavaScript, Limit: heapLimit(p.StartStrings())}, nil
+func ReadHeap(p *stacktrace.Process) *stacktrace.Heap {
+	return &stacktrace.Heap{Language: stacktrace.JavaScript, Limit: heapLimit(p.StartStrings())}
 }
 
 // heapLimit returns --max-old-space-size in bytes, or 0 if it is not certain. The last value
