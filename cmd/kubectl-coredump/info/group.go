@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/storage"
@@ -90,6 +91,7 @@ func (d describer) group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, lo
 		d.field("Dumps", fmt.Sprint(s.Dumps))
 	}
 	d.change(g, changeCause)
+	d.explainMemory(memory.ExplainGroup(crashes))
 	if len(s.Frames) > 0 && !crash.LacksStack(s.Frames) {
 		d.section("Stack of a typical crash")
 		d.trace(s.Frames)

@@ -101,7 +101,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	warnOfLaterEnd(ctx, s, t, args, r.PodCrash)
 	if o.output.Facts {
 		f := facts.OfCrash(r, log)
-		f.Facts.Notes = slices.Concat(f.Facts.Notes, pages.Advice(r.PodCrash), notes, memory.Sentences(r.PodCrash))
+		f.Facts.Notes = slices.Concat(f.Facts.Notes, pages.Advice(r.PodCrash), notes, memory.Explain(r.PodCrash).Lines())
 		return o.output.Print(s.App.Out, f)
 	}
 	return s.App.Print(func(w io.Writer) { describe(w, s.App, r, log, notes) })

@@ -83,6 +83,7 @@ func DescribeSnapshot(w io.Writer, a *cli.App, c *v1alpha1.PodCrash) {
 		}
 		d.stacks(s, firstStack)
 	}
+	d.memory(c)
 	if c.Status.Core.State == v1alpha1.CoreMissing {
 		fmt.Fprintln(w, "\ncore: "+cli.Line(coreText(c.Status.Core)))
 		return

@@ -71,9 +71,6 @@ func Explain(c *v1alpha1.PodCrash) *Explanation {
 	return e
 }
 
-// Sentences returns the lines of Explain.
-func Sentences(c *v1alpha1.PodCrash) []string { return Explain(c).Lines() }
-
 func explainSnapshot(h heap) *Explanation {
 	e := &Explanation{}
 	if e.describeHeap(h, "after the stacks"); len(e.Sentences) == 0 {

@@ -10,6 +10,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/variables"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/storage"
@@ -60,7 +61,7 @@ func (v View) Group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups 
 		class("p", "lead", text(join(" ", a.text, beginning))),
 		class("p", "lead", text(join(" ", v.extent(g, crashes), present))), versionChange(g, back),
 		class("div", "columns", el("div", nil,
-			part("Stack of a typical crash", trace, source),
+			part("Stack of a typical crash", trace, source), explainMemory(memory.ExplainGroup(crashes)),
 			part("Debug", debug), v.endOfLog(),
 			v.overTime(g, crashes, versions).node(),
 			part("Newest crashes", v.newest(crashes)), sample(g, crashes), threads), el("div", nil,

@@ -32,4 +32,9 @@ func TestPageShowsTheMemoryBeforeAKill(t *testing.T) {
 	if want := `d="M0 100H0.00V93.8H3.12V90.8`; !strings.Contains(page, want) {
 		t.Errorf("the chart must begin with 32 and 47 of 512 MiB (%s):\n%s", want, page)
 	}
+	g := &v1alpha1.CrashGroup{Status: v1alpha1.CrashGroupStatus{
+		Count: 2, FirstTime: c.Spec.Process.Time, LastTime: c.Spec.Process.Time, Reason: crash.OutOfMemory, Frames: c.Status.Summary.Frames,
+	}}
+	page = save(t, "memory-group.html", v.Group(g, []v1alpha1.PodCrash{*c, *c}, nil, nil))
+	contains(t, page, "limit: 512 MiB", "based on 2 records", "example.com/cache.Put (cache.go:41)", "Next step")
 }
