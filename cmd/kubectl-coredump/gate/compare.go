@@ -21,7 +21,7 @@ import (
 func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, started time.Time) *Crash {
 	found := &Crash{
 		Kind: New, Group: g.Name, Program: g.Spec.Program, SignalName: g.Spec.SignalName, CrashedIn: crash.CausedIn(g.Status.Frames),
-		Error: g.Status.Reason, exit: crash.GroupExitKind(g) != "",
+		Error: g.Status.Reason, Title: crash.GroupReason(g), exit: crash.GroupExitKind(g) != "",
 		named: crash.NamesBug(g.Status.Frames), FirstTime: g.Status.FirstTime, ObservedTime: c.observed(g), firstSeen: crashgroup.FirstSeen(g, c.now),
 	}
 	for _, v := range g.Status.Versions {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 )
 
 // fails lets the container of the first pod end some times, and wait for its restart. change edits
@@ -67,4 +69,28 @@ func TestCrashLoopsFailTheGate(t *testing.T) {
 		"both loop":                   {v2().fails(1, 3).exits(1, loop(3*hour)...), 1, "the loop of the previous version is known only"},
 	})
 	v2().fails(1, 9, runs, ready).exits(1).cluster(t).Expect(8, nil, "gate", "deployment/web", "--exit-codes")
+}
+
+// as adds facts to the exit of the last record, as a node does.
+func (h *history) as(facts v1alpha1.ContainerExit) *history {
+	pc := &h.records[len(h.records)-1]
+	facts.Code = pc.Spec.Process.Exit.Code
+	facts.RecordedSince = pc.Spec.Process.Exit.RecordedSince
+	pc.Spec.Process.Exit = &facts
+	crash.SetExit(pc, nil)
+	return h
+}
+
+func TestGateKnowsProbesClassesAndWorkers(t *testing.T) {
+	v2 := func() *history { return upgrade().installed(41 * day) }
+	probe := v1alpha1.ContainerExit{Ending: v1alpha1.EndingLivenessProbe}
+	refused := v1alpha1.ContainerExit{ErrorClass: "ConnectionRefused"}
+	worker := v1alpha1.ContainerExit{Ending: v1alpha1.EndingWorkerKilled, Reason: "OOMKilled"}
+	expect(t, map[string]expectation{
+		"one probe kill": {v2().fails(137, 1).exits(137).as(probe), 0, "no crash"},
+		"probe kills":    {v2().fails(0, 3).exits(0).as(probe), 8, "crashes (liveness probe failed), first seen"},
+		"one exit":       {v2().fails(1, 1).exits(1).as(refused), 0, "no crash"},
+		"exits":          {v2().fails(1, 3).exits(1).as(refused), 8, "crashes (exit code 1: connection refused)"},
+		"worker":         {v2().exits(137).as(worker), 8, "worker out of memory"},
+	})
 }

@@ -66,6 +66,8 @@ type Crash struct {
 	SignalName string `json:"signalName,omitempty"`
 	Error      string `json:"error,omitempty"`
 	CrashedIn  string `json:"crashedIn,omitempty"`
+	// Title is Error with what else is known, such as a failed probe or the class of the error.
+	Title string `json:"title,omitempty"`
 	// Pods is the number of pods of the version with these crashes. It is 0 if unknown.
 	Pods int `json:"pods,omitempty"`
 	// Count is the number of their crashes since Result.Since. It is 0 for a crash loop that has no

@@ -76,6 +76,8 @@ func (r *Result) subject(c *Crash) string {
 // where returns the function that crashed, or else its address or the program.
 func (c *Crash) where() string {
 	switch {
+	case c.exit && c.Title != c.Error: // it can be a sentence, such as "liveness probe failed"
+		return "(" + c.Title + cli.Enclose("; ", c.CrashedIn, "") + ")"
 	case c.exit:
 		return "with " + c.Error + cli.Enclose(" in ", c.CrashedIn, "")
 	case c.named:
