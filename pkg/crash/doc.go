@@ -14,7 +14,8 @@
 //   - text contains the wording.
 //
 // The rule determines which crashes share a group. Its first version is frozen in package
-// firstrule. Three further packages use the results: crashgroup counts the crashes of each group,
-// table defines the columns of lists, and memory explains the memory usage before an OOM kill.
-// Package lastwords chooses the lines of a log that say why, and the class of their error.
+// firstrule. Four further packages use the results: crashgroup counts the crashes of each group,
+// timeline relates them to versions, table defines the columns of lists, and memory explains the
+// memory usage before an OOM kill. Package lastwords chooses the lines of a log that say why, and
+// the class of their error.
 package crash

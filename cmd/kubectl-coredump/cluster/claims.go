@@ -24,7 +24,9 @@ const maxDeleted = 20
 // their workloads. The server only knows the versions that crashed. If the user may not read the
 // others, its claims remain. groups must contain all groups of their workloads, in a namespace or
 // in all namespaces if it is empty. It returns the results of rollout.Read.
-func (s *Session) UpdateClaims(ctx context.Context, namespace string, groups []v1alpha1.CrashGroup) ([]*rollout.Workload, error) {
+func (s *Session) UpdateClaims(
+	ctx context.Context, namespace string, groups []v1alpha1.CrashGroup,
+) ([]*rollout.Workload, error) {
 	type workload struct{ namespace, name string }
 	byWorkload := map[workload][]*v1alpha1.CrashGroup{}
 	for i := range groups {

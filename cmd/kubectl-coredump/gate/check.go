@@ -56,9 +56,10 @@ func (c *check) result() *Result {
 	}
 	c.timeline = timeline.New(&c.workload.Workload, groups, c.now)
 	current := c.workload.Current
+	version := v1alpha1.CrashVersion{Image: current.Image, Version: current.Label, Revision: current.Revision}
 	r := &Result{
 		Workload: c.workload.Name, Revision: current.Revision, Pods: c.workload.Pods,
-		Version: timeline.FieldName(&v1alpha1.CrashVersion{Image: current.Image, Version: current.Label, Revision: current.Revision}),
+		Version: timeline.FieldName(&version),
 		Since:   metav1.NewTime(c.from(current.Started)), Crashes: []Crash{},
 	}
 	started := c.started()

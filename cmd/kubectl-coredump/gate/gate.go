@@ -55,8 +55,10 @@ func Command(a *cli.App) *cobra.Command {
 			"Versions that were rolled back or never replaced the older pods do not count, so a second attempt with the same bug fails, too.\n\n" +
 			"A crash before --since counts while its repeats can still wait on the node, and while its container is in a crash loop. " +
 			"gate knows crashes by a signal that dumps core, in pods that have not opted out. " +
-			"With the setting capture.exits, it also knows panics, uncaught exceptions and OOM kills. Other exits count only in a crash loop, or with --exit-codes. " +
-			"To compare stripped programs, specify the new and the earlier builds with --symbol-path; a crash of each must still be stored.",
+			"With the setting capture.exits, it also knows panics, uncaught exceptions and OOM kills. " +
+			"Other exits count only in a crash loop, or with --exit-codes. " +
+			"To compare stripped programs, specify the new and the earlier builds with --symbol-path; " +
+			"a crash of each must still be stored.",
 		Example: "  kubectl set image deployment/checkout app=registry.example.com/checkout:1.1.0 -n shop\n" +
 			"  kubectl coredump gate deployment/checkout -n shop --wait=5m",
 		ValidArgsFunction: cluster.Complete(a, cluster.WorkloadNames),

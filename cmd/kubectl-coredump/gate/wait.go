@@ -29,8 +29,11 @@ type watch struct {
 	running, unclear time.Time
 }
 
+// reader reads what a check needs from the cluster.
+type reader func(context.Context) (*check, error)
+
 // await returns the result of a check. With --wait, it repeats the check until that is final.
-func (o *options) await(ctx context.Context, s *cluster.Session, look func(context.Context) (*check, error)) (*Result, error) {
+func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*Result, error) {
 	if o.wait == 0 {
 		c, err := look(ctx)
 		if err != nil {

@@ -87,5 +87,6 @@ func exitsRecordedSince(groups []*v1alpha1.CrashGroup) (since *metav1.Time) {
 func predatesRecords(g *v1alpha1.CrashGroup) bool {
 	s := &g.Status
 	since := s.ExitsRecordedSince
-	return since != nil && s.FirstTime.Sub(since.Time) < day && len(s.Versions) > 0 && timeline.Began(&s.Versions[0]).Before(since.Time)
+	return since != nil && s.FirstTime.Sub(since.Time) < day && len(s.Versions) > 0 &&
+		timeline.Began(&s.Versions[0]).Before(since.Time)
 }

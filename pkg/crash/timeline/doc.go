@@ -5,7 +5,7 @@
 // Lists, pages, gate and notify all answer from it.
 //
 // A Timeline joins the versions that crashed, which the crash groups contain, with the versions
-// that the cluster knows, if the caller has a Workload. It gives each version its name, and decides
+// that the cluster knows, if the caller has a Workload. It names each version, and decides
 // which versions were rolled back. Two questions have opposite burdens of proof:
 //
 //   - SetClaims blames a version only if the version before it provably lacked the bug.

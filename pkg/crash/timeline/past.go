@@ -69,8 +69,9 @@ func (t *Timeline) firstRollout(i int, crashed *v1alpha1.CrashVersion) (ran time
 	if v.Started.Sub(v.Created).Abs() < time.Hour { // its only rollout
 		ran = crashed.FirstTime.Sub(start)
 	}
-	// Argo aborts a rollout without a trace.
-	if i+1 < len(t.Versions) && t.Versions[i+1].First == v.First+1 && (!t.Argo || v.Revision == t.Stable && v != t.Current) {
+	wasPromoted := v.Revision == t.Stable && v != t.Current
+	mayBeAborted := t.Argo && !wasPromoted // which leaves no trace
+	if i+1 < len(t.Versions) && t.Versions[i+1].First == v.First+1 && !mayBeAborted {
 		end := t.Versions[i+1].Created
 		if t.mayHaveStopped(v, crashed) {
 			end = duration.Earlier(end, t.runs[t.indexOf(crashed)].seen)

@@ -72,7 +72,9 @@ func ofDaemonSet(d *appsv1.DaemonSet, revisions []appsv1.ControllerRevision) *Wo
 //
 // A ControllerRevision stores the pod template as a patch. Only another rollout of it changes it,
 // which overwrites its number.
-func (w *Workload) ofRevisions(revisions []appsv1.ControllerRevision, label func(*appsv1.ControllerRevision) string) (all []timeline.Version) {
+func (w *Workload) ofRevisions(
+	revisions []appsv1.ControllerRevision, label func(*appsv1.ControllerRevision) string,
+) (all []timeline.Version) {
 	slices.SortFunc(revisions, func(a, b appsv1.ControllerRevision) int {
 		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Revision, b.Revision))
 	})

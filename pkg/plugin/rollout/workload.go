@@ -54,7 +54,9 @@ func newWorkload(kind string, m *metav1.ObjectMeta, revisionLabel string) *Workl
 }
 
 // newVersion returns the version that an object with a pod template defines, and keeps its source.
-func (w *Workload) newVersion(revision string, n int64, m *metav1.ObjectMeta, t *corev1.PodTemplateSpec) timeline.Version {
+func (w *Workload) newVersion(
+	revision string, n int64, m *metav1.ObjectMeta, t *corev1.PodTemplateSpec,
+) timeline.Version {
 	w.sources[revision] = source{t, m.Annotations[changeCause]}
 	v := timeline.Version{
 		Revision: revision, Label: t.Labels[versionLabel], Created: m.CreationTimestamp.Time,
