@@ -55,7 +55,9 @@ func deaths(withJava bool) []death {
 		{"etcd", exitsImage, append(sh(etcd), "http://127.0.0.1"), `^Go panic in \S*newBackend`},
 		{"oom", languagesImage, python("b'x' * (1 << 30)"), `^out of memory`},
 		{"service", exitsImage, sh("[ -e /data/ran ] && exec sleep 1000; : >/data/ran; exit 3"), `^exit code 3$`},
-		{"job-result", exitsImage, sh("exit 3"), ""},
+		{"job-result", exitsImage, sh("exit 3"), `^exit code 3$`},
+		{"result", exitsImage, sh("exit 3"), ""},
+		{"missing", exitsImage, []string{"missing"}, `^exit code 128: cannot start: command not found$`},
 		{"job-bug", languagesImage, mail, `^KeyError in render`},
 		{"core", exitsImage, sh("GOTRACEBACK=crash /gocrash; exit"), ` in main.checkout`},
 		{"opted-out", crashImage, []string{"/gocrash"}, ""},
@@ -89,7 +91,7 @@ func TestEachDeathOfAContainerIsExplainedOnce(t *testing.T) {
 	}
 	f.awaitDeaths(t, user, ns, all)
 	f.admin(t, "wait", "-n", ns, "--for=delete", "pods", "-l", "death in (scaled-term,scaled-interrupt)", "--timeout="+waitTimeout.String())
-	f.admin(t, "wait", "-n", ns, "--for=condition=Failed", "job/job-result", "--timeout="+waitTimeout.String())
+	f.awaitPod(t, ns, "result", podEnded)
 	f.awaitCount(t, before, `coredump_nodehandler_exits_total{namespace="`+ns+`",reason="exit-code",workload="deployment/service"}`, 1)
 	for name, value := range f.metrics(t) {
 		if strings.Contains(name, "crashes_total{") && strings.Contains(name, `"`+ns+`"`) && !strings.Contains(name, "pod/core") {

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,7 +23,7 @@ import (
 
 func TestEachKillAfterAFailedProbeNamesItsDeadlock(t *testing.T) {
 	f := &shared
-	f.deploy(t, pipe.with("--capture-exits"))
+	f.deploy(t, pipeWithExits)
 	f.awaitReady(t)
 	ns := f.namespace(t, "probes")
 	user := f.user(t, ns)
@@ -82,4 +83,11 @@ func TestEachKillAfterAFailedProbeNamesItsDeadlock(t *testing.T) {
 			t.Errorf("info does not show the deadlock and the snapshot %s", name)
 		}
 	}
+	row := regexp.MustCompile(`liveness probe failed +Deadlock in .* 2 `)
+	await(t, func(context.Context) error {
+		if out, errs, _ := f.runPlugin(t, user, "list", "--group", "-n", ns); !row.MatchString(out) {
+			return fmt.Errorf("list --group does not match %s:\n%s%s", row, out, errs)
+		}
+		return nil
+	})
 }

@@ -7,7 +7,9 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"example.io/coredump/hack/images/image"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/required"
 )
@@ -66,6 +69,15 @@ func TestStopsOfTheKubeletAreNoCrashes(t *testing.T) {
 	const slow = "trap 'sleep 8; exit 0' TERM; sleep 1000 & wait"
 	evicted := stoppable(ns, "evicted", "printf %2000000s x >/litter; "+untilStop, slow)
 	evicted.Spec.Containers[0].Resources.Limits[corev1.ResourceEphemeralStorage] = resource.MustParse("1Mi")
+	task := stoppable(ns, "task", untilStop) // like a container of a Job, it must succeed
+	task.Spec.RestartPolicy = corev1.RestartPolicyNever
+	task.Spec.Containers[0].Name = "later"
+	task.Spec.Containers[0].ResizePolicy = nil
+	task.Spec.InitContainers = slices.Clone(evicted.Spec.Containers[:1])
+	task.Spec.InitContainers[0].ResizePolicy = nil
+	task.Spec.Volumes[0].EmptyDir.SizeLimit = new(resource.MustParse("1Mi"))
+	task.Spec.InitContainers[0].Command = []string{"sh", "-c", "printf %2000000s x >/data/litter; " + untilStop}
+	f.create(t, pipe, task)
 	for _, pod := range []*corev1.Pod{evicted, stoppable(ns, "deadline", untilStop, slow), stoppable(ns, "image", untilStop), stoppable(ns, "resize", untilStop)} {
 		f.create(t, pipe, pod)
 	}
@@ -78,7 +90,7 @@ func TestStopsOfTheKubeletAreNoCrashes(t *testing.T) {
 		f.awaitPod(t, ns, name, podRunning)
 		f.admin(t, append([]string{"patch", "pod", name, "-n", ns, "-p"}, patch...)...)
 	}
-	stops := []string{"deadline", "image", "resize", "evicted"}
+	stops := []string{"deadline", "image", "resize", "evicted", "task"}
 	for _, name := range stops {
 		f.awaitPod(t, ns, name, func(p *corev1.Pod) bool {
 			s := p.Status.ContainerStatuses
@@ -89,17 +101,24 @@ func TestStopsOfTheKubeletAreNoCrashes(t *testing.T) {
 	// The record of a later end shows that the node handler has decided about the stops.
 	f.create(t, pipe, stoppable(ns, "last", onlyOnce+"exit 3"))
 	crashes = append(crashes, death{name: "last", cause: "^exit code 3$"})
-	found := f.awaitDeaths(t, user, ns, crashes)
+	var found map[string][]v1alpha1.PodCrash
+	await(t, func(context.Context) error {
+		found = f.awaitDeaths(t, user, ns, crashes)
+		for _, d := range crashes {
+			var texts []string
+			for _, c := range found[d.name] {
+				texts = append(texts, c.Status.Summary.Text)
+			}
+			slices.Sort(texts)
+			if !regexp.MustCompile(d.cause).MatchString(strings.Join(texts, "\n")) {
+				return fmt.Errorf("the crashes of %s are %q, want only %q", d.name, texts, d.cause)
+			}
+		}
+		return nil
+	})
 	for _, name := range stops {
 		for _, c := range found[name] {
 			t.Errorf("%s has the crash %q, want none", name, c.Status.Summary.Text)
-		}
-	}
-	for _, d := range crashes {
-		for i, c := range found[d.name] {
-			if text := c.Status.Summary.Text; i > 0 || !regexp.MustCompile(d.cause).MatchString(text) {
-				t.Errorf("crash %d of %s is %q in %s, want only %s", i, d.name, text, c.Spec.ContainerName, d.cause)
-			}
 		}
 	}
 	if out, _, _ := f.runPlugin(t, f.cluster.Admin, "info", "evicted", "-n", ns); !strings.Contains(out, "was evicted") || !strings.Contains(out, "1Mi") {
@@ -107,20 +126,20 @@ func TestStopsOfTheKubeletAreNoCrashes(t *testing.T) {
 	}
 }
 
-// startCrashesLikeStops creates pods with a single crash that is easily lost or mistaken.
+// startCrashesLikeStops creates pods with crashes that are easily lost or mistaken.
 func (f *fixture) startCrashesLikeStops(t *testing.T, ns string) []death {
 	t.Helper()
 	f.create(t, pipe, stoppable(ns, "worker", onlyOnce+"/grow leak; sleep 22; exit 1"))
-	worker := death{name: "worker", cause: "^exit code 1$"}
+	worker := death{name: "worker", cause: "^exit code 1\nout of memory: worker.*$"}
 	if _, err := nodeFile("/sys/fs/cgroup/cgroup.controllers"); err == nil {
-		worker.cause = "^out of memory" // with memory.oom.group, the kernel also kills the parent
+		worker.cause = "^out of memory.*$" // with memory.oom.group, the kernel also kills the parent
 	}
 	probed := stoppable(ns, "probed", onlyOnce+"trap ': >/data/sick; exit 143' TERM; echo >/data/sick; sleep 1000 & wait", untilStop)
 	probed.Spec.Containers[0].LivenessProbe = &corev1.Probe{
 		ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"sh", "-c", "[ ! -s /data/sick ]"}}}, PeriodSeconds: 3, TimeoutSeconds: 60,
 	}
 	f.create(t, pipe, probed)
-	crashes := []death{worker, {name: "probed", cause: "^exit code 143$"}}
+	crashes := []death{worker, {name: "probed", cause: "^exit code 143: liveness probe failed$"}}
 
 	version, err := f.client(t).ServerVersion()
 	required.NoError(t, err)
@@ -135,5 +154,5 @@ func (f *fixture) startCrashesLikeStops(t *testing.T, ns string) []death {
 		ExitCodes: &corev1.ContainerRestartRuleOnExitCodes{Operator: corev1.ContainerRestartRuleOnExitCodesOpIn, Values: []int32{2}},
 	}}
 	f.create(t, pipe, all)
-	return append(crashes, death{name: "all", cause: "^Go panic.* in main.checkout"})
+	return append(crashes, death{name: "all", cause: "^Go panic.* in main.checkout.*$"})
 }
