@@ -1,0 +1,90 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build integration
+
+package integration
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/signature"
+	"example.io/coredump/pkg/stacktrace/logtrace"
+)
+
+func TestGateOfReleasePassesWhatItPassed(t *testing.T) {
+	plugin := filepath.Join(releasedPrograms(t, "5eb836a2"), "kubectl-coredump")
+	type exit = v1alpha1.ContainerExit
+	uncaught := clustertest.KeyError.Trace
+	logged := &logtrace.Trace{Error: uncaught.Error, Frames: uncaught.Frames, Logged: true, Missed: true}
+	classified := exit{Code: 3, ErrorClass: "MissingSetting"}
+	for name, test := range map[string]struct {
+		// before is what a node of the release has recorded in the last version, or nil.
+		before *clustertest.Death
+		exit   exit
+		trace  *logtrace.Trace
+		code   int
+		listed string
+	}{
+		"class":                {nil, classified, nil, 0, "missing setting"},
+		"probe":                {nil, exit{Code: 137, Ending: v1alpha1.EndingLivenessProbe}, nil, 0, "liveness probe failed"},
+		"probe with a trace":   {nil, exit{Code: 1, Ending: v1alpha1.EndingStartupProbe}, logged, 0, "startup probe failed"},
+		"code 0 with a trace":  {nil, exit{Reason: "OOMKilled"}, uncaught, 0, "exit code 0"},
+		"failed start":         {nil, exit{Code: 128, Ending: v1alpha1.EndingStartFailed}, nil, 0, "cannot start"},
+		"init container":       {nil, exit{Code: 1, Init: true}, nil, 0, "exit code 1"},
+		"known with a class":   {&clustertest.ExitCode, classified, nil, 0, "missing setting"},
+		"known with a trace":   {&clustertest.ExitCode, classified, logged, 0, "KeyError"},
+		"known exception":      {&clustertest.KeyError, classified, uncaught, 0, "KeyError"},
+		"new logged trace":     {nil, classified, logged, 8, "KeyError"},
+		"new kill of a worker": {nil, exit{Code: 137, Reason: "OOMKilled", Ending: v1alpha1.EndingWorkerKilled}, nil, 8, "out of memory"},
+	} {
+		const day = 24 * time.Hour
+		since := new(metav1.NewTime(clustertest.Now.Add(-30 * day)))
+		c := clustertest.New(t, nil)
+		c.RollOut(3)
+		gate := []string{"gate", "deployment/checkout"}
+		if test.before != nil {
+			gate = append(gate, "--exit-codes")
+			for age := time.Hour; age < 20*day; age += day {
+				c.CrashVersion("checkout-v1-a", "v1", age)
+				old := test.before.Record(&c.Crashes[len(c.Crashes)-1])
+				old.Status.Summary.Group = &v1alpha1.CrashGroupKey{Rule: 2, Signature: signature.Group(frames.Second, old)}
+			}
+		}
+		c.CrashVersion("checkout-v2-a", "v2", time.Minute)
+		last := &c.Crashes[len(c.Crashes)-1]
+		test.exit.RecordedSince = since
+		last.Spec.Process = v1alpha1.Process{Time: last.Spec.Process.Time, Exit: &test.exit}
+		crash.SetExit(last, test.trace)
+		var set crashgroup.Set
+		for i := range c.Crashes {
+			set.Add(c.Crashes[i].Name, &c.Crashes[i])
+		}
+		c.Locked(func() {
+			for _, g := range crashgroup.Publish(set.Groups()) {
+				g.Status.ObservedTime = since
+				c.Groups = append(c.Groups, *g)
+			}
+		})
+		expect := func(code int, text string, args ...string) {
+			cmd := exec.CommandContext(t.Context(), plugin, append(args, "--server="+c.HTTP.URL, "--namespace=shop")...)
+			if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), text) {
+				t.Errorf("%s: %v ended with %v, want the code %d and %q:\n%s", name, args, err, code, text, out)
+			}
+		}
+		expect(test.code, "", gate...)
+		expect(0, test.listed, "list", "--group", "-o", "wide")
+		expect(0, test.listed, "info", last.Name)
+	}
+}
