@@ -33,6 +33,9 @@ func (r *Run) CanBeProbeKill() bool {
 	return r.Ending == "" && r.ProbeAfter > 0 && r.Finished.Sub(r.Started) >= r.ProbeAfter
 }
 
+// NamesProbe reports whether an Event has shown which probe ended a run.
+func (r *Run) NamesProbe() bool { return r.Ending.ByKubelet() && r.Ending != v1alpha1.EndingKubelet }
+
 // FindProbe sets Ending and Message from the Events of the pod. It names a probe only if the
 // kubelet has reported the kill during the run. The times of both come from the clock of the node.
 func (r *Run) FindProbe(container string, events []corev1.Event) {

@@ -66,13 +66,13 @@ func TestLoopsAndProbeKillsAreNamedAcrossRestarts(t *testing.T) {
 					f.recordExits(t, r, "")
 					f.watch(t, 100*time.Second)
 					r.endAfter(run)
-					got = f.watch(t, promised)
+					got = f.watch(t, 2*promised)
 				}
 				if !slices.Equal(got, test.want) {
 					t.Errorf("the reported exits are %q, want %q", got, test.want)
 				}
-				if r.eventRequests > len(test.runs) || test.role != probed && r.eventRequests > 0 {
-					t.Errorf("%d requests for Events, want at most one for each run with a probe", r.eventRequests)
+				if r.eventRequests > 3*len(test.runs) || test.role != probed && r.eventRequests > 0 {
+					t.Errorf("%d requests for Events, want at most three for each run with a probe", r.eventRequests)
 				}
 			})
 		})
@@ -89,8 +89,35 @@ func TestKillIsRecordedWithItsHangAlsoWithoutEvents(t *testing.T) {
 			f.deadlocked(t, func(*spool.Meta) {})
 			r.endAfter(pastRun{137, 90, ""})
 			const want = "stopped by the kubelet: Deadlock in transfer (bank.c:7)"
-			if got := f.watch(t, promised); !slices.Equal(got, []string{want}) {
+			if got := f.watch(t, 2*promised); !slices.Equal(got, []string{want}) {
 				t.Errorf("after the error %q, the exits are %q, want %q", err, got, want)
+			}
+		})
+	}
+}
+
+func TestProbeIsNamedIfItsEventIsLateOrSoonReplaced(t *testing.T) {
+	for name, late := range map[string]bool{"late": true, "replaced": false} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t)
+			f.identity.result.Restarts = true
+			r := &fakeRuntime{role: podexit.Role{ProbeAfter: 1}}
+			f.recordExits(t, r, "")
+			r.endAfter(pastRun{137, 90, "liveness"})
+			var next []corev1.Event
+			after := 3 * time.Second
+			if late {
+				next = r.events
+				r.events = nil
+				after = 13 * time.Second
+			}
+			time.AfterFunc(after, func() {
+				r.mu.Lock()
+				defer r.mu.Unlock()
+				r.events = next
+			})
+			if got := f.watch(t, time.Minute); !slices.Equal(got, []string{"liveness probe failed"}) {
+				t.Errorf("with a %s Event, the exits are %q, want the liveness probe", name, got)
 			}
 		})
 	}

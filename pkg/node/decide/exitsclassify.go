@@ -31,7 +31,7 @@ func (h *Handler) skipSuccess(_ context.Context, j *job) error {
 // isFailure reports whether an exit that is no stop is a crash, and not the result of a task.
 func (h *Handler) isFailure(j *job) bool {
 	switch e := j.Exit; {
-	case e.Ending == v1alpha1.EndingLivenessProbe, e.Ending == v1alpha1.EndingStartupProbe:
+	case e.NamesProbe():
 		return true
 	case e.Code == 0:
 		loops := e.Ending.ByKubelet() || h.opts.Exits.InLoop(e)

@@ -95,6 +95,8 @@ func (r *fakeRuntime) End(_ exits.Container, finished time.Time) identity.End {
 }
 
 func (r *fakeRuntime) Events(context.Context, exits.Container) ([]corev1.Event, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.eventRequests++
 	return r.events, r.eventError
 }

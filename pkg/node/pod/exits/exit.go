@@ -41,8 +41,8 @@ type Exit struct {
 	outlived bool
 	// kills is the counter oom_kill after the kill of a worker, and 0 for the end of a container.
 	kills int64
-	// eventErrors is the number of failed requests for Events.
-	eventErrors int
+	// eventRequests is the number of requests for Events.
+	eventRequests int
 }
 
 // newExit returns the exit of a container that has ended since a time, or nil. It also returns nil

@@ -13,12 +13,13 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
-const (
-	// shortRun is the time after its start in which a service does not end on purpose.
-	shortRun = time.Minute
-	// eventAttempts is the number of requests for Events after which an exit is recorded without them.
-	eventAttempts = 3
-)
+// shortRun is the time after its start in which a service does not end on purpose.
+const shortRun = time.Minute
+
+// eventTimes are the ages of an exit at which its Events are requested, until one names the probe.
+// The next kill replaces the time of that Event, but a busy kubelet sends it late. The last request
+// is only for ends that look like a kill, and after an error.
+var eventTimes = []time.Duration{0, watchTime, 4 * watchTime}
 
 // ended is what the next run of a container needs to know about an exit.
 type ended struct {
@@ -61,38 +62,44 @@ func (l *Ledger) InLoop(e *Exit) bool {
 
 // FindProbe sets the ending of an exit if the kubelet has killed the container after a failed
 // probe. It returns an error until that is known. uncaught is true if the log has a fatal trace.
-//
-// The kubelet sends 25 ordinary Events for a pod, and then one every five minutes; see
-// EventSourceObjectSpamFilter in k8s.io/client-go. So it reports only about six kills of a loop.
-// Later runs get EndingKubelet if they have the code and about the length of the previous kill.
 func (w *Watcher) FindProbe(ctx context.Context, e *Exit, uncaught bool) error {
-	if !e.CanBeProbeKill() {
+	if !e.CanBeProbeKill() || e.eventRequests == len(eventTimes) {
 		return nil
 	}
-	if e.age() < watchTime {
+	if e.age() < eventTimes[e.eventRequests] {
 		return errTooEarly
 	}
 	events, err := w.runtime.Events(ctx, e.Container)
-	if err != nil {
-		e.eventErrors++
-		retry := e.eventErrors < eventAttempts && !apierrors.IsForbidden(err)
-		if retry || ctx.Err() != nil {
-			return err
-		}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
 		w.eventWarning.Do(func() {
 			klog.FromContext(ctx).Info("Failed to read Events; kills after failed probes may not name the probe", "err", err)
 		})
 	}
-	e.FindProbe(e.Name, events)
-	now := e.ended()
-	previous, ok := w.repeats(now)
-	similar := now.Length/2 <= previous.Length && previous.Length/2 <= now.Length
-	if e.Ending == "" && !uncaught && ok && previous.ByKubelet && similar {
-		e.Ending = v1alpha1.EndingKubelet
+	e.eventRequests++
+	found := e.Run
+	found.FindProbe(e.Name, events)
+	if found.Ending == "" && !uncaught && w.resemblesKill(e) {
+		found.Ending = v1alpha1.EndingKubelet
 	}
-	if e.SurvivedKills && e.Ending.ByKubelet() && e.Ending != v1alpha1.EndingKubelet {
+	ordinary := found.Ending == "" && err == nil && e.age() >= watchTime
+	if !found.NamesProbe() && !ordinary && !apierrors.IsForbidden(err) && e.eventRequests < len(eventTimes) {
+		return errTooEarly
+	}
+	e.Run = found
+	if e.SurvivedKills && e.NamesProbe() {
 		e.ActualReason = Error // the Event explains SIGKILL
 	}
 	w.noteEnd(e)
 	return nil
+}
+
+// resemblesKill reports whether the kubelet has killed the previous run, which had the same code
+// and about the same length. It reports only about six kills of a loop: after 25 ordinary Events of
+// a pod, it sends one every five minutes; see EventSourceObjectSpamFilter in k8s.io/client-go.
+func (l *Ledger) resemblesKill(e *Exit) bool {
+	now := e.ended()
+	previous, ok := l.repeats(now)
+	return ok && previous.ByKubelet && now.Length/2 <= previous.Length && previous.Length/2 <= now.Length
 }
