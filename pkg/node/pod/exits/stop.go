@@ -49,7 +49,7 @@ func (w *Watcher) Stopped(ctx context.Context, e *Exit) (bool, error) {
 	return false, nil
 }
 
-// TaskStopped is like Stopped, for a container whose pod can end with it, as in a Job. The sandbox
+// TaskStopped is like Stopped, for a container that can end its pod, as in a Job. The sandbox
 // then stops in any case, so only the status of the pod shows why.
 func (w *Watcher) TaskStopped(ctx context.Context, e *Exit) (bool, error) {
 	end := w.runtime.End(e.Container, e.Finished)
