@@ -116,6 +116,9 @@ func OfCrash(r cluster.Record, log crashlog.Log) Crash {
 		Text: crash.Text(p.SignalName, s), Executable: table.Executable(p), Error: table.Reason(p, s), CrashedIn: crash.CrashedIn(s),
 		Count: r.Count(), LastTime: metav1.NewTime(r.LastTime()), logFacts: ofLog(log),
 	}
+	if s != nil && s.Title != "" {
+		f.Error = s.Code // as in release 5eb836a2; the summary has the title
+	}
 	if remark := crash.FormatRemark(&p); remark != "" {
 		f.Notes = []string{remark}
 	}
