@@ -24,7 +24,7 @@ func matches(g assessedGroup, filter string) bool {
 	if filter == "" {
 		return true
 	}
-	texts := []string{g.Namespace, g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.label, titles[g.state]}
+	texts := []string{g.Namespace, g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title, g.label, titles[g.state]}
 	for _, f := range g.Status.Frames {
 		texts = append(texts, f.Function, f.File)
 	}
