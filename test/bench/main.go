@@ -24,7 +24,7 @@
 //
 // A run takes about 40 minutes and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
 // of up to 8 GiB, need root: hold_, reserved_, crash_, snapshot_, cpu_, corepipe_first_byte_ms and
-// rss_nodehandler_two_crashes_mib. So does exits_. list_100k, groups_1m and demo_cold_cpu_minutes
+// rss_nodehandler_two_crashes_mib. So do exits_ and python_heap_. list_100k, groups_1m and demo_cold_cpu_minutes
 // run only on request. A benchmark fails if its median breaks a limit, or if one run breaks a limit
 // of memory.
 //
