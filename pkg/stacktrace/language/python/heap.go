@@ -48,7 +48,7 @@ func ReadHeap(p *stacktrace.Process, symbols map[string]uint64, used int64) (*st
 func readHeap(memory stacktrace.Memory, symbols map[string]uint64, used int64, l limits) (*stacktrace.Heap, error) {
 	heap := &stacktrace.Heap{Language: stacktrace.Python}
 	if g := newGraph(memory, symbols, l); g != nil {
-		heap.Python = g.search(used, l.work/4)
+		heap.Python = g.variables(used)
 	}
 	// A process that has ended looks like one without variables.
 	if err := memory.ReadMemory(make([]byte, 8), symbols["_PyRuntime"]); err != nil {
@@ -58,24 +58,18 @@ func readHeap(memory stacktrace.Memory, symbols map[string]uint64, used int64, l
 	return heap, nil
 }
 
-// search reads larger samples until two rounds agree, nothing is left, or it reaches a limit. So
-// its time depends on the size of the program, but hardly on that of the leak.
-func (g *graph) search(used int64, workForNames int) *stacktrace.PythonHeap {
-	g.addRoots()
-	var found []holder
-	for size := uint64(firstSample); ; size *= sampleGrowth {
-		complete := g.walk(size)
-		if g.exhausted() && found != nil {
-			break // a part of a round is less accurate than the one before
-		}
-		previous := found
-		found = g.holders(float32(used))
-		if complete || g.exhausted() || agree(previous, found) {
-			break
-		}
-	}
+// variables finds the variables and names them.
+func (g *graph) variables(used int64) *stacktrace.PythonHeap {
+	work := g.work
+	found := g.search(used)
 	result := &stacktrace.PythonHeap{ProcessBytes: used, Incomplete: g.exhausted()}
-	g.work = workForNames
+	// The process can move a collection during a search, but hardly during two.
+	if found == nil && !g.exhausted() && g.work > work/2 {
+		g.reset()
+		found = g.search(used)
+		result.Incomplete = g.exhausted()
+	}
+	g.work = max(g.work, work/4)
 	g.Budget = maxRead
 	left := used
 	for i, h := range found {
@@ -88,6 +82,23 @@ func (g *graph) search(used int64, workForNames int) *stacktrace.PythonHeap {
 		result.Variables = append(result.Variables, v)
 	}
 	return result
+}
+
+// search reads larger samples until two rounds agree, nothing is left, or it reaches a limit. So
+// its time depends on the size of the program, but hardly on that of the leak.
+func (g *graph) search(used int64) (found []holder) {
+	g.addRoots()
+	for size := uint64(firstSample); ; size *= sampleGrowth {
+		complete := g.walk(size)
+		if g.exhausted() && found != nil {
+			return found // a part of a round is less accurate than the one before
+		}
+		previous := found
+		found = g.holders(float32(used))
+		if complete || g.exhausted() || agree(previous, found) {
+			return found
+		}
+	}
 }
 
 // agree reports whether two rounds have found the same largest variable, with about the same size.

@@ -79,6 +79,18 @@ func newGraph(memory stacktrace.Memory, symbols map[string]uint64, l limits) *gr
 	}
 }
 
+// reset forgets the objects and the pages, but keeps their memory and the count of the work.
+func (g *graph) reset() {
+	g.nodes = g.nodes[:1]
+	g.expanded = 0
+	g.edges = g.edges[:0]
+	g.samples = g.samples[:0]
+	clear(g.found)
+	for i := range g.slots {
+		g.slots[i] = page{data: g.slots[i].data}
+	}
+}
+
 // exhausted reports whether the search has reached a limit.
 func (g *graph) exhausted() bool {
 	limit := cap(g.nodes)

@@ -47,13 +47,16 @@ func (o *objects) classOf(at uint64) *class {
 	if !isPointer(at) {
 		return nil
 	}
-	// The object can be younger than the copy of its page.
-	for o.references(at) == 0 {
-		if !o.reload(at) {
+	for {
+		if o.references(at) != 0 {
+			if c := o.class(o.typeOf(at)); c != nil {
+				return c
+			}
+		}
+		if !o.reload(at) { // the object can be younger than the copy of its page
 			return nil
 		}
 	}
-	return o.class(o.typeOf(at))
 }
 
 func (o *objects) is(at uint64, k kind) bool {

@@ -21,7 +21,8 @@ type pages struct {
 	// work is what is left of limits.work. Without any, only cached pages can be read.
 	work  int
 	slots [cachedPages]page
-	none  page
+	// none replaces the pages that are not cached when no work is left.
+	none page
 }
 
 type page struct {

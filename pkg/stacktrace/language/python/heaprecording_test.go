@@ -143,6 +143,26 @@ func TestEndOfTheProcessIsNoEmptyResult(t *testing.T) {
 	}
 }
 
+func TestPageThatChangesDuringTheSearchIsReadAgain(t *testing.T) {
+	r := stacktest.RecordingsIn[heapRecording](t, heapRecordings)[heapRecordings+"/3.12"]
+	memory := r.memory()
+	g := newGraph(memory, r.Symbols, recordingLimits)
+	found := g.search(usedBytes)
+	keys := g.nodes[found[0].node].address + 32 // ma_keys
+	current := r.memory()
+	current.set(keys, 0)
+	heap := search(t, memoryFunc(func(b []byte, address uint64) error {
+		err := current.ReadMemory(b, address)
+		if address/pageSize == keys/pageSize {
+			current = memory
+		}
+		return err
+	}), r.Symbols, usedBytes, recordingLimits)
+	if got, _ := summary(heap); got != everything {
+		t.Errorf("got %+v, want %s", heap, everything)
+	}
+}
+
 // FuzzHeap damages the recordings while they are read. Each change has the indexes of two words, an
 // operation, and the number of reads before it.
 func FuzzHeap(f *testing.F) {
