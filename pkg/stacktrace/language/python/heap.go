@@ -21,11 +21,11 @@ type limits struct {
 }
 
 // heapLimits allow about 0.7 s of CPU time and 64 MiB.
-var heapLimits = limits{work: 70_000_000, nodes: 400_000}
+var heapLimits = limits{work: 32_000_000, nodes: 400_000}
 
 const (
-	// These are the costs of reading a page, of following a pointer, and of estimating a node.
-	pageWork, pointerWork, estimateWork = 400, 10, 3
+	// These are the costs of reading a page, of following a pointer, and of adding and estimating a node.
+	pageWork, pointerWork, nodeWork, estimateWork = 400, 10, 30, 3
 	// The first round of a search reads firstSample entries of each large collection. Each further
 	// one reads sampleGrowth times as many.
 	firstSample, sampleGrowth = 8, 4

@@ -103,6 +103,7 @@ func (g *graph) add(n node) int32 {
 	if g.exhausted() {
 		return 0
 	}
+	g.work -= nodeWork
 	index := int32(len(g.nodes))
 	n.slot = g.nodes[n.parent].slot
 	if n.relation == sampled {
