@@ -106,6 +106,7 @@ var holderCases = []struct{ function, want string }{
 	{"arrays", "HELD list 600 array"},
 	{"simple_queue", "HELD list 600 str|HELD SimpleQueue 600 str"},
 	{"two", "HELD.content list 400 str, HELD.other dict 200 str"},
+	{"text_subclass", "HELD.document list 600 str"},
 	{"with_dict", "HELD.content list 600 str"},
 	{"default_argument", "HELD[...] list 600 str"},
 	{"coroutine", "inner().rows list 600 str"},

@@ -77,6 +77,14 @@ type class struct {
 	dict uint64
 }
 
+// isLeaf reports whether the search ignores the pointers in the instances of a type.
+func (c *class) isLeaf() bool {
+	if c.kind == strKind {
+		return c.flags&gcFlag == 0 // a subclass can have attributes
+	}
+	return plainKind <= c.kind && c.kind <= codeKind
+}
+
 // class returns the type at an address, or nil if there is none.
 func (o *objects) class(at uint64) *class {
 	if c := o.classes[at]; c != nil || !o.isType(at) || len(o.classes) == maxClasses {

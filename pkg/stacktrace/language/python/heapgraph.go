@@ -140,8 +140,6 @@ func (g *graph) follow(from int32, at uint64, r relation, label uint64) {
 	g.found[at] = g.add(n)
 }
 
-func (c *class) isLeaf() bool { return plainKind <= c.kind && c.kind <= codeKind }
-
 // link records a further reference to a node.
 func (g *graph) link(from, to int32) {
 	n := &g.nodes[to]

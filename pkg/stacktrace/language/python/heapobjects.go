@@ -74,7 +74,7 @@ func (o *objects) size(at uint64, c *class) float32 {
 	if c.flags&managedDictFlag != 0 {
 		size += managedHeader
 	}
-	if c.kind == strKind {
+	if c.kind == strKind && c.isLeaf() {
 		size = o.asciiSize
 	}
 	return float32(size+alignment/2) + o.resident(o.buffer(at, c))
@@ -84,7 +84,12 @@ func (o *objects) size(at uint64, c *class) float32 {
 func (o *objects) buffer(at uint64, c *class) (address, size uint64) {
 	switch c.kind {
 	case strKind: // see reader.text
-		return at, o.field(at, 0) * (o.field(at, 16) >> o.textKind & 7)
+		state := o.field(at, 16) >> o.textKind
+		size = o.field(at, 0) * (state & 7)
+		if compact := state>>3&1 == 1; !compact {
+			return o.word(at + o.unicodeSize), size
+		}
+		return at, size
 	case bytesKind:
 		return at, o.field(at, 0)
 	case bytearrayKind: // ob_bytes and ob_alloc of PyByteArrayObject

@@ -74,7 +74,7 @@ func (g *graph) expand(from int32) {
 		g.followStruct(from, defaults, defaults+24)
 	case lruLinkKind: // without prev and next of lru_list_elem in Modules/_functoolsmodule.c
 		g.followStruct(from, g.objectSize+16, n.class.size)
-	case dictKind, listKind, tupleKind, dequeKind, setKind: // only what a subclass adds
+	case strKind, dictKind, listKind, tupleKind, dequeKind, setKind: // only what a subclass adds
 		g.followStruct(from, n.class.baseSize, n.class.size)
 	default:
 		g.followStruct(from, g.objectSize, n.class.size)

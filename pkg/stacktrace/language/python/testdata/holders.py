@@ -47,6 +47,13 @@ def default_argument(): return lambda cache=blobs(): cache
 def coroutines(): return [coroutine(blob) for _ in range(N)]
 def one_large_entry(): return {f"SECRET{i}": blobs(N if i == 77 else 0) for i in range(100)}
 
+class Text(str): pass
+
+def text_subclass():
+    text = Text(blob())
+    text.document = blobs()
+    return text
+
 def with_dict():
     box = Box(blobs())
     vars(box)
