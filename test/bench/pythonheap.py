@@ -24,7 +24,7 @@ while resident() < 1 << 30:
         if sys.argv[1] == "dict":
             HELD[str(len(HELD))] = {"id": i, "tags": [str(i)], "text": str(i).ljust(300)}
         else:
-            HELD = Link(str(i).ljust(2000), HELD)
+            HELD = Link(str(i).ljust(6000), HELD)
 select.select([0], [], [], 0)
 print(0, flush=True)
 before = usage().ru_nvcsw
