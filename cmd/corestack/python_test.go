@@ -60,6 +60,7 @@ var leaks = []leak{
 	{script: "libraries", name: "soup_titles", want: `^__main__\.TITLES`},
 	{script: "libraries", name: "ttl_cache", want: `\.profile\.cache(\._\w+)?`},
 	{script: "libraries", name: "networkx_graph", want: `\.visits(\._\w+)?`},
+	{script: "libraries", name: "busy_stack", want: `^busy_stack\(\)\.rows`},
 }
 
 // TestPythonLeaks reads programs while they leak. These commands read all of them:

@@ -79,4 +79,14 @@ def networkx_graph():
         visits.add_edge(f"SECRET{i // 5}", f"SECRET{i}", agent=blob(600))
 
 
+def busy_stack():  # its calls change all the time
+    def work(depth):
+        return sum(map(work, range(depth))) + len(sorted(str(2**depth)))
+
+    rows = [blob(1 << 20) for _ in range(int(sys.argv[2]) // 4)]
+    print("ready", flush=True)
+    while True:
+        work(8)
+
+
 globals()[sys.argv[1]]()

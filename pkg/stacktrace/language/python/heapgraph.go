@@ -86,9 +86,7 @@ func (g *graph) reset() {
 	g.edges = g.edges[:0]
 	g.samples = g.samples[:0]
 	clear(g.found)
-	for i := range g.slots {
-		g.slots[i] = page{data: g.slots[i].data}
-	}
+	g.forget()
 }
 
 // exhausted reports whether the search has reached a limit.

@@ -21,11 +21,14 @@ type pages struct {
 	// work is what is left of limits.work. Without any, only cached pages can be read.
 	work  int
 	slots [cachedPages]page
+	// generation is that of the valid slots.
+	generation int
 	// none replaces the pages that are not cached when no work is left.
 	none page
 }
 
 type page struct {
+	generation         int
 	number             uint64
 	data               *[pageSize]byte
 	readable, reloaded bool
@@ -35,15 +38,18 @@ func (p *pages) page(address uint64) *page {
 	p.work--
 	number := address / pageSize
 	slot := &p.slots[number%cachedPages]
-	if slot.number != number {
+	if slot.number != number || slot.generation != p.generation {
 		if p.work <= 0 {
 			return &p.none
 		}
-		*slot = page{number: number, data: slot.data}
+		*slot = page{generation: p.generation, number: number, data: slot.data}
 		p.load(slot)
 	}
 	return slot
 }
+
+// forget empties the cache.
+func (p *pages) forget() { p.generation++ }
 
 func (p *pages) load(slot *page) {
 	if slot.data == nil {

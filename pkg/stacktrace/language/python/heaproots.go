@@ -18,12 +18,32 @@ func (g *graph) addRoots() {
 			states = append(states, s)
 		}
 		for _, state := range slices.Backward(states) {
-			frames, _ := g.frameAddresses(state)
-			for _, frame := range slices.Backward(frames) {
+			for _, frame := range slices.Backward(g.stack(state)) {
 				g.addCall(0, frame)
 			}
 		}
 	}
+}
+
+// stack returns the frames of a thread. A running one changes its inner frames, which link to the
+// outer ones. So stack reads them until two results end with the same call.
+func (g *graph) stack(state uint64) (best []uint64) {
+	const attempts = 8
+	for range attempts {
+		g.forget()
+		frames, _ := g.frameAddresses(state)
+		if len(frames) == 0 {
+			continue
+		}
+		outermost := frames[len(frames)-1]
+		if len(best) > 0 && best[len(best)-1] == outermost {
+			return frames
+		}
+		if g.is(g.word(outermost+g.code)&^tag, codeKind) {
+			best = frames
+		}
+	}
+	return best
 }
 
 // modules returns sys.modules. Its offset in PyInterpreterState differs in each version, but no
