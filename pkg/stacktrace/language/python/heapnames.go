@@ -69,7 +69,7 @@ func (g *graph) path(i int32) string {
 		return g.path(n.parent) + "." + g.name(n.label)
 	case attribute:
 		before := g.path(n.parent)
-		if name := g.name(n.label); g.inCode(n.label) {
+		if name := g.name(n.label); g.inCode(n.label, &g.nodes[n.parent]) {
 			return before + "." + name
 		}
 		return before + hidden
@@ -87,43 +87,6 @@ func (g *graph) name(at uint64) string {
 		return hidden
 	}
 	return g.text(at)
-}
-
-// inCode reports whether a function of the program has or uses a name. Others can be data, because
-// of setattr. Names in code are interned, so equal ones have the same address.
-func (g *graph) inCode(name uint64) bool {
-	const reserve = 500 * pageWork // for the rest of the result
-	// The offsets of func_code in PyFunctionObject, and of co_names in PyCodeObject.
-	funcCode := uint64(32)
-	coNames := uint64(16)
-	if g.minor < 10 {
-		funcCode = 0
-	}
-	if g.minor < 11 {
-		coNames = 48
-	}
-	for ; !g.codeNames[name] && g.named < len(g.nodes) && g.work > reserve; g.named++ {
-		switch n := &g.nodes[g.named]; {
-		case n.relation == call:
-			g.addNames(n.label, coNames)
-		case n.address != 0 && n.class.kind == functionKind:
-			g.addNames(g.field(n.address, funcCode), coNames)
-		}
-	}
-	return g.codeNames[name]
-}
-
-func (g *graph) addNames(code, coNames uint64) {
-	if len(g.codeNames) > cap(g.nodes)/2 || !g.is(code, codeKind) {
-		return
-	}
-	g.codeNames[g.word(code+g.file+8)] = true // co_name
-	names := g.tuple(g.field(code, coNames))
-	for i := range min(names.slots, maxAttributes) {
-		g.work -= pointerWork
-		_, name := g.slot(&names, i)
-		g.codeNames[name] = true
-	}
 }
 
 // memberName returns the name of the field at an offset with a dot, or "" if it has none.

@@ -52,12 +52,13 @@ func (g *graph) modules(interpreter uint64) table {
 	const searched = 16 << 10
 	for offset := uint64(0); offset < searched; offset += 8 {
 		at := g.word(interpreter + offset)
-		if c := g.classOf(at); c != nil && c.kind == dictKind {
-			t := g.table(at, c)
-			if name, value := g.slot(&t, 0); g.is(value, moduleKind) && g.hasText(name, "sys") {
-				g.found[at] = 0
-				return t
-			}
+		t := g.tableOf(at, dictKind)
+		if t.slots == 0 {
+			continue
+		}
+		if name, value := g.slot(&t, 0); g.is(value, moduleKind) && g.hasText(name, "sys") {
+			g.found[at] = 0
+			return t
 		}
 	}
 	return table{}
@@ -123,7 +124,7 @@ func (g *graph) followLocals(from int32, frame, code uint64) {
 		lists = []uint64{72, 88, 80} // co_varnames, co_cellvars, co_freevars
 	}
 	for _, offset := range lists {
-		names := g.tuple(g.word(code + offset))
+		names := g.tableOf(g.word(code+offset), tupleKind)
 		for i := range min(names.slots, maxLocals) {
 			_, name := g.slot(&names, i)
 			g.follow(from, g.word(at)&^tag, local, name)
@@ -150,11 +151,4 @@ func (g *graph) frameSlots(frame uint64) (first, end uint64) {
 		return frame + g.locals, frame + g.locals + 8*uint64(uint32(g.word(frame+64)))
 	}
 	return frame + g.locals, g.word(frame + 64) // stackpointer
-}
-
-func (g *graph) tuple(at uint64) table {
-	if c := g.classOf(at); c != nil && c.kind == tupleKind {
-		return g.table(at, c)
-	}
-	return table{}
 }

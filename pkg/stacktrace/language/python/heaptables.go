@@ -64,6 +64,14 @@ func (o *objects) table(at uint64, c *class) (t table) {
 	return t
 }
 
+// tableOf is like table, but is also empty unless the object has a kind.
+func (o *objects) tableOf(at uint64, k kind) table {
+	if c := o.classOf(at); c != nil && c.kind == k {
+		return o.table(at, c)
+	}
+	return table{}
+}
+
 // dictTable returns the entries of a PyDictKeysObject. values is 0 unless instances share the keys.
 // See internal/pycore_dict.h, and before Python 3.11 Objects/dict-common.h.
 func (o *objects) dictTable(keys, values uint64) table {
