@@ -16,7 +16,7 @@ import (
 type Role struct {
 	// Init is true for an init container other than a sidecar.
 	Init bool `json:"init,omitempty"`
-	// Helper is true for sidecars and ephemeral containers, which the kubelet stops after the others.
+	// Helper is true for sidecars and ephemeral containers, which the kubelet stops last.
 	Helper bool `json:"helper,omitempty"`
 	// MustSucceed is true for init containers and for those of a Job, except for helpers.
 	MustSucceed bool `json:"mustSucceed,omitempty"`

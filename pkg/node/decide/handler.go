@@ -74,7 +74,7 @@ type Options struct {
 	// Gather returns the files of the crash context that come from Kubernetes and the container
 	// runtime. With an error, it returns the files that are available.
 	Gather func(ctx context.Context, id cgroup.ID, c identity.Container) ([]contextarchive.File, error)
-	// Exits is nil if failed containers are not recorded. FatalTrace and LogEnd are then not called.
+	// Exits is nil if failed containers are not recorded. Logs are then read only by Gather.
 	Exits *exits.Watcher
 	// Memory has the memory of containers before their exit.
 	Memory *memoryusage.Sampler
