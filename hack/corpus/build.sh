@@ -46,7 +46,7 @@ conda() {
 # applications: adds the programs that use frameworks and libraries to /opt/app.
 applications() {
   local app=$root/opt/app
-  "$root/opt/conda/bin/javac" -g -proc:none -cp "$root/usr/share/java/*" -d "$app" Probe.java Site.java
+  "$root/opt/conda/bin/javac" -g -proc:none -cp "$root/usr/share/java/*" -d "$app" Probe.java Shop.java Site.java
   gcc -O2 -s -shared -fPIC -idirafter "$root/usr/include" -o "$app/login.so" login.c
   g++ -O2 -g --sysroot="$root" -o "$app/stock" stock.cc -lglog -lyaml-cpp -Wl,--no-as-needed -l:libtcmalloc_minimal.so.4 -pthread
   strip -o "$app/stock-stripped" "$app/stock"

@@ -14,7 +14,7 @@ errors:
   null call: {says: '(?i)null pointer'}
   stack overflow: {says: '(?i)stack overflow'}
   exception: {says: '(?i)exception|KeyError|ParserError', not: '(?i)SIGSEGV|memory access'}
-  null reference: {says: '(?i)NullReference|null pointer'}
+  null reference: {says: '(?i)NullReference|null ?pointer'}
   truncated file: {says: '(?i)(SIGBUS|truncated|nonexistent physical address).*(/tmp/big|snap/db|db-shm)'}
   fault of Go: {says: '(?i)SIGBUS|fault|invalid memory'}
   sent SIGSEGV: {says: '(?i)SIGSEGV.*sent by|sent.* SIGSEGV', not: '(?i)tkill'}
@@ -30,7 +30,10 @@ errors:
   invalid argument: {says: IllegalArgumentException}
   no database: {says: OperationalError}
   undefined value: {says: TypeError}
-  missing file: {says: ENOENT}
+  missing file: {says: ENOENT|FileNotFoundError|file not found}
+  missing module: {says: ModuleNotFoundError}
+  invalid configuration: {says: invalid configuration}
+  invalid number: {says: NumberFormatException}
   denied access: {says: EACCES}
 
 # Each scenario is a script in scenarios, which crashes its program in the way that $CAUSE names.
@@ -240,6 +243,19 @@ scenarios:
 - name: uvicorn
   causes:
   - {name: settings, error: invalid setting, function: load_settings}
+  - {name: startup, error: missing file, function: load_model}
+- name: gunicorn-boot
+  causes:
+  - {name: import, error: missing module, function: 'boot.py:2'}
+- name: prometheus
+  restarts: true
+  causes:
+  - {name: field, error: invalid configuration}
+  - {name: missing, error: missing file}
+- name: java-beans
+  causes:
+  - {name: pool, error: invalid number, function: readSize}
+  - {name: logged, error: null reference, function: readHost}
 - name: node-express
   causes:
   - {name: cart, error: undefined value, function: showCart}
