@@ -33,12 +33,14 @@ var classes = []struct {
 		no module named, not|to import|find module|gem|package, not find or load main class, not load such file,
 		the module * was not found, not locate * in inc, failed opening required,
 		modulenotfounderror|module_not_found|err_module_not_found|classnotfoundexception`)},
-	{"AddressInUse", "address in use", newPhrases(`address|connection in use, address|port * already in use, eaddrinuse`)},
+	{"AddressInUse", "address in use", newPhrases(`address|connection in use, address|port * already in use,
+		eaddrinuse`)},
 	{"ReadOnlyFileSystem", "read-only file system", newPhrases(`read-only file system, read-only filesystem, erofs`)},
 	{"DiskFull", "disk full", newPhrases(`no space left, disk quota exceeded, disk is full, disk full,
 		with error 28`)},
 	{"TooManyOpenFiles", "too many open files", newPhrases(`too many open files, emfile`)},
-	{"AuthenticationFailed", "authentication failed", newPhrases(`authentication failed, denied for user * using password,
+	{"AuthenticationFailed", "authentication failed", newPhrases(`authentication failed,
+		denied for user * using password,
 		wrongpass|noauth, 401 unauthorized, wrong|invalid|incorrect|bad password|credentials, denied publickey`)},
 	{"PermissionDenied", "permission denied", newPhrases(`permission denied, operation not permitted, is forbidden user,
 		eacces|eperm|accessdeniedexception`)},
@@ -54,7 +56,8 @@ var classes = []struct {
 	{"FileNotFound", "file not found", newPhrases(`no such file, file not found, file|directory|path * does not exist,
 		enoent|filenotfounderror|nosuchfileexception`)},
 	{"InvalidCertificate", "invalid certificate", newPhrases(`x509 certificate, pem data|routines, pkix path,
-		verify|invalid|bad|expired|self-signed certificate, certificate verify|verification failed, certificate has expired`)},
+		verify|invalid|bad|expired|self-signed certificate, certificate verify|verification failed,
+		certificate has expired`)},
 	{"DatabaseSchema", "database schema", newPhrases(`relation|table|column * does not exist, no such table|column,
 		relation|table|column * already exists`)},
 	{"WrongUser", "wrong user", newPhrases(`not|never|refusing * run as root, not get uid, unknown user, must be root,
@@ -62,7 +65,8 @@ var classes = []struct {
 	{"InvalidFlag", "invalid flag", newPhrases(`unknown|unrecognized|invalid flag, unknown long|short|shorthand flag,
 		flag provided but not, unrecognized arguments`)},
 	{missingSetting, "missing setting", newPhrases(`unbound variable, parameter not set, parameter null or not set,
-		not resolve placeholder, must be set|specified, please specify|set, you must set|specify, arguments are required,
+		not resolve placeholder, must be set|specified, please specify|set, you must set|specify,
+		arguments are required,
 		missing environment|env, missing required environment|env|setting|configuration|config|option|flag,
 		environment variable * missing|required, variable|flag * not set`)},
 	{timeout, "timeout", newPhrases(`timed out, deadline exceeded, i/o timeout,
@@ -83,8 +87,9 @@ var shapes = []struct {
 }{
 	{missingSetting, newPhrases(`keyerror, not set, is required|missing`), regexp.MustCompile(
 		`(KeyError:|key not found:) ['"][A-Z]+_[A-Z_\d]+['"]|[A-Z]_[A-Z\d]+['"]? (is )?(not set|required|missing)`)},
-	{commandNotFound, newPhrases(`not found`), regexp.MustCompile(`^\S+: (line )?\d+: (exec: )?\S+: not found$`)}, // dash, ash
-	{"InvalidFlag", newPhrases(`unknown|unrecognized|invalid|illegal|bad|such option`), regexp.MustCompile(`option\W+-`)},
+	{commandNotFound, newPhrases(`not found`), regexp.MustCompile(`^\S+: (line )?\d+: (exec: )?\S+: not found$`)},
+	{"InvalidFlag", newPhrases(`unknown|unrecognized|invalid|illegal|bad|such option`),
+		regexp.MustCompile(`option\W+-`)},
 }
 
 // Classes returns all classes.

@@ -26,7 +26,8 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 	b := lastBurst(all, end)
 	var ranked, last []*message
 	// The first of equals is the best, because later errors are its consequences.
-	for _, s := range slices.SortedStableFunc(slices.Values(b.errors), func(x, y suspect) int { return y.weight - x.weight }) {
+	heavier := func(x, y suspect) int { return y.weight - x.weight }
+	for _, s := range slices.SortedStableFunc(slices.Values(b.errors), heavier) {
 		addsCause := ranked != nil && ranked[0].class == "" && s.class != ""
 		if ranked == nil || s.weight > weak || addsCause {
 			ranked = append(ranked, s.message)
@@ -51,7 +52,8 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 	} else if strings.TrimRight(best.shown, ":*") != best.shown { // a heading
 		context = details(all, best)
 	}
-	return choose(end, b.class(best, end), ranked[:1], context, ranked[:min(len(ranked), 2)], last, ranked, details(all, best))
+	second := ranked[1:min(len(ranked), 2)]
+	return choose(end, b.class(best, end), ranked[:1], context, second, last, ranked, details(all, best))
 }
 
 // messageOf returns the line with the error of a trace. Both can be nil.
@@ -66,7 +68,8 @@ func messageOf(trace *logtrace.Trace, all []*message) (found *message) {
 	}
 	for _, m := range all {
 		text := "\n" + m.shown + "\n"
-		if !strings.HasPrefix(m.shown, "npm ") && slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(text, mark) }) {
+		named := slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(text, mark) })
+		if named && !strings.HasPrefix(m.shown, "npm ") { // npm adds an Error of its own
 			found = m
 		}
 	}
@@ -88,7 +91,7 @@ func details(all []*message, first *message) (found []*message) {
 	return found
 }
 
-// lastRemarks returns the last lines if they are from the moment of the end, and not ordinary output.
+// lastRemarks returns the lines without a level from the last moment on stderr.
 func lastRemarks(all []*message, end time.Time) (found []*message) {
 	for _, m := range slices.Backward(all[max(len(all)-maxLines, 0):]) {
 		if m.isRequest() || end.Sub(m.time) > burstPause {

@@ -37,7 +37,8 @@ var levelNames = [...]phrases{
 
 var (
 	// levelPlace matches a word at a place where loggers write the level.
-	levelPlace = regexp.MustCompile(`^([FEWI])\d{4,8} |\b([EWID])! |(?:level|lvl)="?(\w+)|[\[<:\t]([A-Za-z]{3,8}) ?[\]>\t]` +
+	levelPlace = regexp.MustCompile(`^([FEWI])\d{4,8} |\b([EWID])! |(?:level|lvl)="?(\w+)` +
+		`|[\[<:\t]([A-Za-z]{3,8}) ?[\]>\t]` +
 		`|^ ?([A-Za-z]{3,8})(?::| +-)|(?:^|[ \[|])([A-Z]{3,8})\b`)
 	// frame matches the lines of stack traces that have no message, and the commands of "sh -x".
 	frame = regexp.MustCompile(`^(\s+(at |from |File "|raise |throw |\.\.\. \d+ |\S+:\d+( \+0x.*)?$)|#\d+ |\++ |│` +
