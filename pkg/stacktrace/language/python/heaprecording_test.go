@@ -9,6 +9,7 @@ import (
 	"errors"
 	"flag"
 	"maps"
+	"math/rand/v2"
 	"reflect"
 	"slices"
 	"testing"
@@ -170,7 +171,12 @@ func FuzzHeap(f *testing.F) {
 	all := stacktest.RecordingsIn[heapRecording](f, heapRecordings)
 	names := slices.Sorted(maps.Keys(all))
 	for i := range names {
-		f.Add(uint8(i), []byte{0, 1, 0, 2, 0, 0, 9, 2, 40, 0, 2, 30})
+		random := rand.NewChaCha8([32]byte{byte(i)})
+		for _, n := range []int{2, 10, 50} {
+			changes := make([]byte, n*changeSize)
+			_, _ = random.Read(changes)
+			f.Add(uint8(i), changes)
+		}
 	}
 	f.Fuzz(func(t *testing.T, version uint8, changes []byte) {
 		r := all[names[int(version)%len(names)]]
