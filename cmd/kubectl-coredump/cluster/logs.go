@@ -16,7 +16,7 @@ import (
 
 // DetailTimeout limits the time to read a log, a pod or its Events, because the description of a
 // crash is useful without them.
-const DetailTimeout = 5 * time.Second
+const DetailTimeout = 15 * time.Second
 
 // CrashLog is like ReadLog, for the description of a crash. An error becomes the note of the log.
 func (s *Session) CrashLog(ctx context.Context, r Record) crashlog.Log {
