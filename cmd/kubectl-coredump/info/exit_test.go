@@ -87,6 +87,9 @@ func TestInfoNamesOnlyTheProbeOfTheRun(t *testing.T) {
 		return denied
 	}
 	c.Expect(0, []string{"\nexit code 137, ", "it is unknown whether a probe failed"}, "info", "checkout")
+	c.Crashes[0].Spec.Process.Exit.RunMilliseconds = 300_000
+	c.Expect(0, nil, "info", "checkout")
+	lacks(t, c, "warning")
 }
 
 func TestInfoExplainsAnEndWithoutARecord(t *testing.T) {

@@ -53,7 +53,7 @@ func (d describer) end(ctx context.Context, s *cluster.Session, r *cluster.Conta
 		remark = fmt.Sprintf("Exit code %d usually follows %s.", end.ExitCode, signal)
 	}
 	text, note := runLog(ctx, s, r, r.EndTime())
-	c, words := podexit.Explain(r.Pod, r.Container, &end, events(ctx, s, string(r.Pod.UID)), text)
+	c, words := podexit.Explain(r.Pod, r.Container, &end, events(ctx, s, string(r.Pod.UID), d.app.ErrOut), text)
 	memory.Set(c, nil)
 	if c.Spec.Process.Exit.Ending == v1alpha1.EndingStartFailed { // it cannot have a log
 		note = ""
