@@ -112,6 +112,7 @@ var holderCases = []struct{ function, want string }{
 	{"coroutine", "inner().rows list 600 str"},
 	{"coroutines", "HELD list 600 coroutine"},
 	{"one_large_entry", "HELD[...] list 600 str"},
+	{"named_in_inner_function", "HELD.only_here list 600 str"},
 	{"data_as_name", "HELD[...] list 600 str"},
 	{"bounded_cache", "HELD dict 600 _lru_list_elem"},
 	{"thread_local", "HELD[...][...] list 600 str"},

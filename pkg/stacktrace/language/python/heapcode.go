@@ -16,9 +16,9 @@ func (g *graph) inCode(name uint64, owner *node) bool {
 	for ; !g.codeNames[name] && g.named < len(g.nodes) && g.work > workForResult; g.named++ {
 		switch n := &g.nodes[g.named]; {
 		case n.relation == call:
-			g.addNames(n.label)
+			g.addNames(n.label, 0)
 		case n.address != 0 && n.class.kind == functionKind:
-			g.addNames(g.codeOf(n.address))
+			g.addNames(g.codeOf(n.address), 0)
 		}
 	}
 	return g.codeNames[name]
@@ -26,6 +26,7 @@ func (g *graph) inCode(name uint64, owner *node) bool {
 
 // addNamesOfMethods calls addNames for the functions of a type or a module.
 func (g *graph) addNamesOfMethods(at uint64) {
+	const nesting = 2
 	c := g.classOf(at)
 	if c == nil {
 		return
@@ -34,7 +35,7 @@ func (g *graph) addNamesOfMethods(at uint64) {
 	t := g.tableOf(dict, dictKind)
 	for i := uint64(0); i < min(t.slots, maxAttributes) && g.work > workForResult; i++ {
 		if _, value := g.slot(&t, i); g.is(value, functionKind) {
-			g.addNames(g.codeOf(value))
+			g.addNames(g.codeOf(value), nesting)
 		}
 	}
 }
@@ -47,8 +48,9 @@ func (g *graph) codeOf(function uint64) uint64 {
 	return g.field(function, 32)
 }
 
-// addNames adds co_name and co_names of a PyCodeObject to codeNames.
-func (g *graph) addNames(code uint64) {
+// addNames adds co_name and co_names of a PyCodeObject to codeNames. It also adds those of the
+// functions within it, such as lambdas, down to a depth.
+func (g *graph) addNames(code uint64, depth int) {
 	if len(g.codeNames) > cap(g.nodes)/2 || !g.is(code, codeKind) {
 		return
 	}
@@ -62,5 +64,13 @@ func (g *graph) addNames(code uint64) {
 		g.work -= pointerWork
 		_, name := g.slot(&names, i)
 		g.codeNames[name] = true
+	}
+	if depth == 0 {
+		return
+	}
+	constants := g.tableOf(g.field(code, coNames-8), tupleKind) // co_consts
+	for i := uint64(0); i < min(constants.slots, maxAttributes) && g.work > workForResult; i++ {
+		_, constant := g.slot(&constants, i)
+		g.addNames(constant, depth-1)
 	}
 }

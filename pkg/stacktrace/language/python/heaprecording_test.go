@@ -149,6 +149,9 @@ func TestPageThatChangesDuringTheSearchIsReadAgain(t *testing.T) {
 	memory := r.memory()
 	g := newGraph(memory, r.Symbols, recordingLimits)
 	found := g.search(usedBytes)
+	if found == nil {
+		t.Fatal("the search finds no variable in the unchanged recording")
+	}
 	keys := g.nodes[found[0].node].address + 32 // ma_keys
 	current := r.memory()
 	current.set(keys, 0)

@@ -59,6 +59,12 @@ def with_dict():
     vars(box)
     return box
 
+def named_in_inner_function():
+    box = Box(None)
+    def fill(): box.only_here = blobs()
+    fill()
+    return box
+
 def data_as_name():
     box = Box(None)
     setattr(box, "SECRET" + str(N), blobs())
