@@ -100,7 +100,7 @@ var holderCases = []struct{ function, want string }{
 	{"number_keys", "HELD dict 600 str"},
 	{"ordered", "HELD OrderedDict 600 str"},
 	{"deque", "HELD deque 600 str"},
-	{"boxes", "HELD set 600 Box"},
+	{"texts", "HELD set 600 str"},
 	{"wide_text", "HELD tuple 600 str"},
 	{"buffer", "HELD bytearray 0"},
 	{"arrays", "HELD list 600 array"},

@@ -38,7 +38,7 @@ def simple_queue(items=None):
 def number_keys(): return dict(enumerate(blobs()))
 def ordered(): return collections.OrderedDict(keyed())
 def deque(): return collections.deque(blobs(N + 70), N)
-def boxes(): return {Box(b) for b in blobs()}
+def texts(): return {blob() + str(i) for i in range(N)}  # their hashes do not depend on addresses
 def wide_text(): return tuple("€" * n for n in [10_000] * N)
 def buffer(): return bytearray(b"x") * (N * 20_000)
 def arrays(): return [array.array("d", [1]) * 2500 for _ in range(N)]
