@@ -127,8 +127,8 @@ func TestSnapshotReadsTheHeapOutsideItsPause(t *testing.T) {
 	h := newHost(t)
 	v := h.start("random 8")
 	// The heap is the ID of the process that has stopped the program, or 0.
-	h.installScript(fmt.Sprintf(`if [ "$1" = --heap ]; then sed -n 's/^TracerPid:.//p' /proc/%d/status; else echo '{"stacks":[]}'; fi`,
-		v.cmd.Process.Pid))
+	h.installScript(fmt.Sprintf(`if [ "$1" = --heap ]; then sed -n 's/^TracerPid:.//p' /proc/%d/status
+		else echo '{"stacks":[]}'; fi`, v.cmd.Process.Pid))
 	h.snapshot(capture.Decision{Action: capture.Keep})
 	e, _, _ := h.entry()
 	got, err := e.ReadFile(spool.TraceFile, 1<<10)

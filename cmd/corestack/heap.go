@@ -15,11 +15,11 @@ import (
 	"example.io/coredump/pkg/stacktrace/language/python"
 )
 
-// pythonMemory replaces softMemory during the search for variables, whose graph is no garbage.
+// pythonMemory replaces softMemory during the search for variables, which keeps a large graph.
 const pythonMemory = 72 << 20
 
-// heapOf describes the heap of a running process with used bytes of anonymous memory. It returns nil
-// if the language is unknown.
+// heapOf describes the heap of a running process with used bytes of anonymous memory. It returns
+// nil if the language is unknown.
 func heapOf(core *corefile.Core, files []stacktrace.File, used int64) (*stacktrace.Heap, error) {
 	process, err := stacktrace.NewProcess(core, files)
 	if err != nil {

@@ -21,8 +21,8 @@
 // With --needed before these arguments, corestack instead writes the addresses of the pages that a
 // truncated core should keep, as a list in JSON. The most important ones come first.
 //
-// With --heap BYTES before them, it describes the heap of a running process as a stacktrace.Heap, or
-// writes null for an unknown language. BYTES is the resident anonymous memory of the process. It
+// With --heap BYTES before them, it describes the heap of a running process as a stacktrace.Heap,
+// or writes null for an unknown language. BYTES is the resident anonymous memory of the process. It
 // then reads only pages that are in memory.
 package main
 

@@ -49,8 +49,8 @@ type PythonHeap struct {
 
 // HeapVariable is a variable of a Python program. It contains no keys or values.
 type HeapVariable struct {
-	// Name is a path from a module or a running function, such as app.CACHE or main().rows. Each key
-	// or index in it is "[...]".
+	// Name is a path from a module or a running function, such as app.CACHE or main().rows. Each
+	// key or index in it is "[...]".
 	Name string `json:"name"`
 	Type string `json:"type"`
 	// Entries is the length of a collection, and EntryType the type of most of its values, or "".

@@ -24,7 +24,8 @@ type limits struct {
 var heapLimits = limits{work: 32_000_000, nodes: 400_000}
 
 const (
-	// These are the costs of reading a page, of following a pointer, and of adding and estimating a node.
+	// These are the costs of reading a page, of following a pointer, and of adding and estimating a
+	// node.
 	pageWork, pointerWork, nodeWork, estimateWork = 400, 10, 30, 3
 	// The first round of a search reads firstSample entries of each large collection. Each further
 	// one reads sampleGrowth times as many.
@@ -32,8 +33,8 @@ const (
 )
 
 // ReadHeap returns the variables that hold the memory of a process. symbols are those of Language,
-// and used is the resident anonymous memory in bytes. The process can run meanwhile. ReadHeap returns
-// an error if it has ended. The texts of the result are printable.
+// and used is the resident anonymous memory in bytes. The process can run meanwhile. ReadHeap
+// returns an error if it has ended. The texts of the result are printable.
 //
 // The search has four parts:
 //

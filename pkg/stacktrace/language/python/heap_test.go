@@ -18,7 +18,8 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-// The functions in testdata/holders.py hold heldBytes, and the tests claim that the process has usedBytes.
+// The functions in testdata/holders.py hold heldBytes, and the tests claim that the process has
+// usedBytes.
 const heldBytes, usedBytes = 12_000_000, 20_000_000
 
 // program is a running testdata/holders.py. It waits for input while it is read.
@@ -93,7 +94,8 @@ func summary(heap *stacktrace.PythonHeap) (text string, bytes int64) {
 	return strings.Join(all, ", "), bytes
 }
 
-// holderCases contains functions of testdata/holders.py. "|" separates the results of different versions.
+// holderCases contains functions of testdata/holders.py. "|" separates the results of different
+// versions.
 var holderCases = []struct{ function, want string }{
 	{"blobs", "HELD list 600 str"},
 	{"keyed", "HELD dict 600 str"},
@@ -137,7 +139,8 @@ func TestVariableThatHoldsTheMemory(t *testing.T) {
 				got, bytes := summary(heap)
 				wrongSize := got != "" && math.Abs(float64(bytes)/heldBytes-1) > 0.5
 				if !slices.Contains(strings.Split(c.want, "|"), got) || wrongSize || heap.Incomplete {
-					t.Errorf("%s: got %+v, want a complete search with %q and about %d bytes", c.function, heap, c.want, heldBytes)
+					t.Errorf("%s: got %+v, want a complete search with %q and about %d bytes",
+						c.function, heap, c.want, heldBytes)
 				}
 				switch c.want {
 				case "":
@@ -150,13 +153,15 @@ func TestVariableThatHoldsTheMemory(t *testing.T) {
 	}
 }
 
-// checkFirstRound expects no variable in the smallest samples. A search that reaches its limit has no others.
+// checkFirstRound expects no variable in the smallest samples. A search that reaches its limit has
+// no others.
 func checkFirstRound(t *testing.T, p *program, function string) {
 	t.Helper()
 	g := newGraph(p, p.symbols, testLimits)
 	g.addRoots()
 	g.walk(firstSample)
 	if found := g.holders(usedBytes); found != nil {
-		t.Errorf("%s: the first round finds %.0f bytes in %s, want no variable", function, found[0].bytes, g.path(found[0].node))
+		t.Errorf("%s: the first round finds %.0f bytes in %s, want no variable",
+			function, found[0].bytes, g.path(found[0].node))
 	}
 }

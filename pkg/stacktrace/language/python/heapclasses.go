@@ -9,7 +9,8 @@ import "strings"
 type kind uint8
 
 const (
-	// A structKind has its pointers in its struct. That is assumed for unknown types of C extensions.
+	// A structKind has its pointers in its struct. That is assumed for unknown types of C
+	// extensions.
 	structKind kind = iota
 	// The kinds up to codeKind have no pointers that keep much memory alive.
 	plainKind
@@ -64,7 +65,8 @@ const (
 	gcFlag, metaclassFlag                           = 1 << 14, 1 << 31
 )
 
-// maxClasses limits the cached types, maxBases the depth of inheritance, and maxName names in bytes.
+// maxClasses limits the cached types, maxBases the depth of inheritance, and maxName names in
+// bytes.
 const maxClasses, maxBases, maxName = 1 << 15, 32, 100
 
 // class describes a type.
@@ -107,7 +109,7 @@ func (o *objects) class(at uint64) *class {
 	return c
 }
 
-// bases returns a type, and those whose structs it extends.
+// bases returns a type, and the chain of its tp_base.
 func (o *objects) bases(at uint64) (all []uint64) {
 	for ; at != 0 && len(all) < maxBases; at = o.field(at, tpBase) {
 		all = append(all, at)

@@ -13,7 +13,8 @@ const (
 	internal relation = iota
 	// item is a key or a value of a small collection.
 	item
-	// sampled is a slot of a large collection. It is no object: the key and the value are its children.
+	// sampled is a slot of a large collection. It is no object: the key and the value are its
+	// children.
 	sampled
 	// member has the offset in the struct of the parent.
 	member
@@ -21,12 +22,13 @@ const (
 	module
 	attribute
 	local
-	// call has the address of a code object. The node is a frame, and the variables are its children.
+	// call has the address of a code object. The node is a frame, and the variables are its
+	// children.
 	call
 )
 
-// node is an object. Its parent is the node through which the search has found it first. Nodes refer
-// to each other by their indexes. The root is 0, and a parent precedes its children.
+// node is an object. Its parent is the node through which the search has found it first. Nodes
+// refer to each other by their indexes. The root is 0, and a parent precedes its children.
 type node struct {
 	address, label uint64
 	// class is nil for the root and for calls. A sampled slot has that of its value.

@@ -28,7 +28,7 @@ type holder struct {
 func (g *graph) holders(used float32) []holder {
 	e := g.estimate()
 	var all []holder
-	// depths contains the nodes whose children are better answers than they are.
+	// depths contains the nodes that leave the answer to their children.
 	depths := map[int32]int{0: 0}
 	for i := int32(1); int(i) < len(g.nodes); i++ {
 		if e.bytes[i] < used*minorShare {

@@ -3,7 +3,8 @@
 
 package python
 
-// largeObject is the size in bytes from which a single string or buffer is checked, and can be named.
+// largeObject is the size in bytes from which a single string or buffer is checked, and can be
+// named.
 const largeObject = 64 << 10
 
 // objects reads objects from a heap that can change or be damaged. What it cannot read is zero.

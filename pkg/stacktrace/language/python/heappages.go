@@ -18,7 +18,7 @@ var errUnreadable = errors.New("the page is not in memory, or the search has rea
 // pages caches the memory of a running process, and counts the work of a search.
 type pages struct {
 	source stacktrace.Memory
-	// work is what is left of limits.work. Without any, only cached pages can be read.
+	// work is the rest of limits.work. Without any, only cached pages can be read.
 	work  int
 	slots [cachedPages]page
 	// generation is that of the valid slots.
@@ -96,8 +96,8 @@ func (p *pages) ReadMemory(b []byte, address uint64) error {
 	return nil
 }
 
-// resident estimates how many bytes of a buffer are in memory. The pages of bytes(n) or numpy.zeros(n)
-// need none until they are used. This also removes most sizes that are damaged.
+// resident estimates how many bytes of a buffer are in memory. The pages of bytes(n) or
+// numpy.zeros(n) need none until they are used. This also removes most sizes that are damaged.
 func (p *pages) resident(address, size uint64) float32 {
 	const bytesPerProbe, maxProbes = 256 << 10, 32
 	if size < largeObject {

@@ -121,7 +121,8 @@ func TestRecordedHeaps(t *testing.T) {
 		} {
 			heap := search(t, r.memory(), r.Symbols, c.used, c.limits)
 			if got, bytes := summary(heap); got != c.want || bytes > c.used || heap.Incomplete != c.incomplete {
-				t.Errorf("%s, %s: got %+v, want %q within the process, and Incomplete = %t", name, c.what, heap, c.want, c.incomplete)
+				t.Errorf("%s, %s: got %+v, want %q within the process, and Incomplete = %t",
+					name, c.what, heap, c.want, c.incomplete)
 			}
 		}
 	}
@@ -205,7 +206,8 @@ func FuzzHeap(f *testing.F) {
 		_, sum := summary(heap.Python)
 		for i, v := range heap.Python.Variables {
 			if i >= maxHolders || sum > usedBytes || v.Bytes <= 0 || v.Entries < 0 || len(v.Name) > stacktrace.MaxText {
-				t.Errorf("got %+v, want at most %d short names, with sizes within that of the process", heap.Python, maxHolders)
+				t.Errorf("got %+v, want at most %d short names, with sizes within that of the process",
+					heap.Python, maxHolders)
 			}
 		}
 	})

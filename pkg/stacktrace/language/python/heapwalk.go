@@ -81,8 +81,8 @@ func (g *graph) expand(from int32) {
 	}
 }
 
-// followStruct follows each word between two offsets that points to an object. That covers __slots__
-// and most types of C extensions.
+// followStruct follows each word between two offsets that points to an object. That covers
+// __slots__ and most types of C extensions.
 func (g *graph) followStruct(from int32, start, end uint64) {
 	n := &g.nodes[from]
 	for offset := start; offset < min(end, maxStruct); offset += 8 {
