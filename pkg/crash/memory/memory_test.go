@@ -109,3 +109,19 @@ func TestMemoryOfOtherEndsMattersOnlyIfItIsFull(t *testing.T) {
 		t.Errorf("Explain of a full heap = %+v, want a curve and a next step", e)
 	}
 }
+
+// These are samples of test/e2e/gogrow, which has none for five seconds before its last step.
+func TestGapInTheSamplesOfALeakIsNoSpike(t *testing.T) {
+	for _, thrashing := range []int64{0, 100_000} {
+		u := &v1alpha1.MemoryUsage{}
+		for _, s := range [][2]int64{
+			{26349, 13}, {25766, 18}, {25143, 22}, {23892, 25}, {18892, 53}, {17643, 63}, {16392, 74}, {15142, 74},
+			{13890, 88}, {12643, 88}, {11393, 101}, {10767, 104}, {8891, 105}, {3893, 147}, {1393 - thrashing, 147},
+		} {
+			u.Samples = append(u.Samples, v1alpha1.MemorySample{MillisecondsBeforeExit: s[0] + thrashing, Anonymous: s[1] << 20})
+		}
+		if got := exit(137, "OOMKilled", 160, u).Status.Summary.Text; !strings.HasSuffix(got, "steady growth") {
+			t.Errorf("after %d ms at the limit, the text is %q, want steady growth", thrashing, got)
+		}
+	}
+}

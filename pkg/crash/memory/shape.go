@@ -54,11 +54,12 @@ func (c Curve) stall(top int64) time.Duration {
 func (c Curve) shape(top int64) (shape, v1alpha1.MemorySample) {
 	stall := c.stall(top)
 	before, from := c.until(stall).rise(top)
-	recentSpike := before == spike && stall <= maxSpikeStall
+	whole, begin := c.rise(top)
+	recentSpike := before == spike && stall <= maxSpikeStall && whole != steady
 	if before == steady || recentSpike {
 		return before, c.At(Age(from) + stall)
 	}
-	return c.rise(top)
+	return whole, begin
 }
 
 // plateau returns the size at which the memory stayed in the second half of the run, and for how
@@ -80,9 +81,11 @@ func (c Curve) rise(top int64) (shape, v1alpha1.MemorySample) {
 	if span < minSpan || Age(c.Last()) > maxGap {
 		return unclear, c[0]
 	}
+	before := c.At(min(span/8, maxSpike))
 	base := c[0]
 	for _, s := range c {
-		if Age(base) > span/5*4 || Used(s) < Used(base)-top/20 {
+		freed := Used(s) < Used(base)-top/20 && Age(s) >= Age(before)
+		if Age(base) > span/5*4 || freed {
 			base = s
 		}
 	}
@@ -90,7 +93,9 @@ func (c Curve) rise(top int64) (shape, v1alpha1.MemorySample) {
 	if growth <= top/10 {
 		return level, base
 	}
-	if before := c.At(min(span/8, maxSpike)); Used(before) <= top-growth/2 {
+	// If the sample before is old, the growth until then can account for much of the rest.
+	rate := float64(Used(before)-Used(base)) / max(Age(base)-Age(before), time.Second).Seconds()
+	if rest := top - Used(before); rest >= growth/2 && float64(rest) >= 4*rate*Age(before).Seconds() {
 		return spike, c.newest(func(s v1alpha1.MemorySample) bool { return Used(s) <= Used(before)+growth/10 })
 	}
 	from := c.newest(func(s v1alpha1.MemorySample) bool { return Used(s) <= Used(base)+growth/10 })
