@@ -28,6 +28,8 @@ type groupFacts struct {
 	// Beginning and Now are the lines History and Now of info.
 	Beginning string `json:"beginning,omitempty"`
 	Now       string `json:"now,omitempty"`
+	// Notes explain the memory of OOM kills. Only info sets them.
+	Notes []string `json:"notes,omitempty"`
 	logFacts
 }
 

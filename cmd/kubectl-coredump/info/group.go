@@ -47,7 +47,9 @@ func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resol
 		log.Note = "The log is missing, because the crashes cannot be read: " + err.Error()
 	}
 	if output.Facts {
-		return output.Print(s.App.Out, facts.OfGroup(g, s.App.Now()).WithLog(log))
+		f := facts.OfGroup(g, s.App.Now()).WithLog(log)
+		f.Facts.Notes = memory.ExplainGroup(crashes).Lines()
+		return output.Print(s.App.Out, f)
 	}
 	cause := s.ChangeCause(ctx, g)
 	return s.App.Print(func(w io.Writer) { describer{w, s.App}.group(g, crashes, log, cause) })

@@ -9,6 +9,7 @@ import (
 
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/memory"
 )
 
@@ -32,4 +33,19 @@ func TestInfoShowsTheMemoryBeforeAKill(t *testing.T) {
 	lacks(t, c, "\x1b")
 	t.Log(c.Out.String())
 	c.Expect(0, []string{"a leak, or the limit is too low", "raise the limit of 512Mi"}, "info", "checkout", "--facts")
+}
+
+func TestInfoOfAGroupComparesItsRuns(t *testing.T) {
+	c := clustertest.New(t, Command)
+	g := c.Group("checkout-1", "parse", 9, time.Hour)
+	g.Spec.SignalName = ""
+	for i := range time.Duration(9) {
+		crash := clustertest.OOMKill.Record(c.Crash("checkout", time.Hour+i*time.Minute, clustertest.Limited))
+		crash.Spec.Process.Exit.RunMilliseconds = 300
+		g.Name = crashgroup.Name(crash)
+		crash.Status.Group = g.Name
+	}
+	want := []string{"based on 9 records", "killed within a second in the last 9 runs: raise the limit of 512Mi"}
+	c.Expect(0, want, "info", "group/"+g.Name)
+	c.Expect(0, want, "info", "group/"+g.Name, "--facts")
 }
