@@ -30,8 +30,8 @@ import (
 // test/e2e/grow and gogrow run out of memory.
 const languagesImage = "registry.example.com/languages:1"
 
-// javaDir contains the classes Hang and Grow, and a small runtime, on this machine and in the
-// image.
+// javaDir contains the classes Hang, Grow and Garbage, and a small runtime, on this machine and in
+// the image.
 var javaDir = dir + "/java"
 
 // languages compiles the programs and loads their image, once for all tests. It returns the files
@@ -126,7 +126,7 @@ func (f *fixture) java(t *testing.T) (paths []string, err error) {
 		return nil, err
 	}
 	stacktest.Run(t, compilers[0], "-g", "-d", javaDir, filepath.Join(f.repo, "test", "e2e", "hang", "Hang.java"),
-		filepath.Join(f.repo, "test", "e2e", "grow", "Grow.java"))
+		filepath.Join(f.repo, "test", "e2e", "grow", "Grow.java"), filepath.Join(f.repo, "test", "e2e", "grow", "Garbage.java"))
 	stacktest.Run(t, filepath.Join(filepath.Dir(compilers[0]), "jlink"), "--add-modules=java.base", "--no-man-pages", "--no-header-files", "--output="+javaDir+"/runtime")
 	return paths, filepath.WalkDir(javaDir, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() {

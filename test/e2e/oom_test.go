@@ -20,43 +20,97 @@ import (
 	"example.io/coredump/test/cluster"
 )
 
-// growth is a program that runs out of memory, and a pattern for the output of info.
+// growth is a program with a memory limit in MiB, and a pattern for its explanation.
 type growth struct {
 	image   string
-	command []string
+	command string
+	limit   int64
 	want    string
 }
+
+const growPython = "/usr/bin/python3 -S /grow.py "
 
 // growths returns the programs by the names of their pods. The virtual machine is too slow for the
 // runtimes.
 func (f *fixture) growths(t *testing.T) map[string]growth {
 	t.Helper()
-	const leak, spike = `out of memory: 1\d\d of 160 MiB after steady growth\n.*suggests a leak`, `out of memory: .*suggests a spike`
+	const (
+		steady   = `out of memory: 1\d\d of 160 MiB after steady growth.*`
+		leak     = `grew steadily [^\n]*: a leak, or the limit is too low`
+		spike    = `out of memory: .*suggests a spike`
+		remember = `out of memory: \d+ of 160 MiB in main.remember.*` + leak
+	)
 	all := map[string]growth{
-		"c-leak":  {crashImage, []string{"/grow", "leak"}, leak},
-		"c-spike": {crashImage, []string{"/grow", "spike"}, spike},
-		"tmpfs":   {crashImage, []string{"/grow", "tmpfs"}, `out of memory: 1\d\d of 160 MiB in tmpfs or shared memory\n`},
+		"c-leak":  {crashImage, "/grow leak", 160, steady + leak},
+		"c-spike": {crashImage, "/grow spike", 160, spike},
+		"tmpfs":   {crashImage, "/grow tmpfs", 160, `out of memory: 1\d\d of 160 MiB in tmpfs or shared memory`},
 	}
 	if f.machine == cluster.Guest {
 		// With memory.oom.group, the kernel also kills the parent, which uses no memory.
-		all["c-worker"] = growth{crashImage, []string{"/grow", "worker"}, leak}
+		all["c-worker"] = growth{crashImage, "/grow worker", 160, steady + leak}
 		return all
 	}
-	commands := map[string][]string{"go": {"/gogrow"}, "python": {"/usr/bin/python3", "-S", "/grow.py"}, "node": {"node", "/grow.js"}}
+	add := func(name, command string, limit int64, want string) {
+		all[name] = growth{languagesImage, command, limit, want}
+	}
+	add("go-leak", "/gogrow leak", 160, remember)
+	add("go-after-index", "/gogrow after-index", 160, remember)
+	add("go-no-profile", "/gogrow no-profile", 160, steady+`import _ "net/http/pprof"`)
+	add("go-spike", "/gogrow spike", 160, spike)
+	add("node-leak", "node /grow.js leak", 160, steady+"garbage alone")
+	add("node-spike", "node /grow.js spike", 160, spike)
+	add("python-leak", growPython+"leak", 160, `out of memory: 1\d\d of 1\d\d MiB in __main__.kept \(list of 1\d\d x bytes\).*`+leak)
+	add("python-spike", growPython+"spike", 160, spike)
+	add("python-index", growPython+"index 50", 96, leak)
+	add("python-small", growPython+"index 0", 64, `raise the limit of 64Mi`)
 	if java := javaDir + "/runtime/bin/java"; f.languages(t)[java[1:]] != "" {
-		commands["java"] = []string{java, "-Xmx1g", "-XX:+UseG1GC", "-cp", javaDir, "Grow"}
+		java += " -XX:+UseG1GC -cp " + javaDir
+		add("java-leak", java+" -Xmx1g Grow leak", 160, "grew steadily.*garbage alone")
+		add("java-spike", java+" -Xmx1g Grow spike", 160, spike)
+		add("java-garbage", java+" -XX:InitialRAMPercentage=80 -XX:MinRAMPercentage=80 -XX:MaxRAMPercentage=80 "+
+			"-XX:MaxDirectMemorySize=200m -XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=60 Garbage", 256,
+			`heap of Java may grow to 20\d MiB, and with the rest of the memory that does not fit into 256 MiB.*Lower the heap`)
 	}
-	for name, command := range commands {
-		all[name+"-leak"] = growth{languagesImage, append(slices.Clone(command), "leak"), leak}
-		all[name+"-spike"] = growth{languagesImage, append(slices.Clone(command), "spike"), spike}
-	}
-	all["go-leak"] = growth{languagesImage, []string{"/gogrow", "leak"}, `out of memory: \d+ of 160 MiB in main.remember\n.*suggests a leak`}
-	all["go-no-profile"] = growth{languagesImage, []string{"/gogrow", "no-profile"}, leak + `.*import _ "net/http/pprof"`}
 	return all
 }
 
 func TestOutOfMemoryIsExplained(t *testing.T) {
-	testOutOfMemory(t, shared.growths(t))
+	f := &shared
+	all := f.growths(t)
+	if f.machine == cluster.Guest {
+		testOutOfMemory(t, all)
+		return
+	}
+	// These programs load their memory while the others are killed.
+	ns := f.namespace(t, "holders")
+	user := f.user(t, ns)
+	f.admin(t, "create", "rolebinding", "-n", ns, "edit", "--clusterrole=edit", "--user="+ns+"-developer")
+	running := map[string]growth{
+		"go":     {languagesImage, "/gogrow index", 256, `\d+ MiB  main.loadIndex \(main.go:`},
+		"python": {languagesImage, growPython + "index 0", 256, `\d+ MiB  __main__.index \(list of 100 x bytes\)`},
+	}
+	for name, g := range running {
+		f.create(t, pipeWithExits, g.pod(ns, name))
+	}
+	testOutOfMemory(t, all)
+	for name, g := range running {
+		out, err := f.pluginCommand(t.Context(), user, "snapshot", "-n", ns, name).CombinedOutput()
+		if err != nil || !regexp.MustCompile(g.want).Match(out) {
+			t.Errorf("snapshot %s (%v) does not match %q:\n%s", name, err, g.want, out)
+		}
+	}
+	f.admin(t, "delete", "pod", "-n", ns, "--all", "--wait=false", "--grace-period=1")
+}
+
+func (g growth) pod(ns, name string) *corev1.Pod {
+	pod := crashing(ns, name, strings.Fields(g.command)...)
+	c := &pod.Spec.Containers[0]
+	c.Image = g.image
+	c.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: *resource.NewQuantity(g.limit<<20, resource.BinarySI)}
+	c.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m")} // a fair share on a busy machine
+	c.VolumeMounts = []corev1.VolumeMount{{Name: "scratch", MountPath: "/scratch"}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "scratch", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}}}}
+	return pod
 }
 
 // testOutOfMemory runs each program until the kernel kills it, and checks the explanation.
@@ -66,29 +120,21 @@ func testOutOfMemory(t *testing.T, all map[string]growth) {
 	f.awaitReady(t)
 	ns := f.namespace(t, "oom")
 	user := f.user(t, ns)
-	start := func(t *testing.T, name string, g growth) *corev1.Pod {
-		pod := crashing(ns, name, g.command...)
-		c := &pod.Spec.Containers[0]
-		c.Image = g.image
-		c.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("160Mi")}
-		c.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m")} // a fair share on a busy machine
-		c.VolumeMounts = []corev1.VolumeMount{{Name: "scratch", MountPath: "/scratch"}}
-		pod.Spec.Volumes = []corev1.Volume{{Name: "scratch", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}}}}
-		return f.create(t, pipeWithExits, pod)
-	}
 	var pods []*corev1.Pod
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		pods = append(pods, start(t, name, all[name]))
+		pods = append(pods, f.create(t, pipeWithExits, all[name].pod(ns, name)))
 	}
 	for _, pod := range pods {
 		t.Run(pod.Name, func(t *testing.T) {
 			name := pod.Name
+			// A program can thrash at its limit for longer than waitTimeout.
+			f.admin(t, "wait", "-n", ns, "pod/"+name, "--for=jsonpath={.status.phase}=Failed", "--timeout=10m")
 			// systemd can remove the cgroup before containerd 1 has read its events.
 			for n := 1; f.machine == cluster.Guest && f.awaitEnd(t, pod).Reason != "OOMKilled"; n++ {
 				if n == 4 {
 					t.Fatalf("containerd has reported no OOM kill for %d pods, want one", n)
 				}
-				pod = start(t, name+"-"+strconv.Itoa(n), all[name])
+				pod = f.create(t, pipeWithExits, all[name].pod(ns, name+"-"+strconv.Itoa(n)))
 			}
 			c := f.awaitCrashes(t, user, pod, v1alpha1.CoreMissing, 1)[0]
 			out, err := f.pluginCommand(t.Context(), user, "info", "-n", ns, pod.Name).CombinedOutput()
@@ -97,6 +143,13 @@ func testOutOfMemory(t *testing.T, all map[string]growth) {
 			}
 			explanation, _, _ := strings.Cut(string(out), "\nPod\n")
 			t.Log(explanation)
+			if name == "java-garbage" && strings.Contains(explanation, "leak") {
+				t.Error("info mentions a leak, but the program makes only garbage")
+			}
+			out, err = f.pluginCommand(t.Context(), user, "info", "-n", ns, "group/"+c.Status.Group).CombinedOutput()
+			if want := `(?s)based on 1 record.*Next step: `; err != nil || !regexp.MustCompile(want).Match(out) {
+				t.Errorf("info of the group (%v) does not match %q:\n%s", err, want, out)
+			}
 		})
 	}
 }

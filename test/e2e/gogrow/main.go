@@ -14,6 +14,7 @@ import (
 	_ "net/http/pprof"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"time"
 )
 
@@ -30,6 +31,17 @@ func fill(b []byte) []byte {
 	return b
 }
 
+// loadIndex holds some MiB for a time, and then returns them to the kernel.
+func loadIndex(mib int, d time.Duration) {
+	var index [][]byte
+	for range mib {
+		index = append(index, fill(make([]byte, 1<<20)))
+	}
+	time.Sleep(d)
+	runtime.KeepAlive(index)
+	debug.FreeOSMemory()
+}
+
 func main() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		remember()
@@ -38,13 +50,17 @@ func main() {
 	switch os.Args[1] {
 	case "no-profile":
 		runtime.MemProfileRate = 0
+	case "index":
+		loadIndex(100, time.Hour)
+	case "after-index":
+		loadIndex(143, 10*time.Second) // 90% of 160 MiB
 	case "spike":
 		time.Sleep(20 * time.Second)
 		for {
 			remember()
 		}
 	}
-	for range time.Tick(140 * time.Millisecond) {
+	for range time.Tick(200 * time.Millisecond) {
 		resp, err := server.Client().Get(server.URL)
 		if err != nil {
 			log.Fatal(err)
