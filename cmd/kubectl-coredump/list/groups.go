@@ -35,7 +35,7 @@ func (l *lister) listGroups(ctx context.Context) error {
 	printed := map[string]string{}
 	return l.repeat(ctx, func() (listErr, fatal error) {
 		groups, err := l.FindGroups(ctx, l.namespace, l.target)
-		if err != nil {
+		if err = cmp.Or(err, ctx.Err()); err != nil { // after an interrupt, the claims can be missing
 			return err, nil
 		}
 		groups = slices.DeleteFunc(groups, func(g v1alpha1.CrashGroup) bool {
