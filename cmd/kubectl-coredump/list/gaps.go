@@ -12,7 +12,8 @@ import (
 )
 
 // reportGaps prints what the lists since the last call lack. It returns an error for skipped
-// namespaces unless the output is a table, because programs ignore warnings.
+// namespaces unless the output is a table, because programs ignore warnings. A stream of groups
+// continues, so that one namespace does not silence the others.
 func (l *lister) reportGaps() error {
 	defer clear(l.gaps.Skipped)
 	for _, namespace := range cli.SortedKeys(l.gaps.Skipped) {
@@ -21,7 +22,7 @@ func (l *lister) reportGaps() error {
 	if l.gaps.Counted {
 		l.noteOnce(cluster.OnlyStored, "note: "+cluster.OnlyStored)
 	}
-	if n := len(l.gaps.Skipped); n > 0 && !l.isTable() {
+	if n := len(l.gaps.Skipped); n > 0 && !l.isTable() && !l.streamsGroups() {
 		return fmt.Errorf("the list is incomplete: the server has skipped %s", words.Count(n, "namespace"))
 	}
 	return nil

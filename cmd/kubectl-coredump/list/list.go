@@ -113,8 +113,8 @@ func (o *options) validate(cmd *cobra.Command, _ []string) error {
 		return cli.Usagef("--new and --active select groups; add --group")
 	}
 	o.ownOrder = cmd.Flags().Changed("sort-by")
-	if o.watch && o.output.Objects() && o.output.Format != "custom-columns" {
-		return cli.Usagef("--watch does not support --output=%s; use name or custom-columns", o.output.Format)
+	if o.watch && o.output.Objects() && o.output.Format != "custom-columns" && !o.streamsGroups() {
+		return cli.Usagef("--watch does not support --output=%s; use name or custom-columns, or json with --group", o.output.Format)
 	}
 	return cli.CheckFlag(cmd, "sort-by", keys)
 }

@@ -52,6 +52,8 @@ func (l *lister) print(ctx context.Context, records []cluster.Record) error {
 // printGroups prints crash groups in the format of --output.
 func (l *lister) printGroups(groups []v1alpha1.CrashGroup) error {
 	switch {
+	case l.streamsGroups():
+		return l.streamGroups(groups)
 	case l.output.Objects() && l.output.Facts:
 		return printFacts(l, groups, func(g v1alpha1.CrashGroup) facts.Group { return facts.OfGroup(&g, l.App.Now()) })
 	case l.output.Objects():
