@@ -6,6 +6,7 @@ package report
 
 import (
 	"context"
+	"io"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -23,13 +24,16 @@ pod or a workload, this is the newest crash; for a group of ` + "`kubectl coredu
 The file contains names and line numbers of functions, but no memory of the process. It contains text from the log
 only with --with-log. It needs no network, and also works after the crash has been deleted.
 
+With --output=markdown, report writes the text for a ticket: the cause, the stack, and for a group what has changed.
+
 With --output=folded or pprof, report writes the stacks of all threads for flame graphs. For a group, these are the
 threads of its newest crashes, at most 100. flamegraph.pl and speedscope read the format folded. "go tool pprof
 -http=: FILE" opens a profile; its option -tagfocus=thread=crashed selects the threads that crashed, and
 -tagfocus=hang=. those of a hang.`
 
-// formats maps the values of --output to an example of a file name.
-var formats = map[string]string{"html": "crash.html", "folded": "crash.folded", "pprof": "crash.pb.gz"}
+// formats maps the values of --output to an example of a file name, or to "" if a terminal can show
+// the format.
+var formats = map[string]string{"html": "crash.html", "markdown": "", "folded": "", "pprof": "crash.pb.gz"}
 
 // options are the flags of the command report.
 type options struct {
@@ -56,7 +60,7 @@ func Command(a *cli.App) *cobra.Command {
 	}
 	o.filter.AddFlags(cmd.Flags())
 	o.symbols.Add(cmd.Flags())
-	cmd.Flags().StringVarP(&o.output, "output", "o", "html", "format of the file: html, folded or pprof")
+	cmd.Flags().StringVarP(&o.output, "output", "o", "html", "format of the file: html, markdown, folded or pprof")
 	cmd.Flags().BoolVar(&o.withLog, "with-log", false, "include text from the log, which can contain secrets")
 	cli.LimitFlag(cmd, "output", cli.SortedKeys(formats))
 	return cmd
@@ -64,7 +68,7 @@ func Command(a *cli.App) *cobra.Command {
 
 // run writes a report about the crash or the crash group that the argument names.
 func (o *options) run(ctx context.Context, s *cluster.Session, args []string) error {
-	if s.App.TerminalWidth(s.App.Out) > 0 && o.output != "folded" {
+	if s.App.TerminalWidth(s.App.Out) > 0 && formats[o.output] != "" {
 		return cli.Usagef("report requires a file or a pipe, and standard output is a terminal. Add, for example, > %s", formats[o.output])
 	}
 	resolver, err := o.symbols.Open(s.App.ErrOut, "")
@@ -85,12 +89,15 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return err
 	}
 	resolver.Crash(ctx, r.PodCrash)
-	if o.output == "html" {
-		v := view(s)
-		if o.withLog {
-			v.Log = s.CrashLog(ctx, r)
-		}
+	v := view(s)
+	if o.withLog {
+		v.Log = s.CrashLog(ctx, r)
+	}
+	switch o.output {
+	case "html":
 		return write(s, v.Crash(r.PodCrash, nil, nil))
+	case "markdown":
+		return s.App.Print(func(w io.Writer) { ticket{w, v.Log}.crash(r.PodCrash) })
 	}
 	return writeStacks(s, r.Name, []v1alpha1.PodCrash{*r.PodCrash}, o.output)
 }
@@ -107,16 +114,19 @@ func (o *options) writeGroup(ctx context.Context, s *cluster.Session, resolver *
 	}
 	resolver.Group(ctx, s, g)
 	resolver.Crashes(ctx, crashes)
-	if o.output != "html" {
+	v := view(s)
+	if o.withLog {
+		v.Log = s.GroupLog(ctx, crashes)
+	}
+	switch o.output {
+	case "markdown":
+		return s.App.Print(func(w io.Writer) { ticket{w, v.Log}.group(g) })
+	case "folded", "pprof":
 		return writeStacks(s, g.Name, crashes, o.output)
 	}
 	groups, err := s.FindGroups(ctx, s.Namespace, cluster.Target{}) // the page compares their nodes
 	if err != nil {
 		return err
-	}
-	v := view(s)
-	if o.withLog {
-		v.Log = s.GroupLog(ctx, crashes)
 	}
 	return write(s, v.Group(g, crashes, groups, nil))
 }

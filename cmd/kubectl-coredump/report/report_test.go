@@ -57,7 +57,7 @@ func TestReport(t *testing.T) {
 		}
 	}
 	c.Expect(4, []string{"pod missing in namespace shop has no recorded crashes"}, "report", "missing")
-	c.Expect(2, []string{"--output must be one of folded, html, pprof, not \"pdf\""}, "report", "cart", "-o", "pdf")
+	c.Expect(2, []string{"--output must be one of folded, html, markdown, pprof, not \"pdf\""}, "report", "cart", "-o", "pdf")
 	c.Expect(4, []string{"the stacks of " + stored.Name + " are unknown"}, "report", "cart", "-o", "folded")
 	c.TerminalWidth = 80
 	c.Expect(2, []string{"standard output is a terminal", "> crash.html"}, "report", "checkout")
