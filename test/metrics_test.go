@@ -22,6 +22,7 @@ var declarations = []struct {
 	{regexp.MustCompile(`(?:Name:\s+|NewDesc\()"(coredump_[a-z_]*[a-z])"`), ""},
 	{regexp.MustCompile(`(?m)^[^/\n]*metrics\.(?:Counters?|Gauges?|Histograms)\("([a-z_]+)"`), "coredump_nodehandler_"},
 	{regexp.MustCompile(`gauge(?:ByRule)?\("([a-z_]+)"`), "coredump_gc_"},
+	{regexp.MustCompile(`writeGauge\(w, "([a-z_]+)"`), ""},
 }
 
 func TestDocumentationListsAllMetrics(t *testing.T) {
@@ -47,7 +48,7 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	named := sets.New(regexp.MustCompile(`coredump_(?:nodehandler|apiserver|gc)_[a-z_]+`).FindAllString(string(document), -1)...)
+	named := sets.New(regexp.MustCompile(`coredump_(?:nodehandler|apiserver|gc|notify)_[a-z_]+`).FindAllString(string(document), -1)...)
 	for name := range metrics.Difference(named) {
 		t.Errorf("docs/reference/metrics.md does not describe %s", name)
 	}

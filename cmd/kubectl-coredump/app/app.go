@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/info"
 	"example.io/coredump/cmd/kubectl-coredump/list"
 	"example.io/coredump/cmd/kubectl-coredump/logs"
+	"example.io/coredump/cmd/kubectl-coredump/notify"
 	"example.io/coredump/cmd/kubectl-coredump/report"
 	"example.io/coredump/cmd/kubectl-coredump/snapshot"
 	"example.io/coredump/cmd/kubectl-coredump/ui"
@@ -73,7 +74,7 @@ func Command(a *cli.App) *cobra.Command {
 	cluster.CompleteFlags(a, cmd)
 	for _, command := range []func(*cli.App) *cobra.Command{
 		list.Command, info.Command, logs.Command, ui.Command, report.Command, download.Command,
-		debug.Command, snapshot.Command, compare.Command, gate.Command, version.Command,
+		debug.Command, snapshot.Command, compare.Command, gate.Command, notify.Command, version.Command,
 	} {
 		cmd.AddCommand(command(a))
 	}

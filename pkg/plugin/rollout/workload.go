@@ -24,6 +24,8 @@ type Workload struct {
 	Namespace string
 	// Name is the kind and the name, such as deployment/checkout. Crash groups use the same form.
 	Name string
+	// Labels are those of the workload itself, not of its pods.
+	Labels map[string]string
 	// RevisionLabel is the label of the pods that contains their version.
 	RevisionLabel string
 	// Paused reports whether the rollout is paused.
@@ -48,6 +50,7 @@ type source struct {
 func newWorkload(kind string, m *metav1.ObjectMeta, revisionLabel string) *Workload {
 	return &Workload{
 		Workload:  timeline.Workload{Created: m.CreationTimestamp.Time},
+		Labels:    m.Labels,
 		Namespace: m.Namespace, Name: kind + "/" + m.Name, RevisionLabel: revisionLabel, sources: map[string]source{},
 		isPrimary: ownedByFlagger(m),
 	}

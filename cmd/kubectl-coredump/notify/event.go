@@ -1,0 +1,122 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package notify
+
+import (
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/rollout"
+	"example.io/coredump/pkg/util/duration"
+)
+
+const (
+	// window is the time for which an event is reported. It is shorter than the 4 hours after which
+	// Alertmanager repeats a message by default.
+	window = time.Hour
+	day    = 24 * time.Hour
+)
+
+// reason is the annotation that says why a group is reported.
+type reason string
+
+const (
+	isNew     reason = "new"
+	uncertain reason = "uncertain"
+	returned  reason = "returned"
+	worse     reason = "worse"
+)
+
+// period says how exactly the beginning of an event is known. Groups count their crashes by day.
+type period string
+
+const (
+	hourly period = "hour"
+	daily  period = "day"
+)
+
+// event is the latest news about a group.
+type event struct {
+	*v1alpha1.CrashGroup
+	reason reason
+	start  time.Time
+	period period
+	// remark is a sentence that explains the reason, or "".
+	remark string
+}
+
+func (e event) end() time.Time {
+	if e.period == daily {
+		return e.start.Add(day + window)
+	}
+	return e.start.Add(window)
+}
+
+// eventOf returns the event of a group in the last day, if it has one. Events that have ended still
+// count for the limits. w is nil if the cluster knows no versions of the workload.
+func eventOf(g *v1alpha1.CrashGroup, all []v1alpha1.CrashGroup, w *rollout.Workload, now time.Time) (event, bool) {
+	s := &g.Status
+	if len(s.Versions) == 0 || now.Sub(s.LastTime.Time) > day {
+		return event{}, false
+	}
+	if e, ok := returnWithRollout(g, w, now); ok {
+		return e, true
+	}
+	first := g.CreationTimestamp.Time // unlike firstTime, it is not inherited from a related group
+	continuesOther := s.FirstTime.Time.Before(first) && !s.PastUncertain
+	if now.Sub(first) < day && !continuesOther {
+		proven, doubt := crashgroup.Novelty(g, all, now)
+		if doubt != "" {
+			return event{g, uncertain, first, hourly, "It is uncertain whether this crash is new, because " + doubt + "."}, true
+		}
+		return event{g, isNew, first, hourly, ""}, proven
+	}
+	today := s.LastTime.Truncate(day)
+	if quiet := crashgroup.QuietBefore(s); quiet > 0 {
+		return event{g, returned, today, daily, "It had been quiet for " + duration.Words(quiet) + "."}, true
+	}
+	return event{g, worse, today, daily, crashgroup.TrendOf(s, s.LastTime.Time).String() + "."}, crashgroup.BecameWorse(s)
+}
+
+// returnWithRollout finds a version of the last day at whose first crash the group had ended. The
+// group of the event has only the crashes since then, so that it names what that rollout changed.
+func returnWithRollout(g *v1alpha1.CrashGroup, w *rollout.Workload, now time.Time) (event, bool) {
+	s := &g.Status
+	if w == nil {
+		return event{}, false
+	}
+	if retried(g, w) && now.Sub(w.Current.Started) < day {
+		return event{g, returned, w.Current.Started, hourly, "A version with this crash was rolled out again."}, true
+	}
+	for i := len(s.Versions) - 1; i > 0 && now.Sub(s.Versions[i].FirstTime.Time) < day; i-- {
+		start := s.Versions[i].FirstTime.Time
+		past := crashgroup.WithVersions(g, s.Versions[:i], s.Incidents-1)
+		quiet := start.Sub(past.Status.LastTime.Time)
+		w.UpdateClaims([]*v1alpha1.CrashGroup{past}, start)
+		if quiet > window && crashgroup.Assess(past, start).State == crashgroup.Ended {
+			present := crashgroup.WithVersions(g, s.Versions[i:], 1)
+			w.UpdateClaims([]*v1alpha1.CrashGroup{present}, now)
+			return event{present, returned, start, hourly, "It had been quiet for " + duration.Words(quiet) + "."}, true
+		}
+	}
+	return event{}, false
+}
+
+// retried reports whether the current rollout has brought back a version that gate stops.
+func retried(g *v1alpha1.CrashGroup, w *rollout.Workload) bool {
+	s := &g.Status
+	if w.Current == nil || s.Workload == nil || !s.Workload.Introduced {
+		return false
+	}
+	before := w.Current.Started.Add(-window)
+	crashedBefore := func(v v1alpha1.CrashVersion) bool {
+		return v.Revision == w.Current.Revision && v.FirstTime.Time.Before(before)
+	}
+	continued := func(v v1alpha1.CrashVersion) bool {
+		return v.Revision != w.Current.Revision && v.LastTime.After(before)
+	}
+	return slices.ContainsFunc(s.Versions, crashedBefore) && !slices.ContainsFunc(s.Versions, continued)
+}

@@ -1,0 +1,163 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package notify
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/test/required"
+)
+
+// shop is a namespace with deployment/checkout, whose history a test tells step by step.
+type shop struct {
+	*clustertest.Cluster
+	deployment *appsv1.Deployment
+	sets       []*appsv1.ReplicaSet
+	rollouts   int
+	version    string
+	// observed is the time for which crashes have been recorded before clustertest.Now.
+	observed time.Duration
+	notifier *notifier
+	// firing and messages are the state of a model of Alertmanager: an alert causes a message
+	// unless one with the same labels has not ended yet.
+	firing   map[string]time.Time
+	messages []string
+}
+
+func newShop(t *testing.T) *shop {
+	s := &shop{Cluster: clustertest.New(t, Command), observed: 60 * day, firing: map[string]time.Time{}}
+	s.deployment = s.RollOut(2)
+	s.deployment.Labels = map[string]string{"example.com/team": "payments"}
+	s.ClockError = -40 * day
+	s.rollOut("1.0.0")
+	s.ClockError = 0
+	s.restart()
+	return s
+}
+
+func (s *shop) now() metav1.Time { return metav1.NewTime(clustertest.Now.Add(s.ClockError)) }
+
+func (s *shop) wait(d time.Duration) { s.ClockError += d }
+
+// restart replaces notify with a new process.
+func (s *shop) restart() {
+	a := s.App()
+	*a.Config.APIServer = s.HTTP.URL
+	session, err := cluster.Connect(a)
+	required.NoError(s, err)
+	o := options{labels: []string{"example.com/team"}, clusterName: "east", interval: -time.Second} // all is due at once
+	s.notifier = &notifier{Session: session, options: o, namespaces: map[string]*namespace{}}
+}
+
+// rollOut completes the rollout of a version, or the return to it.
+func (s *shop) rollOut(version string) {
+	s.Lock()
+	defer s.Unlock()
+	const number = "deployment.kubernetes.io/revision"
+	d := s.deployment
+	d.Spec.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: "checkout:" + version}}
+	d.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentProgressing, LastUpdateTime: s.now()}}
+	s.version = version
+	s.rollouts++
+	if !slices.ContainsFunc(s.sets, func(set *appsv1.ReplicaSet) bool { return set.Name == version }) {
+		set := &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
+			Name: version, Labels: map[string]string{"pod-template-hash": version}, CreationTimestamp: s.now(),
+			OwnerReferences: []metav1.OwnerReference{{UID: d.UID, Controller: new(true)}},
+		}}
+		set.Spec.Template = *d.Spec.Template.DeepCopy()
+		s.sets = append(s.sets, set)
+	}
+	for _, set := range s.sets {
+		set.Status.Replicas = 0
+		if set.Name == version {
+			set.Status.Replicas = 2
+			set.Annotations = map[string]string{number: fmt.Sprint(s.rollouts), number + "-history": set.Annotations[number]}
+		}
+	}
+	s.Apps["replicasets"] = s.sets
+}
+
+// crash lets the two pods crash in turn, n times, each after a pause. Without a function, the
+// program is stripped.
+func (s *shop) crash(function string, n int, pause time.Duration) {
+	s.Lock()
+	defer s.Unlock()
+	for range n {
+		s.wait(pause)
+		var c v1alpha1.PodCrash
+		c.Namespace = "shop"
+		c.Name = fmt.Sprint("crash.", len(s.Crashes))
+		c.Labels = map[string]string{"pod-template-hash": s.version}
+		c.Spec.PodName = fmt.Sprint("pod-", len(s.Crashes)%2)
+		c.Spec.Image = "checkout:" + s.version
+		c.Spec.Owner = &v1alpha1.OwnerReference{Kind: "ReplicaSet", Name: "checkout-" + s.version}
+		c.Spec.Process = v1alpha1.Process{Executable: "/server", Signal: 11, SignalName: "SIGSEGV", Time: s.now()}
+		frame := v1alpha1.CrashFrame{Function: function, Module: "/server", Offset: "0x10", BuildID: s.version}
+		c.Status.Summary = &v1alpha1.CrashSummary{Frames: []v1alpha1.CrashFrame{frame}}
+		s.Crashes = append(s.Crashes, c)
+	}
+	var set crashgroup.Set
+	for i := range s.Crashes {
+		set.Add(fmt.Sprint(i), &s.Crashes[i])
+	}
+	groups := crashgroup.Publish(set.Groups())
+	crashgroup.UpdateClaims(groups, nil, clustertest.Now.Add(-s.observed), s.now().Time)
+	s.Groups = nil
+	for _, g := range groups {
+		g.UID = "served"
+		s.Groups = append(s.Groups, *g)
+	}
+}
+
+// notify runs the steps of notify once.
+func (s *shop) notify() {
+	n := s.notifier
+	n.expire()
+	for i := range s.Groups {
+		n.notice(&s.Groups[i])
+	}
+	n.readDue(s.Context(), false)
+	for _, a := range n.alerts() {
+		id := fmt.Sprint(a.Labels)
+		if !s.firing[id].After(s.now().Time) {
+			s.messages = append(s.messages, a.Annotations["summary"]+"\n"+a.Annotations["description"])
+		}
+		s.firing[id] = a.EndsAt
+	}
+}
+
+// expect checks that there is one further message for each text, and that a new replica adds none.
+// A text lists parts of the message, separated by "|".
+func (s *shop) expect(texts ...string) {
+	s.Helper()
+	s.notify()
+	first := s.notifier
+	s.restart()
+	s.notify()
+	s.notifier = first
+	slices.Sort(s.messages)
+	if len(s.messages) != len(texts) {
+		s.Fatalf("the messages are %q, want %q", s.messages, texts)
+	}
+	for i, text := range texts {
+		for part := range strings.SplitSeq(text, "|") {
+			if !strings.Contains(s.messages[i], part) {
+				s.Errorf("the message lacks %q:\n%s", part, s.messages[i])
+			}
+		}
+	}
+	s.messages = nil
+}

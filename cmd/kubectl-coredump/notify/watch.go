@@ -1,0 +1,105 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package notify
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/klog/v2"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// watchTime is the length of a watch. Only a new one names the namespaces that the server skips.
+const watchTime = 30 * time.Minute
+
+// keepWatching repeats watches until ctx ends. Each costs a list of the bucket, so the pause grows
+// while they fail.
+func (n *notifier) keepWatching(ctx context.Context) {
+	for pause := n.interval; ctx.Err() == nil; pause = min(2*pause, 6*n.interval) {
+		if err := n.watch(ctx); err != nil && ctx.Err() == nil {
+			n.watching.Store(0)
+			klog.FromContext(ctx).Error(err, "Failed to watch crash groups; will retry")
+		} else {
+			pause = n.interval
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// watch notices groups until the server ends the watch.
+func (n *notifier) watch(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, watchTime+time.Minute)
+	defer cancel()
+	w, gaps, err := n.WatchGroups(ctx, n.Namespace, watchTime)
+	if err != nil {
+		return err
+	}
+	defer w.Stop()
+	for name, ns := range n.all {
+		ns.skipped = gaps.Skipped[name] != ""
+	}
+	for name, warning := range gaps.Skipped {
+		klog.FromContext(ctx).Error(errors.New(warning), "Failed to read namespace", "namespace", name)
+		n.update(name, func(ns *namespace) { ns.skipped = true })
+	}
+	// client-go reports a timeout or a broken connection as a watch that ends at once.
+	established := time.AfterFunc(n.interval, func() { n.watching.Store(1) })
+	defer established.Stop()
+	for e := range w.ResultChan() {
+		if e.Type == watch.Error {
+			return apierrors.FromObject(e.Object)
+		}
+		if g, ok := e.Object.(*v1alpha1.CrashGroup); ok && e.Type != watch.Deleted {
+			n.notice(g)
+		}
+	}
+	if established.Stop() {
+		return errors.New("the watch ended at once")
+	}
+	return ctx.Err()
+}
+
+// state contains what must change in a group before it can have another event.
+type state struct {
+	group string
+	// proof counts the first crashes, which can prove that the group is new.
+	proof, incidents int64
+	versions         int
+	worse            bool
+}
+
+// notice schedules a read of the namespace if a group can have an event. A steady crash loop causes
+// none.
+func (n *notifier) notice(g *v1alpha1.CrashGroup) {
+	s := &g.Status
+	now := n.App.Now()
+	current := state{g.Name, min(s.Count, 3), s.Incidents, len(s.Versions), crashgroup.BecameWorse(s)}
+	began := g.CreationTimestamp.Time
+	for _, v := range s.Versions {
+		began = duration.Later(began, v.FirstTime.Time)
+	}
+	mayBeNews := now.Sub(began) < window || s.Incidents > 1 || current.worse
+	n.update(g.Namespace, func(ns *namespace) {
+		ns.skipped = false
+		if !mayBeNews || now.Sub(s.LastTime.Time) > window {
+			return
+		}
+		if ns.seen[current].IsZero() && ns.due.IsZero() {
+			ns.due = time.Now().Add(n.interval) // other pods can still crash, and other records arrive
+		}
+		if len(ns.seen) < crashgroup.MaxGroups {
+			ns.seen[current] = s.LastTime.Time
+		}
+	})
+}
