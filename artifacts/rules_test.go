@@ -54,6 +54,8 @@ var healthy = map[string]string{
 	`kube_cronjob_created{cronjob="coredump-gc"}`:                                   "-90000+0x24",
 }
 
+const exits = `coredump_nodehandler_exits_total{namespace="shop",workload="deployment/e",reason="uncaught"}`
+
 // problems contains metrics that cause exactly one alert.
 var problems = map[string]map[string]string{
 	"CoredumpNotCapturing":          {`coredump_nodehandler_capturing`: "0+0x24"},
@@ -71,6 +73,8 @@ var problems = map[string]map[string]string{
 	"CoredumpAPIUnavailable":        {`aggregator_unavailable_apiservice{name="v1alpha1.coredump.example.io"}`: "1+0x24"},
 	"CoredumpStoreRequestsFailing":  {`coredump_apiserver_store_requests_total{operation="open",result="error"}`: "0+5x24"},
 	"CoredumpObjectsDamaged":        {`coredump_apiserver_corrupt_objects_total`: "4+0x22 5+0x1"},
+	"CoredumpWorkloadExiting":       {exits: "_x23 1+0x0"},
+	"CoredumpNotifyFailing":         {`coredump_notify_watching`: "0+0x24"},
 	"CoredumpGCFailing":             {`kube_cronjob_status_last_successful_time{cronjob="coredump-gc"}`: "_x24"}, // never succeeded
 }
 
@@ -141,6 +145,12 @@ func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
 	}
 	tests := []object{
 		test("", nil),
+		test("CoredumpWorkloadExiting", map[string]string{strings.Replace(exits, "exits", "other_failures", 1): "_x23 1+0x0"}),
+		test("", map[string]string{exits: "1+1x24"}),
+		test("", map[string]string{exits: "_x23 1+0x0", `coredump_notify_watching`: "1+0x24"}),
+		test("CoredumpNotifyFailing", map[string]string{`coredump_notify_failing_alertmanagers`: "1+0x24"}),
+		test("CoredumpNotifyFailing", map[string]string{`coredump_notify_failing_namespaces`: "1+0x24"}),
+		test("CoredumpNotifyFailing", map[string]string{`kube_deployment_status_replicas_available{deployment="coredump-notify"}`: "0+0x24"}),
 		test("CoredumpWorkloadCrashing", map[string]string{group("first"): "_x23 1+0x0"}),
 		test("", map[string]string{group("removed"): "1+0x3", group("first"): "_x23 1+0x0"}),
 	}

@@ -129,6 +129,9 @@ func alertQueries(t *testing.T) (all []query) {
 				// cover them.
 				r.Expr = "coredump_nodehandler_crashes_total"
 			}
+			if strings.Contains(r.Expr, "exits_total") { // the same
+				r.Expr = "coredump_nodehandler_exits_total"
+			}
 			all = append(all, query{r.Alert, r.Expr, r.Annotations["description"]})
 		}
 	}
@@ -160,7 +163,7 @@ func (f *fixture) scrape(t *testing.T) (series []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := shell(t, host, "", "cat "+textfile)
+	all := shell(t, host, "", "cat "+textfile) + f.awaitNotify(t)
 	for _, url := range []string{handler.URL, f.system.APIServerURL(), f.cluster.Server} {
 		code, metrics := fetch(t, f.client(t, pair.Cert, pair.Key), url+"/metrics", nil)
 		if code != http.StatusOK {

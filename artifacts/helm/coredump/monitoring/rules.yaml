@@ -170,3 +170,32 @@ groups:
       summary: Old core dumps are not deleted.
       description: gc has not succeeded for {{ $value | humanizeDuration }}. The bucket can exceed its limits.
       runbook_url: docs/runbook.md#coredumpgcfailing
+  # notify reports these exits with their causes, so the rule is silent where it runs.
+  - alert: CoredumpWorkloadExiting
+    expr: |
+      sum by (cluster, namespace, workload, reason) (
+        coredump_nodehandler_exits_total{workload=~".+/.+"} unless coredump_nodehandler_exits_total offset 1h
+        or increase(coredump_nodehandler_exits_total{workload=~".+/.+"}[1h])
+        or coredump_nodehandler_other_failures_total{workload=~".+/.+"} unless coredump_nodehandler_other_failures_total offset 1h
+        or increase(coredump_nodehandler_other_failures_total{workload=~".+/.+"}[1h])
+      ) > 0 unless sum by (cluster, namespace, workload, reason) (
+        coredump_nodehandler_exits_total offset 1h unless coredump_nodehandler_exits_total offset 1d
+        or increase(coredump_nodehandler_exits_total[1d] offset 1h)
+        or coredump_nodehandler_other_failures_total offset 1h unless coredump_nodehandler_other_failures_total offset 1d
+        or increase(coredump_nodehandler_other_failures_total[1d] offset 1h)
+      ) > 0 unless on (cluster) max_over_time(coredump_notify_watching[10m])
+    labels: {severity: info}
+    annotations:
+      summary: The containers of a workload have begun to fail without a core dump.
+      description: '{{ $labels.workload }} in the namespace {{ $labels.namespace }} failed with the reason "{{ $labels.reason }}", for the first time in a day. "kubectl coredump info {{ $labels.workload }} -n {{ $labels.namespace }}" shows why.'
+      runbook_url: docs/runbook.md#coredumpworkloadexiting
+  - alert: CoredumpNotifyFailing
+    expr: |
+      coredump_notify_watching == 0 or coredump_notify_failing_alertmanagers > 0 or coredump_notify_failing_namespaces > 0
+      or kube_deployment_status_replicas_available{deployment="coredump-notify"} == 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: New crashes may not be reported.
+      description: The Deployment coredump-notify has no pod, cannot read crashes, or cannot reach an Alertmanager. Its log says why.
+      runbook_url: docs/runbook.md#coredumpnotifyfailing
