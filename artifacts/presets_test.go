@@ -58,6 +58,7 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		"exits exit-logs":         "capture.exits=true,capture.exitLogs=true",
 		"thin-records":            "retention.maxRecordsPerGroup=20",
 		"store-modules":           "capture.storeModules=true",
+		"notify":                  "notify.alertmanagers={http://alertmanager.invalid:9093}",
 		"file-store":              "store.url=file:///store,store.existingClaim=coredump-store",
 		"irsa":                    strings.TrimSuffix(irsa, ","),
 	} {

@@ -46,6 +46,8 @@ var (
 		"apiserver.replicas":                     {replicas, counts},
 		"nodehandler.env.GOMEMLIMIT":             {memoryLimit, memory},
 		"apiserver.env.GOMEMLIMIT":               {memoryLimit, memory},
+		"notify.replicas":                        {replicas, counts},
+		"notify.env.GOMEMLIMIT":                  {memoryLimit, memory},
 		"gc.env.GOMEMLIMIT":                      {memoryLimit, memory},
 
 		"retention.maxRecordsPerGroup":              {gcFlag("--max-records-per-group"), counts},

@@ -25,6 +25,7 @@ for name in apiserver apiservice gc networkpolicy nodehandler priorityclass role
   render coredump-system "$name.yaml" "base/$name.yaml"
 done
 render coredump-system certificate.yaml overlays/cert-manager/certificate.yaml --set=tls.certManager=true
+render coredump-system notify.yaml components/notify/notify.yaml --set='notify.alertmanagers={http://alertmanager.invalid:9093}'
 render coredump-uninstall uninstall.yaml uninstall/uninstall.yaml
 
 # The differences of each preset from the default values. Versions of Helm differ in empty lines.

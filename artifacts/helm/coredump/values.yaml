@@ -175,6 +175,30 @@ gc:
   extraVolumes: []
   extraVolumeMounts: []
 
+# notify also has the values of nodehandler, except for seLinuxOptions.
+notify:
+  # URLs of all Alertmanagers, such as http://alertmanager-operated.monitoring.svc:9093. With at
+  # least one, the chart runs "kubectl coredump notify", which reports new crashes (docs/notify.md).
+  alertmanagers: []
+  # Labels of pods or workloads that become labels of the alerts, such as [team].
+  labels: []
+  # Optional Secret for the Alertmanagers. It can have the keys ca.crt, tls.crt and tls.key, and
+  # either token, or username and password.
+  secret: coredump-notify
+  # Number of pods. Several pods send the same alerts, which Alertmanager delivers once.
+  replicas: 1
+  extraArgs: []
+  env: {GOMEMLIMIT: 400MiB}
+  resources: {requests: {cpu: 10m, memory: 64Mi}, limits: {memory: 512Mi}}
+  nodeSelector: {kubernetes.io/os: linux}
+  tolerations: []
+  affinity: {}
+  podAnnotations: {}
+  podLabels: {}
+  serviceAccount: {annotations: {}, labels: {}}
+  extraVolumes: []
+  extraVolumeMounts: []
+
 # Further labels of all pods, including those of quickStart and "helm uninstall". Example:
 # {sidecar.istio.io/inject: "false"}
 podLabels: {}

@@ -31,7 +31,7 @@ var Programs = []Program{
 	// nodehandler runs as root, because it sets core_pattern, and reads and removes files of other
 	// users. It installs corepipe on the host.
 	{Name: "nodehandler", Helpers: []string{"corepipe", "corestack"}},
-	{Name: "kubectl-coredump", user: "65532"}, // for pipelines
+	{Name: "kubectl-coredump", user: "65532"}, // for pipelines and notify
 }
 
 // Source identifies the source code of an image.

@@ -1,5 +1,6 @@
 {{/*
-Most helpers get the top-level scope with the additional key "program": nodehandler, apiserver or gc.
+Most helpers get the top-level scope with the additional key "program": nodehandler, apiserver, gc or
+notify.
 */}}
 
 {{/*
@@ -85,6 +86,10 @@ affinity:
   value: /etc/coredump/s3
 - name: AWS_SHARED_CREDENTIALS_FILE
   value: /etc/coredump/s3/credentials
+{{- include "coredump.extraEnv" . }}
+{{- end }}
+
+{{- define "coredump.extraEnv" -}}
 {{- range $name, $value := (index .Values .program).env }}
 - name: {{ $name }}
   {{- if kindIs "map" $value }}

@@ -21,8 +21,8 @@ their types, because its errors cannot give an example.
 {{- $problems = append $problems (printf "quickStart.size %s: must be a size above 0, such as 20Gi or 500G" $size) }}
 {{- end }}
 {{- end }}
-{{- range $program := list "apiserver" "gc" "nodehandler" }}
-{{- $limit := get ((index $.Values $program).env | default dict) "GOMEMLIMIT" }}
+{{- range $program := list "apiserver" "gc" "nodehandler" "notify" }}
+{{- $limit := get ((index $.Values $program | default dict).env | default dict) "GOMEMLIMIT" }}
 {{- if and (kindIs "string" $limit) (not (regexMatch "^(off|[0-9]+(B|[KMGT]iB)?)?$" (toString $limit))) }}
 {{- $problems = append $problems (printf "%s.env.GOMEMLIMIT %s: must be a size such as 400MiB or 2GiB, or off" $program $limit) }}
 {{- end }}

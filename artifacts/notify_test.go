@@ -1,0 +1,67 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package artifacts
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"example.io/coredump/test/required"
+)
+
+func TestNotifyCanReadNeitherLogsNorTheStore(t *testing.T) {
+	t.Parallel()
+	all := render(t, "--show-only=templates/notify.yaml", "--set=quickStart.enabled=true,monitoring.prometheusOperator=true",
+		"--set=notify.alertmanagers={http://a.invalid:9093/x,https://b.invalid},notify.labels={team},notify.secret=mine")
+	p := get[*appsv1.Deployment](t, all, "coredump-notify").Spec.Template
+	checkRestricted(t, p)
+	get[*unstructured.Unstructured](t, all, "coredump-notify") // the PodMonitor
+	c := p.Spec.Containers[0]
+	if len(p.Spec.Volumes) != 1 || p.Spec.Volumes[0].Secret.SecretName != "mine" || len(c.EnvFrom) > 0 {
+		t.Errorf("the pod has %v and %v, want only the Secret for Alertmanager", p.Spec.Volumes, c.EnvFrom)
+	}
+	if c.Args[1] != "--alertmanager=http://a.invalid:9093/x,https://b.invalid" || !slices.Contains(c.Args, "--label=team") {
+		t.Errorf("the arguments are %q, want both Alertmanagers and the label", c.Args)
+	}
+	var got []string
+	for _, b := range list[*rbacv1.ClusterRoleBinding](all) {
+		got = append(got, b.RoleRef.Name)
+	}
+	for _, r := range get[*rbacv1.ClusterRole](t, all, "coredump-notify").Rules {
+		got = append(got, fmt.Sprint(r.Verbs, r.APIGroups))
+	}
+	for _, port := range get[*networkingv1.NetworkPolicy](t, all, "notify").Spec.Egress[0].Ports {
+		got = append(got, port.Port.String())
+	}
+	if want := "coredump-notify, coredump-viewer, [list] [apps], [list] [argoproj.io], 9093, 443"; strings.Join(got, ", ") != want {
+		t.Errorf("the roles, rules and ports are %q, want %s", got, want)
+	}
+}
+
+// "helm upgrade --reuse-values" uses the defaults of the earlier chart.
+func TestNotifyCanBeAddedToReusedValues(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	required.NoError(t, os.CopyFS(dir, os.DirFS(chart)))
+	file := filepath.Join(dir, "values.yaml")
+	values, err := os.ReadFile(file)
+	required.NoError(t, err)
+	required.NoError(t, os.WriteFile(file, regexp.MustCompile(`\nnotify:\n(  .*\n)+`).ReplaceAll(values, []byte("\n")), 0o600))
+	args := helm(t, "template", dir, "--set=image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls",
+		"--set=notify.alertmanagers={http://a.invalid}").Args
+	d := get[*appsv1.Deployment](t, decode(t, run(t, args[0], args[1:]...)), "coredump-notify")
+	if *d.Spec.Replicas != 1 || d.Spec.Template.Spec.Containers[0].Resources.Limits.Memory().IsZero() {
+		t.Errorf("the Deployment is %v, want one pod with a memory limit", d.Spec)
+	}
+}
