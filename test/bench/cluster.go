@@ -31,6 +31,7 @@ func clusterBenchmarks() []benchmark {
 	supported = append(supported,
 		result{name: "_rss_apiserver_mib", Unit: "MiB", most: 400}, result{name: "_rss_gc_mib", Unit: "MiB", most: 300},
 		result{name: "_gc_s", Unit: "s", most: 600}, result{name: "_dollars_per_month", Unit: "$", most: 45})
+	supported = append(supported, notifyResults...)
 	gc := result{name: "_rss_gc_mib", Unit: "MiB", most: 512}
 	overloaded := []result{{name: "_rss_apiserver_mib", Unit: "MiB", most: 512}, {name: "_small_namespace_s", Unit: "s"}, gc}
 	recovered := []result{{name: "_runs", Unit: "runs", most: recoveryRuns}, gc}
@@ -78,7 +79,10 @@ func (m *model) supported(ctx context.Context) error {
 	took, requests := m.runGC(ctx, 1)
 	m.report("_gc_s", took.Seconds())
 	m.report("_dollars_per_month", nodes+requests.MonthOfGC())
-	return m.countAgain(ctx, scale.Big)
+	if err := m.countAgain(ctx, scale.Big); err != nil {
+		return err
+	}
+	return m.notify(ctx)
 }
 
 // overloaded measures a cluster in which only the requests for a small namespace must succeed.

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -71,4 +72,17 @@ func (b *Bucket) putDump(ctx context.Context, l *loops, k storage.Key) (*v1alpha
 		dumps.Commit(ctx, k, body, func(storage.Object) (*v1alpha1.CoreDump, error) { return d, nil }))
 	c.Status.Core.State = v1alpha1.CoreStored
 	return c, errors.Join(err, dumps.Crashes().PutCore(ctx, key, c))
+}
+
+// NewBug stores the first crash of Healthy in the first namespace, as a node does.
+func (b *Bucket) NewBug(ctx context.Context, at time.Time) error {
+	l := b.all[slices.IndexFunc(b.all, func(l *loops) bool { return l.number == 0 })]
+	c := l.crash(l.record(0, 0))
+	key := storage.CrashKey{Namespace: l.Name, Owner: l.UID, ID: storage.NewID(at, Healthy), PodHash: storage.HashPod(Healthy)}
+	c.Name = Healthy + ".app." + key.ID
+	c.Labels = podLabels(Healthy, revision(l.Workloads))
+	c.Spec.PodName = Healthy
+	c.Spec.Owner.Name = Healthy + "-" + revision(l.Workloads)
+	c.Spec.Process.Time.Time = at
+	return storage.NewCrashes(journal.NewWriter(b)).Put(ctx, key, c)
 }
