@@ -49,6 +49,7 @@ coredumpctl systemd-coredump bench  compared in hold_systemd_vs_pipe
 systemd-socket-activate systemd bench starts systemd-coredump
 ip          iproute2        node    configures the network namespace
 openssl     openssl         node    artifacts/make-certs.sh
+prometheus-alertmanager prometheus-alertmanager node delivers the alerts of notify
 gcc         libseccomp-dev  node    required by runc
 gcc         gcc             soak    builds the program that crashes
 gcc         libc6-dev       soak    builds the program that crashes
@@ -63,7 +64,7 @@ aarch64-linux-gnu-g++ g++-aarch64-linux-gnu arm64 builds the programs that crash
 '
 
 # unpack PACKAGE: unpacks a package into _output/PACKAGE. These packages are not installed, because
-# systemd-coredump would handle all crashes of this machine, and prometheus would start a server.
+# systemd-coredump would handle all crashes of this machine, and the others would start servers.
 unpack() {
   local dir
   dir=$(mktemp -d)
@@ -85,6 +86,7 @@ have() {
   awscli | rclone | pigz) [ -x "/usr/bin/$1" ] ;;
   systemd-coredump) [ -x _output/systemd-coredump/lib/systemd/systemd-coredump ] ;;
   prometheus) [ -x _output/prometheus/usr/bin/promtool ] || command -v promtool >/dev/null ;;
+  prometheus-alertmanager) [ -x "_output/$2/usr/bin/$1" ] || command -v "$1" >/dev/null ;;
   *) command -v "$1" >/dev/null ;;
   esac
 }
@@ -109,7 +111,7 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     wanted=()
     for package in "${packages[@]}"; do
       case $package in
-      systemd-coredump | prometheus) unpack "$package" || echo "failed to unpack $package" >&2 ;;
+      systemd-coredump | prometheus*) unpack "$package" || echo "failed to unpack $package" >&2 ;;
       *) wanted+=("$package") ;;
       esac
     done

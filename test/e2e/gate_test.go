@@ -144,6 +144,11 @@ func (f *fixture) oldCrash(t *testing.T, ns string) {
 	crash, key := oldCrashOf(&pods.Items[0], time.Now().Add(-41*24*time.Hour-time.Hour))
 	key.Owner = string(namespace.UID)
 	crash.Spec.NamespaceUID = string(namespace.UID)
+	f.storeCrash(t, key, crash)
+}
+
+func (f *fixture) storeCrash(t *testing.T, key storage.CrashKey, crash *v1alpha1.PodCrash) {
+	t.Helper()
 	for _, env := range f.store.RootEnv() {
 		name, value, _ := strings.Cut(env, "=")
 		t.Setenv(name, value)

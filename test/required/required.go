@@ -41,13 +41,25 @@ func Programs(t testing.TB, names ...string) {
 // Promtool returns the path of promtool, or skips the test if it is not installed; see Missing.
 func Promtool(t testing.TB) string {
 	t.Helper()
-	// hack/install-deps.sh unpacks it below the top directory of the repository.
-	for _, name := range []string{"promtool", "../_output/prometheus/usr/bin/promtool", "../../_output/prometheus/usr/bin/promtool"} {
+	return unpacked(t, "prometheus", "promtool")
+}
+
+// Alertmanager is like Promtool.
+func Alertmanager(t testing.TB) string {
+	t.Helper()
+	return unpacked(t, "prometheus-alertmanager", "prometheus-alertmanager")
+}
+
+// unpacked finds a program that hack/install-deps.sh unpacks below the top of the repository.
+func unpacked(t testing.TB, debianPackage, program string) string {
+	t.Helper()
+	file := "../_output/" + debianPackage + "/usr/bin/" + program
+	for _, name := range []string{program, file, "../" + file} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path
 		}
 	}
-	Missing(t, "promtool is not installed: hack/install-deps.sh")
+	Missing(t, program+" is not installed: hack/install-deps.sh")
 	return ""
 }
 

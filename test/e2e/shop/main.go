@@ -1,0 +1,41 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Command shop is a service that a rollout can break in three ways: with an image that has the file
+// /bug, with the variable MODE, and with a memory limit below what the variable CACHE needs. It
+// logs its arguments and variables.
+package main
+
+import (
+	"os"
+	"time"
+)
+
+type order struct{ price int }
+
+var cache []byte
+
+func main() {
+	mode := os.Getenv("MODE")
+	println("ERROR cannot log in with", os.Args[1], mode)
+	if _, err := os.Stat("/bug"); err == nil {
+		println(total(nil))
+	}
+	configure(mode)
+	if os.Getenv("CACHE") != "" {
+		cache = make([]byte, 100<<20)
+		for i := 0; i < len(cache); i += 4096 {
+			cache[i] = 1
+		}
+	}
+	time.Sleep(time.Hour)
+}
+
+//go:noinline
+func total(o *order) int { return o.price }
+
+func configure(mode string) {
+	if mode != "" {
+		panic("unknown mode " + mode)
+	}
+}
