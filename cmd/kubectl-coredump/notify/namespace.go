@@ -10,7 +10,6 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/rollout"
 )
 
@@ -62,7 +61,7 @@ func (n *notifier) read(ctx context.Context, name string, sent map[string]alert,
 	if err != nil {
 		return err
 	}
-	all, err := rollout.Read(ctx, n.Core, name)
+	all, err := n.UpdateClaims(ctx, name, groups)
 	if err != nil {
 		if !retry {
 			return err
@@ -74,7 +73,13 @@ func (n *notifier) read(ctx context.Context, name string, sent map[string]alert,
 		workloads[w.Name] = w
 	}
 	now := n.App.Now()
-	single, summarized := limit(eventsOf(groups, workloads, now), sent)
+	var events []event
+	for i := range groups {
+		if e, ok := eventOf(&groups[i], groups, workloads[groups[i].Spec.Workload], now); ok {
+			events = append(events, e)
+		}
+	}
+	single, summarized := limit(events, sent)
 	added := n.summaries(summarized, now)
 	for _, e := range single {
 		if _, known := sent[e.Name]; !known && e.end().After(now) {
@@ -84,24 +89,4 @@ func (n *notifier) read(ctx context.Context, name string, sent map[string]alert,
 	}
 	n.update(name, func(ns *namespace) { maps.Copy(ns.alerts, added) })
 	return nil
-}
-
-// eventsOf updates the claims of the groups of a namespace, and returns their events.
-func eventsOf(groups []v1alpha1.CrashGroup, workloads map[string]*rollout.Workload, now time.Time) (events []event) {
-	byWorkload := map[*rollout.Workload][]*v1alpha1.CrashGroup{}
-	for i := range groups {
-		w := workloads[groups[i].Spec.Workload]
-		byWorkload[w] = append(byWorkload[w], &groups[i])
-	}
-	for w, own := range byWorkload {
-		if w != nil {
-			w.UpdateClaims(own, now)
-		}
-		for _, g := range own {
-			if e, ok := eventOf(g, groups, w, now); ok {
-				events = append(events, e)
-			}
-		}
-	}
-	return events
 }
