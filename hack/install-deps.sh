@@ -63,6 +63,8 @@ ssh         openssh-client  vm      runs commands in it
 aarch64-linux-gnu-g++ g++-aarch64-linux-gnu arm64 builds the programs that crash on ARM64
 '
 
+templates=/usr/share/prometheus/alertmanager
+
 # unpack PACKAGE: unpacks a package into _output/PACKAGE. These packages are not installed, because
 # systemd-coredump would handle all crashes of this machine, and the others would start servers.
 unpack() {
@@ -72,6 +74,9 @@ unpack() {
   mkdir -p "_output/$1"
   if (cd "$dir" && apt-get -qq download "$1" >/dev/null 2>&1); then dpkg -x "$dir"/*.deb "_output/$1"; fi
   rm -rf "$dir"
+  if [ "$1" = prometheus-alertmanager ]; then # the build of Debian has a fixed path for its templates
+    install -D -m 644 -t "$templates" "_output/$1$templates"/*.tmpl
+  fi
 }
 
 apt_install() { apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }
@@ -86,7 +91,7 @@ have() {
   awscli | rclone | pigz) [ -x "/usr/bin/$1" ] ;;
   systemd-coredump) [ -x _output/systemd-coredump/lib/systemd/systemd-coredump ] ;;
   prometheus) [ -x _output/prometheus/usr/bin/promtool ] || command -v promtool >/dev/null ;;
-  prometheus-alertmanager) [ -x "_output/$2/usr/bin/$1" ] || command -v "$1" >/dev/null ;;
+  prometheus-alertmanager) [[ -x _output/$2/usr/bin/$1 && -d $templates ]] || command -v "$1" >/dev/null ;;
   *) command -v "$1" >/dev/null ;;
   esac
 }

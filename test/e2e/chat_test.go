@@ -55,6 +55,15 @@ func (f *fixture) startChat(t *testing.T, ns string) *chat {
 			t.Log(p.Tail())
 		}
 	})
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	required.NoError(t, p.WaitFor(ctx, func(context.Context) error {
+		response, err := http.Get("http://" + address + "/-/ready")
+		if err != nil {
+			return err
+		}
+		return response.Body.Close()
+	}))
 	forward := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.Out.URL.Scheme = "http"
 		r.Out.URL.Host = address
