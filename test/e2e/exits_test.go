@@ -75,7 +75,7 @@ func deaths(withJava bool) []death {
 func TestEachDeathOfAContainerIsExplainedOnce(t *testing.T) {
 	f := &shared
 	programs, withJava := f.loadExitPrograms(t)
-	f.deploy(t, pipe.with("--capture-exits"))
+	f.deploy(t, pipe.with("--capture-exits", "--capture-exit-logs"))
 	ns := f.namespace(t, "exits")
 	user := f.user(t, ns)
 	before := f.metrics(t)
@@ -83,6 +83,7 @@ func TestEachDeathOfAContainerIsExplainedOnce(t *testing.T) {
 	for _, d := range all {
 		f.startDeath(t, ns, d, programs)
 	}
+	t.Run("passwords in logs", func(t *testing.T) { f.testPasswordsInLogs(t, programs) })
 	for _, name := range []string{"scaled-term", "scaled-interrupt"} {
 		await(t, func(ctx context.Context) error {
 			return f.logContains(ctx, ns, name, "ready")
