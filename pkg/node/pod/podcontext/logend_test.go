@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/node/linux/cgroup"
 )
 
 func TestShortenKeepsTheEnd(t *testing.T) {
@@ -23,6 +25,17 @@ func TestShortenKeepsTheEnd(t *testing.T) {
 	} {
 		if got := string(Shorten([]byte(tc.log))); got != tc.want {
 			t.Errorf("%s: Shorten returns %d bytes, %.50q; want %d, %.50q", name, len(got), got, len(tc.want), tc.want)
+		}
+	}
+}
+
+func TestEndIgnoresTheLimitOnLinesUnlessItIsZero(t *testing.T) {
+	l, c := newLogs(t, map[string]string{"0.log": strings.Repeat(line(1, "work"), 10_000)})
+	const text = "2026-01-02T03:04:05.000000001Z stdout work\n"
+	for lines, want := range []string{"", strings.Repeat(text, lastwords.Window/len(text))} {
+		l.Lines = lines
+		if got, err := l.End(cgroup.ID{}, c); err != nil || string(got) != want {
+			t.Errorf("with %d lines, End returns %d bytes, %v; want the last %d", lines, len(got), err, len(want))
 		}
 	}
 }
