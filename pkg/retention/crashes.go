@@ -27,7 +27,7 @@ type Crashes struct {
 	Records []CrashRecord
 	// unlisted is the ID of the first record after Records, if Crashes.list has omitted some.
 	unlisted string
-	// logs contains the logs of exits, sorted like Records. Each is a CrashRecord with only that object.
+	// logs contains the logs of exits, sorted like Records. Each has no other object.
 	logs []CrashRecord
 	// hasLogs is true if a Large inventory has found the directory of the logs.
 	hasLogs bool

@@ -23,7 +23,7 @@ const LogsPrefix = "_crashlogs/"
 
 const (
 	coreRecordSuffix = ".core.json"
-	// logSuffix is not .json, because the policies of the stores let nodes and gc read such objects.
+	// logSuffix is not .json, because the policies of the stores let nodes and gc read those.
 	logSuffix = ".log.gz"
 )
 

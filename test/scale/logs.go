@@ -44,7 +44,7 @@ func (l *loops) newLogs() *loops {
 	return &logs
 }
 
-// CheckLogs returns an error if a log has no record, or if a loop that stores logs has no recent one.
+// CheckLogs returns an error if a log has no record, or if a loop with logs has no recent one.
 func (b *Bucket) CheckLogs() error {
 	b.mu.RLock()
 	defer b.mu.RUnlock()

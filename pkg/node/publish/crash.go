@@ -54,8 +54,8 @@ type Crash struct {
 	Memory *v1alpha1.MemoryUsage
 	// LogTrace is the fatal trace in the log of the container, or nil.
 	LogTrace *logtrace.Trace
-	// Log is the end of the log of an Exit, at most v1alpha1.MaxLogBytes. Words are its lines that say
-	// why. Both can contain secrets, so only the stored log may contain their texts.
+	// Log is the end of the log of an Exit, at most v1alpha1.MaxLogBytes. Words are its lines that
+	// say why. Both can contain secrets, so only the stored log may contain their texts.
 	Log   []byte
 	Words lastwords.Words
 	// Echo is true if the process only repeated the signal of its child.

@@ -30,8 +30,8 @@ const (
 type file struct {
 	Key   storage.CrashKey
 	Crash *v1alpha1.PodCrash
-	// Log is the result of storage.EncodeLog, or nil. Crash does not mention it yet, because an older
-	// node handler stores only Crash.
+	// Log is the result of storage.EncodeLog, or nil. Crash does not mention it yet, because an
+	// older node handler stores only Crash.
 	Log []byte `json:",omitempty"`
 	// Entries are the entries of the spool that are counted here. They may still exist if
 	// the program was killed.
