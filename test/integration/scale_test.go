@@ -53,6 +53,9 @@ func (c loopCommand) check(b *scale.Bucket, n scale.Namespace, out string) error
 	if c.wholeNamespace {
 		return b.CheckGroups(n.Name, b.Now(), out)
 	}
+	if c.name == "info" && !strings.Contains(out, scale.LogLine) {
+		return fmt.Errorf("the output lacks the line %q of a stored log:\n%.2000s", scale.LogLine, out)
+	}
 	if want := cmp.Or(c.want, b.Newest(n, 1, b.Now())); !strings.Contains(out, want) {
 		return fmt.Errorf("the output lacks %q:\n%.2000s", want, out)
 	}
