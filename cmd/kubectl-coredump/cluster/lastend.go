@@ -85,7 +85,7 @@ func (r *ContainerRun) EndsLike(c *v1alpha1.PodCrash) bool {
 	return r.Container == c.Spec.ContainerName && r.Terminated.ExitCode == ExitCode(&c.Spec.Process)
 }
 
-// canRepeat reports whether the end can be a repeat that a record counts, or that waits on the node.
+// canRepeat reports whether the end can be a repeat that a record counts, or waits on the node.
 func (r *ContainerRun) canRepeat(c *v1alpha1.PodCrash) bool {
 	return r.EndsLike(c) && r.EndTime().After(c.Spec.Process.Time.Time) && !r.EndTime().After(c.RepeatsDue())
 }

@@ -131,7 +131,9 @@ func (s *Session) RunLog(ctx context.Context, r *ContainerRun, until time.Time) 
 	}
 }
 
-func (s *Session) readPodLog(ctx context.Context, p *corev1.Pod, o *corev1.PodLogOptions, until time.Time) ([]byte, error) {
+func (s *Session) readPodLog(
+	ctx context.Context, p *corev1.Pod, o *corev1.PodLogOptions, until time.Time,
+) ([]byte, error) {
 	body, err := s.Core.CoreV1().Pods(p.Namespace).GetLogs(p.Name, o).Stream(ctx)
 	if err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// ContainerRun is the current or the previous run of a container, as the status of its pod shows it.
+// ContainerRun is the current or the previous run of a container, from the status of its pod.
 type ContainerRun struct {
 	corev1.ContainerState
 	Pod       *corev1.Pod
@@ -62,7 +62,9 @@ func (s *Session) Runs(ctx context.Context, filter Filter, args ...string) (runs
 			runs = append(runs, runsOf(&p)...)
 		}
 	}
-	return slices.DeleteFunc(runs, func(r ContainerRun) bool { return cmp.Or(filter.Container, r.Container) != r.Container })
+	return slices.DeleteFunc(runs, func(r ContainerRun) bool {
+		return cmp.Or(filter.Container, r.Container) != r.Container
+	})
 }
 
 // namedPods returns the pod with a name, or else the pods of the workload or owner with that name.

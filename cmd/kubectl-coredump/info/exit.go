@@ -56,7 +56,8 @@ func exitNotes(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) (n
 func events(ctx context.Context, s *cluster.Session, podUID string, warnings io.Writer) []corev1.Event {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
-	list, err := s.Core.CoreV1().Events(s.Namespace).List(ctx, metav1.ListOptions{FieldSelector: podexit.EventSelector(podUID)})
+	o := metav1.ListOptions{FieldSelector: podexit.EventSelector(podUID)}
+	list, err := s.Core.CoreV1().Events(s.Namespace).List(ctx, o)
 	if err != nil {
 		fmt.Fprintln(warnings, "warning: it is unknown whether a probe failed, because the Events cannot be read: "+cli.Message(err))
 		return nil

@@ -32,7 +32,8 @@ func (d describer) end(ctx context.Context, s *cluster.Session, r *cluster.Conta
 		if !crashed {
 			stop += ", which is no crash"
 		}
-		d.lines("Pod "+r.Pod.Name+" "+stop+".", cli.Enclose("The kubelet reports: ", strings.TrimSpace(r.Pod.Status.Message), ""))
+		d.lines("Pod "+r.Pod.Name+" "+stop+".",
+			cli.Enclose("The kubelet reports: ", strings.TrimSpace(r.Pod.Status.Message), ""))
 		if !crashed {
 			return false
 		}
@@ -103,7 +104,9 @@ func (d describer) running(ctx context.Context, s *cluster.Session, runs []clust
 }
 
 // runLog returns the log of a run, or a sentence that says why it is missing.
-func runLog(ctx context.Context, s *cluster.Session, r *cluster.ContainerRun, until time.Time) (text []byte, note string) {
+func runLog(
+	ctx context.Context, s *cluster.Session, r *cluster.ContainerRun, until time.Time,
+) (text []byte, note string) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
 	text, err := s.RunLog(ctx, r, until)

@@ -24,7 +24,9 @@ const installation = "With coredump installed, this explanation would outlive th
 
 // withoutRecord explains a target from its pods, after err has ended the search for its record. The
 // result has the exit code of err.
-func (o *options) withoutRecord(ctx context.Context, s *cluster.Session, t cluster.Target, args []string, err error) error {
+func (o *options) withoutRecord(
+	ctx context.Context, s *cluster.Session, t cluster.Target, args []string, err error,
+) error {
 	code := cli.ExitCode(ctx, err)
 	missing := code == cli.ExitNotFound
 	switch {
@@ -61,7 +63,9 @@ func (o *options) withoutRecord(ctx context.Context, s *cluster.Session, t clust
 // warnOfLaterEnd explains the last end of a container of a target, if it follows the newest record.
 // The lines depend on nothing that is hidden from the user, so they do not reveal the records of
 // privileged processes.
-func warnOfLaterEnd(ctx context.Context, s *cluster.Session, t cluster.Target, args []string, newest *v1alpha1.PodCrash) {
+func warnOfLaterEnd(
+	ctx context.Context, s *cluster.Session, t cluster.Target, args []string, newest *v1alpha1.PodCrash,
+) {
 	now := s.App.Now()
 	repeatsSoon := !newest.Spec.Process.Snapshot && newest.Status.RepeatsDueTime == nil && newest.RepeatsDue().After(now)
 	if t.Crash != "" || repeatsSoon {
@@ -77,14 +81,15 @@ func warnOfLaterEnd(ctx context.Context, s *cluster.Session, t cluster.Target, a
 	d := describer{s.App.ErrOut, s.App}
 	d.lines("warning: a container has ended after this record")
 	if waits && end.EndsLike(newest) {
-		d.lines(d.ended(end), "If this end repeats the crash, it can wait on the node for up to 30 minutes before it is counted.")
+		d.lines(d.ended(end),
+			"If this end repeats the crash, it can wait on the node for up to 30 minutes before it is counted.")
 	} else if d.end(ctx, s, end) {
 		d.reasons(end)
 	}
 	fmt.Fprintln(d.w)
 }
 
-// completed reports whether a container has ended because its task was done, or its pod was deleted.
+// completed reports whether a container has ended with 0, and will not start again.
 func completed(r *cluster.ContainerRun) bool {
 	final := r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways || r.Pod.DeletionTimestamp != nil
 	return final && r.Terminated.ExitCode == 0 && r.Stop() == ""
@@ -94,23 +99,27 @@ func completed(r *cluster.ContainerRun) bool {
 func (d describer) reasons(r *cluster.ContainerRun) {
 	reasons := []string{"The pod or its namespace has opted out with coredump.example.io/capture."}
 	if !r.DumpsCore() {
-		reasons = slices.Insert(reasons, 0, "The setting capture.exits is off, so only crashes with a core dump are recorded.")
+		reasons = slices.Insert(reasons, 0,
+			"The setting capture.exits is off, so only crashes with a core dump are recorded.")
 	}
 	owner := metav1.GetControllerOf(r.Pod)
 	inJob := owner != nil && owner.Kind == "Job"
 	switch {
 	case r.DumpsCore():
-		reasons = append(reasons, "The process dropped root. Its crashes then have no record, or only administrators see them.")
+		reasons = append(reasons,
+			"The process dropped root. Its crashes then have no record, or only administrators see them.")
 	case r.Terminated.Reason == oomKilled:
 	case r.Terminated.ExitCode == 0:
 		reasons = append(reasons, "Exit code 0 is only a crash after a failed probe, or if it repeats soon after each start.")
 	case r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && !inJob: // as on nodes
 		reasons = append(reasons, "The exit code is the result of a pod that runs once, and its log has no fatal trace.")
 	case r.Pod.DeletionTimestamp != nil || r.Pod.Generation != 1: // it is 0 before Kubernetes 1.33
-		reasons = append(reasons, "The kubelet stopped the container, because its pod was deleted, resized or got a new image.")
+		reasons = append(reasons,
+			"The kubelet stopped the container, because its pod was deleted, resized or got a new image.")
 	}
 	d.section("This end has no record. Possible reasons:")
-	for _, reason := range append(reasons, "The record has not arrived yet, has been deleted, or the node handler was not running.") {
+	reasons = append(reasons, "The record has not arrived yet, has been deleted, or the node handler was not running.")
+	for _, reason := range reasons {
 		d.lines("  - " + reason)
 	}
 }
