@@ -114,9 +114,11 @@ func (b *burst) class(best *message, end time.Time) (class Class) {
 		final := i >= b.doubted || s.level == fatalLevel
 		switch {
 		case !final, s.weight == weak, end.Sub(s.time) > classTime:
+		case s.rivals(best) && s.index < best.index:
+			return ""
 		case s.class == best.class:
 			class = s.class
-		case s.class.precise(), s.class == timeout: // a consequence, or the real cause
+		case s.class.precise(), s.class == timeout, s.rivals(best): // a consequence, or the real cause
 			class = ""
 		}
 	}

@@ -60,7 +60,7 @@ var classes = []struct {
 		certificate has expired`)},
 	{"DatabaseSchema", "database schema", newPhrases(`relation|table|column * does not exist, no such table|column,
 		relation|table|column * already exists`)},
-	{"WrongUser", "wrong user", newPhrases(`not|never|refusing * run as root, not get uid, unknown user, must be root,
+	{"WrongUser", "wrong user", newPhrases(`not|never|refusing * run as root, not get uid, must be root,
 		must * run as root`)},
 	{"InvalidFlag", "invalid flag", newPhrases(`unknown|unrecognized|invalid flag, unknown long|short|shorthand flag,
 		flag provided but not, unrecognized arguments`)},

@@ -33,6 +33,7 @@ var exits = [][2]string{
 	{stderr("10%\r20%\r\x1b[31mdisk is full\x1b[0m\r"), "DiskFull|disk is full"},
 	{stderr(`{"level":50,"pid":1,"err":{"message":"EACCES","stack":"a"},"msg":"no start"}`), "PermissionDenied|no start: EACCES"},
 	{stderr("usage: a [-h]\n  -x  stop on error\na: error: unrecognized arguments: -y"), "InvalidFlag|a: error: unrecognized arguments: -y"},
+	{stderr(`{"level":"fatal","msg":"no start","cause":"EACCES"}`), "PermissionDenied|no start: EACCES"},
 	// The message of an exception outranks earlier errors.
 	{stderr(refused + "\n" + traceback + "ValueError: cart 7\nhas no owner"), "|ValueError: cart 7|has no owner|" + refused},
 	{logOf(40, "stderr", traceback+"KeyError: 'DB_URL'"), "MissingSetting|KeyError: 'DB_URL'"},
@@ -68,6 +69,26 @@ func TestOfExitChoosesLinesAndClass(t *testing.T) {
 	}
 }
 
+func TestHarmlessErrorGivesNoClassToAnotherOne(t *testing.T) {
+	for log, want := range map[string]Class{
+		"chown: /data: Operation not permitted\nError: license has expired":                    "",
+		"cat: extra.env: No such file or directory\nERROR migration 12 is dirty":               "",
+		"bash: warning: setlocale: cannot change locale: No such file\nunknown command serv":   "",
+		"open .env: no such file or directory\nunsupported driver pg":                          "",
+		"ERROR order 7 has no owner\nERROR failed to flush traces: connection refused":         "",
+		"FATAL license has expired\n" + refused:                                                "",
+		refused + "\nFATAL license has expired":                                                "",
+		refused + "\nFATAL the cache is needed":                                                "ConnectionRefused",
+		refused + "\nFATAL startup failed":                                                     "ConnectionRefused",
+		"FATAL cannot read the orders\nconnection refused":                                     "ConnectionRefused",
+		"ERROR order 7 has no owner\nFATAL disk is full\nERROR order 8 has not been delivered": "DiskFull",
+	} {
+		if got := OfExit([]byte(stderr(log)), 1, crashed).Class; got != want {
+			t.Errorf("the class of %q is %q, want %q", log, got, want)
+		}
+	}
+}
+
 func TestEndReturnsTheLastLines(t *testing.T) {
 	if got, want := End([]byte(stderr("a\nb\n\nc\nd\n--"))), []string{"b", "c", "d"}; !slices.Equal(got, want) {
 		t.Errorf("the end is %q, want %q", got, want)
@@ -89,6 +110,7 @@ func TestSimilarWordsHaveNoClass(t *testing.T) {
 	for _, text := range []string{
 		"KeyError: 'price'", "KeyError: 'EUR'", "user 7: not found", "cannot read /etc/eacces", "name is required",
 		"syntax error at or near SELECT", "invalid value for timeout", "ENOSPC: limit of file watchers reached",
+		"unknown user 17 in order 12",
 	} {
 		if got := ClassOf(text); got != "" {
 			t.Errorf("%q has the class %s, want none", text, got)

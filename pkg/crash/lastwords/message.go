@@ -91,7 +91,7 @@ func (m *message) readText() {
 // appendTexts appends the message and the errors in a line of JSON, without their stacks.
 func appendTexts(texts []string, fields map[string]any, depth int) []string {
 	for _, key := range []string{"msg", "message", "Message", "@message", "event", "attr", "fields", "err", "error",
-		"errmsg", "error.message", "reason", "exception", "Exception", "exc_info", "stack_trace"} {
+		"errmsg", "error.message", "reason", "cause", "exception", "Exception", "exc_info", "stack_trace"} {
 		if inner, ok := fields[key].(map[string]any); ok && depth > 0 {
 			texts = appendTexts(texts, inner, depth-1)
 		}

@@ -15,7 +15,8 @@ var (
 		can|could|did|do|does|should|is|was|wo not, not found|set|allowed|supported, is required, giving up`)
 	// tolerated matches the errors that a program survives, and counters without errors.
 	tolerated = newPhrases(`retrying|ignoring|ignored|continuing|skipping|deprecated, will retry, falling back,
-		using default|defaults, 0|no failed|errors, not delete|remove * no such file`)
+		using default|defaults, 0|no failed|errors, not delete|remove * no such file, setlocale, open env no such file,
+		to flush|export|upload traces|spans|metrics`)
 	hints  = newPhrases(`--help, for help|usage, for more information|details, hint, run with, complete log`)
 	ending = newPhrases(`shutdown|closing|closed|stopping|stopped|exit|exiting|exited|terminating|terminated|aborting,
 		cleaning|removing|releasing|flushing|draining|bye|goodbye|done|reason, shut|shutting down, giving up`)
