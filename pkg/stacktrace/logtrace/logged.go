@@ -23,7 +23,8 @@ const (
 var (
 	// survived matches the headings of errors that end only a request, a thread or an attempt.
 	survived = []string{"warn", "debug", "retry", "ignor", "in thread", "never retrieved", "handling request",
-		"exception on /", "in asgi application", "internal server error", "servlet.service()"}
+		"exception on /", "in asgi application", "internal server error", "servlet.service()", "non-fatal",
+		"non-critical"}
 	// final matches the headings of errors that end the program.
 	final = []string{"fatal", "critical", "run failed", "startup failed", "failed to start", "cannot start",
 		"terminated unexpectedly", "exception in worker process"}
@@ -144,9 +145,18 @@ func (t *loggedTrace) follow(previous, line string, age time.Duration) {
 			t.work = 0
 		}
 	case mentions(line, aftermath), mentions(line, shutdown) && !mentions(line, ownReason):
+	case t.age-age >= justBefore && t.isOwnError(line):
+		t.work += maxGap
 	default:
 		t.work++
 	}
+}
+
+// isOwnError reports whether a line some time after the trace is another failure. A heading such as
+// "failed to start" can be about an optional part, without which the program has continued.
+func (t *loggedTrace) isOwnError(line string) bool {
+	afterWork := t.work > 0 && mentions(line, []string{"error"})
+	return afterWork || mentions(line, []string{"fatal"})
 }
 
 // isCause reports whether the trace, which can be nil, explains an exit after the lines so far.
