@@ -74,6 +74,18 @@ func (h history) until(end time.Time) history {
 	return nil
 }
 
+// sinceKill returns the samples since the last OOM kill before a time. Earlier ones belong to
+// another worker, and would make the steady growth of each worker look like a spike.
+func (c *container) sinceKill(before time.Time) history {
+	h := c.history
+	for _, k := range c.kills.increases {
+		for k.Time.Before(before) && len(h) > 0 && h[0].time.Before(k.Time) {
+			h = h[1:]
+		}
+	}
+	return h
+}
+
 // Usage returns the memory of a container until its end. It returns nil without samples, or if s is
 // nil.
 func (s *Sampler) Usage(id cgroup.ID, end time.Time) *v1alpha1.MemoryUsage {
@@ -86,7 +98,7 @@ func (s *Sampler) Usage(id cgroup.ID, end time.Time) *v1alpha1.MemoryUsage {
 	if c == nil {
 		return nil
 	}
-	h := c.history.until(end)
+	h := c.sinceKill(end.Add(-KillTime)).until(end)
 	if len(h) == 0 {
 		return nil
 	}

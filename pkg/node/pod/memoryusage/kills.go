@@ -106,6 +106,9 @@ func (s *Sampler) countKills(c *container) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if k.own > c.kills.own { // frees samples for the next worker; older kills have their record
+		c.history = c.sinceKill(k.read.Add(-3 * KillTime))
+	}
 	c.kills = k
 }
 

@@ -1,0 +1,38 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package memoryusage
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/test/required"
+)
+
+func TestEachWorkerWithALeakShowsSteadyGrowth(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := defaultNode(t)
+		for kills := 1; kills <= 12; kills++ {
+			n.run(45*time.Second, func(s float64) float64 { return 170 + 7.5*s })
+			required.NoError(t, os.WriteFile(n.dir+"/"+eventsV2, fmt.Appendf(nil, "oom_kill %d\n", kills), 0o644))
+			n.run(15*time.Second, func(s float64) float64 { return 57 + 7.5*s }) // the next worker
+			c := &v1alpha1.PodCrash{}
+			c.Spec.Process.Exit = &v1alpha1.ContainerExit{
+				Code: 137, Reason: "OOMKilled", MemoryLimit: 512 << 20, Ending: v1alpha1.EndingWorkerKilled,
+			}
+			crash.SetExit(c, nil)
+			memory.Set(c, n.Usage(app, n.Increases(app)[kills-1].Time.Add(-time.Nanosecond)))
+			if got := strings.Join(memory.Explain(c).Lines(), " "); !strings.Contains(got, "grew steadily") {
+				t.Errorf("kill %d is explained with %q, want steady growth", kills, got)
+			}
+		}
+	})
+}
