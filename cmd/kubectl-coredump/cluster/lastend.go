@@ -4,12 +4,14 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 )
 
 // stops describes the reasons in the status of a pod that the kubelet has stopped. They are from
@@ -25,27 +27,45 @@ var stops = map[string]string{
 func (r *ContainerRun) Stop() string { return stops[r.Pod.Status.Reason] }
 
 // LastEnd returns the run that has ended last, or nil. Init containers that have succeeded do not
-// count, and containers that have completed their task only if no other has ended.
+// count, and containers that have completed their task only if no other has ended. Those that
+// were stopped with their pod come last.
 func LastEnd(runs []ContainerRun) *ContainerRun {
-	var failed, completed []ContainerRun
+	var failed, completed, stopped []ContainerRun
 	for _, r := range runs {
 		switch {
 		case r.Terminated == nil && r.Stop() != "":
 			r.Terminated = &corev1.ContainerStateTerminated{}
 			failed = append(failed, r)
 		case r.Terminated == nil || r.Terminated.ExitCode == 0 && r.Init:
+		case r.stoppedWithPod():
+			stopped = append(stopped, r)
 		case r.Terminated.ExitCode == 0 && r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways:
 			completed = append(completed, r)
 		default:
 			failed = append(failed, r)
 		}
 	}
-	for _, ends := range [][]ContainerRun{failed, completed} {
+	for _, ends := range [][]ContainerRun{failed, completed, stopped} {
 		if len(ends) > 0 {
 			return new(slices.MaxFunc(ends, func(a, b ContainerRun) int { return a.EndTime().Compare(b.EndTime()) }))
 		}
 	}
 	return nil
+}
+
+// stoppedWithPod reports whether a run has ended because its pod was deleted, as in a rollout, or
+// is that of a sidecar after the end of the other containers.
+func (r *ContainerRun) stoppedWithPod() bool {
+	p := r.Pod
+	if r.Previous || r.DumpsCore() || r.Terminated.Reason == "OOMKilled" {
+		return false
+	}
+	grace := time.Duration(*cmp.Or(p.DeletionGracePeriodSeconds, new(int64))) * time.Second
+	if p.DeletionTimestamp != nil && !r.EndTime().Before(p.DeletionTimestamp.Add(-grace)) {
+		return true
+	}
+	done := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
+	return done && r.Init && podexit.RoleOf(p, r.Container).Helper
 }
 
 // Lost reports whether the kubelet has not seen the end of a run that has ended. The status then
@@ -95,5 +115,5 @@ func (r *ContainerRun) Follows(c *v1alpha1.PodCrash) bool {
 	if c == nil {
 		return true
 	}
-	return r.Terminated.ExitCode != 0 && !r.IsKnownBy(c) && !r.canRepeat(c)
+	return r.Terminated.ExitCode != 0 && !r.stoppedWithPod() && !r.IsKnownBy(c) && !r.canRepeat(c)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 )
@@ -72,4 +73,34 @@ func TestInfoQuotesTheReasonOfAFailedStart(t *testing.T) {
 	end.Message = `exec: "pay": executable file not found in $PATH`
 	c.Expect(4, []string{"\ncannot start", "\nkubelet: " + end.Message}, "info", "pay")
 	lacks(t, c, "The log is missing")
+}
+
+func TestOrdinaryStopHidesNoEarlierEnd(t *testing.T) {
+	stopped := []corev1.ContainerStatus{{Name: "proxy", State: corev1.ContainerState{
+		Terminated: &corev1.ContainerStateTerminated{ExitCode: 143, FinishedAt: metav1.NewTime(clustertest.Now)},
+	}}}
+	want := []string{"Container app of pod pay-0 ended", "\nlog: FATAL no rates\n"}
+	t.Run("rollout", func(t *testing.T) {
+		c := clustertest.New(t, Command)
+		c.Restarted(time.Minute, "FATAL no rates")
+		old := c.Pods["pay-0"].DeepCopy()
+		old.Name = "pay-1"
+		old.DeletionTimestamp = new(metav1.NewTime(clustertest.Now))
+		old.Status.ContainerStatuses = stopped
+		c.Pods[old.Name] = old
+		c.Expect(4, want, "info", "pay")
+	})
+	t.Run("sidecar of a Job", func(t *testing.T) {
+		c := clustertest.New(t, Command)
+		status := c.Restarted(time.Minute, "FATAL no rates")
+		p := c.Pods["pay-0"]
+		p.Spec.RestartPolicy = corev1.RestartPolicyNever
+		p.Spec.InitContainers = []corev1.Container{{Name: "proxy", RestartPolicy: new(corev1.ContainerRestartPolicyAlways)}}
+		p.Status.InitContainerStatuses = stopped
+		p.Status.Phase = corev1.PodFailed
+		c.Expect(4, want, "info", "pay")
+		p.Status.Phase = corev1.PodSucceeded
+		status.LastTerminationState.Terminated.ExitCode = 0
+		c.Expect(4, []string{want[0], "This is no crash."}, "info", "pay")
+	})
 }
