@@ -6,6 +6,7 @@
 package crashlog
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ type Log struct {
 	Words lastwords.Words
 	// ByKubelet is true if Words are those of the kubelet, about a probe or a failed start.
 	ByKubelet bool
-	// End contains the last lines of a container without Words. They need not be the cause.
+	// End contains the last lines if Words has none of the log. They need not be the cause.
 	End []string
 	// Note contains sentences that say why Text is missing, or that it is from another run.
 	Note string
@@ -34,25 +35,36 @@ func OfExit(e *v1alpha1.ContainerExit, text []byte, words lastwords.Words) Log {
 	if len(words.Lines) == 0 {
 		return Log{Text: text, End: lastwords.End(text)}
 	}
-	return Log{Text: text, Words: words, ByKubelet: e.Ending != ""}
+	l := Log{Text: text, Words: words, ByKubelet: e.Ending != ""}
+	if e.Ending.ByKubelet() { // the log often says what the program was waiting for
+		end := slices.DeleteFunc(lastwords.End(text), func(line string) bool { return line == words.Lines[0] })
+		l.End = end[max(len(end)-2, 0):]
+	}
+	return l
 }
 
-// Excerpt returns up to three lines, and the label of each. They are not escaped.
-func (l Log) Excerpt() (label string, lines []string) {
-	switch {
-	case len(l.End) > 0:
-		return "end of the log", l.End
-	case l.ByKubelet:
-		return "kubelet", l.Words.Lines
+// Excerpt returns up to three lines. They are not escaped.
+func (l Log) Excerpt() (lines []Line) {
+	label := l.Words.Label()
+	if l.ByKubelet {
+		label = "kubelet"
 	}
-	return l.Words.Label(), l.Words.Lines
+	for _, text := range l.Words.Lines {
+		lines = append(lines, Line{label, text})
+	}
+	for _, text := range l.End {
+		lines = append(lines, Line{"end of the log", text})
+	}
+	return lines
 }
+
+// Line is a line of an excerpt. Label says where it comes from.
+type Line struct{ Label, Text string }
 
 // Lines returns the lines of Excerpt with their labels, safe for a terminal.
 func (l Log) Lines() (labeled []string) {
-	label, lines := l.Excerpt()
-	for _, line := range lines {
-		labeled = append(labeled, label+": "+printable(line))
+	for _, line := range l.Excerpt() {
+		labeled = append(labeled, line.Label+": "+printable(line.Text))
 	}
 	return labeled
 }

@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/lastwords"
 )
 
@@ -23,6 +24,21 @@ func TestReadKeepsTheEndBeforeATime(t *testing.T) {
 	lines := Log{Text: text}.All(false)
 	if err != nil || len(text) > lastwords.Window || len(lines) == 0 || lines[len(lines)-1] != "\tgrößer 错误" {
 		t.Errorf("Read returns %d bytes with the lines %.20q and %v, want a short log up to the time", len(text), lines, err)
+	}
+}
+
+func TestFailedProbeDoesNotHideTheLog(t *testing.T) {
+	const probe = "Startup probe failed: 503"
+	exit := &v1alpha1.ContainerExit{Ending: v1alpha1.EndingStartupProbe}
+	for text, want := range map[string]string{
+		"a\nb\nwaiting for postgres": "kubelet: " + probe + "|end of the log: b|end of the log: waiting for postgres",
+		probe:                        "kubelet: " + probe, // nodes store this instead of an empty log
+	} {
+		log := strings.ReplaceAll("\n"+text, "\n", "\n"+stamp+"stderr ")
+		lines := OfExit(exit, []byte(log[1:]+"\n"), lastwords.Words{Lines: []string{probe}}).Lines()
+		if got := strings.Join(lines, "|"); got != want {
+			t.Errorf("the lines are %q, want %q", got, want)
+		}
 	}
 }
 

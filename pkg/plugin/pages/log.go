@@ -8,19 +8,19 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/util/words"
 )
 
 // lastWords returns the lines of the log that say why the program ended, and what is missing.
 func (v View) lastWords() node {
-	label, lines := v.Log.Excerpt()
 	var note node
 	if v.Log.Note != "" {
 		note = class("p", "dim", text(v.Log.Note))
 	}
-	return all(each(lines, func(line string) node {
-		return class("p", "lead", text(label+": "), el("code", nil, text(line)))
+	return all(each(v.Log.Excerpt(), func(line crashlog.Line) node {
+		return class("p", "lead", text(line.Label+": "), el("code", nil, text(line.Text)))
 	}), note)
 }
 
