@@ -17,7 +17,8 @@ type labelPlace struct {
 	y           int
 }
 
-// label returns a label. Narrow screens hide it if it would touch an earlier one, or leave the chart.
+// label returns a label. Narrow screens hide it if it would touch an earlier one, or leave the
+// chart.
 func (l *phoneLayout) label(x float64, y int, anchor, s string) node {
 	width := phoneLetterWidth * float64(len(s))
 	left := x - width*map[string]float64{"middle": 0.5, "end": 1}[anchor]

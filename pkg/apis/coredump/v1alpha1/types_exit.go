@@ -16,9 +16,9 @@ type ContainerExit struct {
 	// +optional
 	Reason string `json:"reason,omitempty"`
 	// ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe,
-	// Kubelet, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks like
-	// a kill after a failed probe, but no Event names the probe. With WorkerKilled, the container
-	// has continued, and code is that of the killed process.
+	// Kubelet, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks
+	// like a kill after a failed probe, but no Event names the probe. With WorkerKilled, the
+	// container has continued, and code is that of the killed process.
 	// +optional
 	Ending Ending `json:"ending,omitempty"`
 	// init is true for an init container that must succeed before the other containers start.
@@ -57,7 +57,8 @@ const (
 	EndingKubelet Ending = "Kubelet"
 	// EndingStartFailed means that the container runtime could not start the program.
 	EndingStartFailed Ending = "StartFailed"
-	// EndingWorkerKilled means that the container has survived the OOM kill of one of its processes.
+	// EndingWorkerKilled means that the container has survived the OOM kill of one of its
+	// processes.
 	EndingWorkerKilled Ending = "WorkerKilled"
 )
 

@@ -100,7 +100,8 @@ type PythonHeap struct {
 
 // HeapVariable is a variable of a Python program.
 type HeapVariable struct {
-	// name is the path from a module or a running function to the variable, such as app.Cache.items.
+	// name is the path from a module or a running function to the variable, such as
+	// app.Cache.items.
 	Name string `json:"name"`
 	// type is the type of its value, such as dict.
 	Type string `json:"type"`

@@ -98,8 +98,8 @@ type taken struct {
 	core *corefile.Core
 }
 
-// take takes a snapshot. On a busy machine, the threads may not stop within the limit of a stop. The
-// snapshot is then refused, and take tries again.
+// take takes a snapshot. On a busy machine, the threads may not stop within the limit of a stop.
+// The snapshot is then refused, and take tries again.
 func (p *target) take(t *testing.T, o snapshottest.Options) taken {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "core")
