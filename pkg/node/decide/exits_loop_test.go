@@ -35,6 +35,11 @@ func (r *fakeRuntime) endAfter(run pastRun) {
 		message := "Container app failed " + run.probe + " probe, will be restarted"
 		r.events = append(r.events, corev1.Event{Reason: "Killing", Message: message, LastTimestamp: metav1.Now()})
 	}
+	if run.code == 0 { // the kubelet omits further Events
+		r.events = append(r.events, corev1.Event{Type: corev1.EventTypeNormal, Count: 25})
+	} else {
+		r.events = append(r.events, corev1.Event{Reason: "BackOff", LastTimestamp: metav1.Now()})
+	}
 }
 
 func TestLoopsAndProbeKillsAreNamedAcrossRestarts(t *testing.T) {
@@ -66,13 +71,13 @@ func TestLoopsAndProbeKillsAreNamedAcrossRestarts(t *testing.T) {
 					f.recordExits(t, r, "")
 					f.watch(t, 100*time.Second)
 					r.endAfter(run)
-					got = f.watch(t, 2*promised)
+					got = f.watch(t, promised)
 				}
 				if !slices.Equal(got, test.want) {
 					t.Errorf("the reported exits are %q, want %q", got, test.want)
 				}
-				if r.eventRequests > 3*len(test.runs) || test.role != probed && r.eventRequests > 0 {
-					t.Errorf("%d requests for Events, want at most three for each run with a probe", r.eventRequests)
+				if r.eventRequests > len(test.runs) || test.role != probed && r.eventRequests > 0 {
+					t.Errorf("%d requests for Events, want at most one for each run with a probe", r.eventRequests)
 				}
 			})
 		})
@@ -88,8 +93,9 @@ func TestKillIsRecordedWithItsHangAlsoWithoutEvents(t *testing.T) {
 			f.recordExits(t, r, "")
 			f.deadlocked(t, func(*spool.Meta) {})
 			r.endAfter(pastRun{137, 90, ""})
+			r.events = nil
 			const want = "stopped by the kubelet: Deadlock in transfer (bank.c:7)"
-			if got := f.watch(t, 2*promised); !slices.Equal(got, []string{want}) {
+			if got := f.watch(t, 3*time.Minute); !slices.Equal(got, []string{want}) {
 				t.Errorf("after the error %q, the exits are %q, want %q", err, got, want)
 			}
 		})
@@ -103,20 +109,20 @@ func TestProbeIsNamedIfItsEventIsLateOrSoonReplaced(t *testing.T) {
 			f.identity.result.Restarts = true
 			r := &fakeRuntime{role: podexit.Role{ProbeAfter: 1}}
 			f.recordExits(t, r, "")
-			r.endAfter(pastRun{137, 90, "liveness"})
+			r.endAfter(pastRun{2, 90, "liveness"})
 			var next []corev1.Event
 			after := 3 * time.Second
 			if late {
 				next = r.events
 				r.events = nil
-				after = 13 * time.Second
+				after = 99 * time.Second
 			}
 			time.AfterFunc(after, func() {
 				r.mu.Lock()
 				defer r.mu.Unlock()
 				r.events = next
 			})
-			if got := f.watch(t, time.Minute); !slices.Equal(got, []string{"liveness probe failed"}) {
+			if got := f.watch(t, 3*time.Minute); !slices.Equal(got, []string{"liveness probe failed"}) {
 				t.Errorf("with a %s Event, the exits are %q, want the liveness probe", name, got)
 			}
 		})

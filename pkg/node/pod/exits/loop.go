@@ -5,8 +5,10 @@ package exits
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/klog/v2"
 
@@ -16,10 +18,13 @@ import (
 // shortRun is the time after its start in which a service does not end on purpose.
 const shortRun = time.Minute
 
-// eventTimes are the ages of an exit at which its Events are requested, until one names the probe.
-// The next kill replaces the time of that Event, but a busy kubelet sends it late. The last request
-// is only for ends that look like a kill, and after an error.
-var eventTimes = []time.Duration{0, watchTime, 4 * watchTime}
+// eventTimes are the ages of an exit at which its Events are requested, while the one of its kill
+// can still arrive. The next kill replaces its time, but a busy kubelet sends it a minute late.
+var eventTimes = []time.Duration{0, watchTime, 4 * watchTime, 40 * time.Second, 80 * time.Second, 2 * time.Minute}
+
+// eventBurst is the number of ordinary Events of a pod after which the kubelet sends only one every
+// five minutes; see EventSourceObjectSpamFilter in k8s.io/client-go. Six kills reach it.
+const eventBurst = 25
 
 // ended is what the next run of a container needs to know about an exit.
 type ended struct {
@@ -83,8 +88,10 @@ func (w *Watcher) FindProbe(ctx context.Context, e *Exit, uncaught bool) error {
 	if found.Ending == "" && !uncaught && w.resemblesKill(e) {
 		found.Ending = v1alpha1.EndingKubelet
 	}
-	ordinary := found.Ending == "" && err == nil && e.age() >= watchTime
-	if !found.NamesProbe() && !ordinary && !apierrors.IsForbidden(err) && e.eventRequests < len(eventTimes) {
+	explained := uncaught || e.Reason == OOMKilled
+	patient := !explained || e.age() < watchTime
+	awaited := !found.NamesProbe() && !apierrors.IsForbidden(err) && e.killCanFollow(events)
+	if patient && awaited && e.eventRequests < len(eventTimes) {
 		return errTooEarly
 	}
 	e.Run = found
@@ -95,9 +102,26 @@ func (w *Watcher) FindProbe(ctx context.Context, e *Exit, uncaught bool) error {
 	return nil
 }
 
+// killCanFollow reports whether the kubelet may still send the Event of a kill. It sends Events in
+// order, so one about the restart shows that it has sent those of the run.
+func (e *Exit) killCanFollow(events []corev1.Event) bool {
+	var sent int64
+	for i := range events {
+		event := &events[i]
+		at := event.LastTimestamp.Time
+		later := at.After(e.Finished.Add(-time.Second)) // Events have whole seconds
+		if later && slices.Contains([]string{"Pulling", "Pulled", "Created", "Started", "BackOff"}, event.Reason) {
+			return false
+		}
+		if event.Type == corev1.EventTypeNormal {
+			sent += int64(event.Count)
+		}
+	}
+	return sent < eventBurst
+}
+
 // resemblesKill reports whether the kubelet has killed the previous run, which had the same code
-// and about the same length. It reports only about six kills of a loop: after 25 ordinary Events of
-// a pod, it sends one every five minutes; see EventSourceObjectSpamFilter in k8s.io/client-go.
+// and about the same length. After eventBurst, nothing else shows a kill.
 func (l *Ledger) resemblesKill(e *Exit) bool {
 	now := e.ended()
 	previous, ok := l.repeats(now)
