@@ -23,6 +23,9 @@ func (c *check) runningSince(r *Result) (since time.Time) {
 			continue
 		}
 		start := readySince(p)
+		if start.IsZero() && !onlyLoops(p) {
+			return start
+		}
 		for j := range c.crashes {
 			pc := &c.crashes[j]
 			known := func(found Crash) bool { return found.Group == crashgroup.Name(pc) }
@@ -36,6 +39,18 @@ func (c *check) runningSince(r *Result) (since time.Time) {
 		since = duration.Later(since, duration.Later(start, p.CreationTimestamp.Time)) // a node's clock can be slow
 	}
 	return since
+}
+
+// onlyLoops reports whether crash loops explain why a pod is not ready. That of an init container
+// keeps all other containers from starting.
+func onlyLoops(p *corev1.Pod) bool {
+	loops := func(s corev1.ContainerStatus) bool { return loopFailures(p, &s) > 0 }
+	stuck := func(s corev1.ContainerStatus) bool { return !s.Ready && !loops(s) }
+	if slices.ContainsFunc(p.Status.InitContainerStatuses, loops) {
+		return true
+	}
+	all := p.Status.ContainerStatuses
+	return slices.ContainsFunc(all, loops) && !slices.ContainsFunc(all, stuck)
 }
 
 // readySince returns the time since which all containers of a pod are ready, or the zero time.

@@ -87,6 +87,32 @@ func TestWaitEndsAsSoonAsTheResultIsFinal(t *testing.T) {
 	}
 }
 
+func TestKnownCrashDoesNotExcuseAPodThatNeverWorks(t *testing.T) {
+	unready := func(h *history) {
+		h.fails(139, 2, func(c, _ object) { c["state"] = object{"running": object{}} })
+	}
+	loop := func(others ...object) func(*history) {
+		return func(h *history) {
+			h.crashIn("old", "v1", every(5*minute, 5*day, hour)...)
+			h.fails(139, 3, func(c, p object) { p["containerStatuses"] = append(others, c) })
+		}
+	}
+	noImage := object{"name": "other", "state": object{"waiting": object{"reason": "ImagePullBackOff"}}}
+	for name, test := range map[string]struct {
+		then func(*history)
+		code int
+	}{
+		"never ready":                  {unready, 4},
+		"known loop":                   {loop(), 0},
+		"known loop and missing image": {loop(noImage), 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, _ := script{1: startPod, 2: crashPod("old"), 3: test.then}.play(t)
+			c.Expect(test.code, nil, "gate", "deployment/web", "--wait=2m", "--timeout=5m")
+		})
+	}
+}
+
 func TestWaitRejectsWrongTimes(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Expect(2, []string{"--timeout requires --wait"}, "gate", "deployment/web", "--timeout=1m")
