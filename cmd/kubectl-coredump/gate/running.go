@@ -14,9 +14,10 @@ import (
 	"example.io/coredump/pkg/util/duration"
 )
 
-// runningSince returns the time since which all pods of the version run, or the zero time. All
-// crashes in r must be known. These do not restart the time, which could otherwise never end.
-func (c *check) runningSince(r *Result) (since time.Time) {
+// runningSince returns the times since which the first pod and all pods of the version run, or zero
+// times if one does not. All crashes in r must be known. These do not restart the time, which could
+// otherwise never end.
+func (c *check) runningSince(r *Result) (first, all time.Time) {
 	for i := range c.pods {
 		p := &c.pods[i]
 		if isOver(p) {
@@ -24,7 +25,7 @@ func (c *check) runningSince(r *Result) (since time.Time) {
 		}
 		start := readySince(p)
 		if start.IsZero() && !onlyLoops(p) {
-			return start
+			return start, start
 		}
 		for j := range c.crashes {
 			pc := &c.crashes[j]
@@ -34,11 +35,13 @@ func (c *check) runningSince(r *Result) (since time.Time) {
 			}
 		}
 		if start.IsZero() {
-			return start
+			return start, start
 		}
-		since = duration.Later(since, duration.Later(start, p.CreationTimestamp.Time)) // a node's clock can be slow
+		start = duration.Later(start, p.CreationTimestamp.Time) // a node's clock can be slow
+		first = duration.Earlier(cmp.Or(first, start), start)
+		all = duration.Later(all, start)
 	}
-	return since
+	return first, all
 }
 
 // onlyLoops reports whether crash loops explain why a pod is not ready. That of an init container

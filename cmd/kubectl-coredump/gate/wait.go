@@ -82,12 +82,16 @@ func (w *watch) isFinal(c *check, r *Result) (bool, error) {
 		return c.now.Sub(w.unclear) >= patience, nil
 	}
 	w.unclear = time.Time{}
-	since := c.runningSince(r)
+	first, since := c.runningSince(r)
 	if !w.timedOut(c.now) || w.running.IsZero() {
 		w.running = since
 	}
 	if !since.IsZero() {
-		return c.now.Sub(w.running) >= w.wait, nil
+		over := c.now.Sub(w.running) >= w.wait
+		if over && c.now.Sub(first) < w.wait {
+			return false, cli.NotFoundf("no new pod of %s has stayed ready for %s", r.Workload, duration.Words(w.wait))
+		}
+		return over, nil
 	}
 	canRecover := !w.running.IsZero() && c.now.Sub(w.running) < w.wait+patience
 	if w.timedOut(c.now) && !canRecover {

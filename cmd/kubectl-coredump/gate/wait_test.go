@@ -113,6 +113,15 @@ func TestKnownCrashDoesNotExcuseAPodThatNeverWorks(t *testing.T) {
 	}
 }
 
+func TestWaitDoesNotPassIfNoPodLasts(t *testing.T) {
+	evict := func(h *history) {
+		h.pods[len(h.pods)-1].status = object{"phase": "Failed"}
+		startPod(h)
+	}
+	c, _ := script{1: startPod, 4: evict, 7: evict, 10: evict, 13: evict}.play(t)
+	c.Expect(4, []string{"no new pod of deployment/web has stayed ready for 5 minutes"}, "gate", "deployment/web", "--wait=5m")
+}
+
 func TestWaitRejectsWrongTimes(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Expect(2, []string{"--timeout requires --wait"}, "gate", "deployment/web", "--timeout=1m")
