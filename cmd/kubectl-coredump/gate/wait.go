@@ -27,6 +27,8 @@ type watch struct {
 	// running is the time since which all new pods run, and unclear that since which the evidence
 	// is not sufficient. Both are zero otherwise.
 	running, unclear time.Time
+	// lastReady is the time of the last check at which all new pods ran.
+	lastReady time.Time
 }
 
 // reader reads what a check needs from the cluster.
@@ -44,7 +46,7 @@ func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*
 	if o.timeout > 0 { // the clock of the server stands still while it is unreachable
 		var cancel context.CancelFunc
 		unreachable := cli.Errorf(cli.ExitIncomplete, "the server has not responded within --timeout and --wait")
-		ctx, cancel = context.WithTimeoutCause(ctx, o.timeout+o.wait+2*patience, unreachable)
+		ctx, cancel = context.WithTimeoutCause(ctx, o.timeout+o.wait+4*patience, unreachable)
 		defer cancel()
 	}
 	fmt.Fprintf(s.App.ErrOut, "Waiting until the new pods have run for %s.\n", duration.Words(o.wait))
@@ -87,13 +89,17 @@ func (w *watch) isFinal(c *check, r *Result) (bool, error) {
 		w.running = since
 	}
 	if !since.IsZero() {
+		w.lastReady = c.now
 		over := c.now.Sub(w.running) >= w.wait
 		if over && c.now.Sub(first) < w.wait {
 			return false, cli.NotFoundf("no new pod of %s has stayed ready for %s", r.Workload, duration.Words(w.wait))
 		}
 		return over, nil
 	}
-	canRecover := !w.running.IsZero() && c.now.Sub(w.running) < w.wait+patience
+	canRecover := c.now.Sub(w.running) < w.wait+patience
+	if w.running.IsZero() { // a further pod can have been added just before the timeout
+		canRecover = c.now.Sub(w.lastReady) <= 2*patience
+	}
 	if w.timedOut(c.now) && !canRecover {
 		waited := duration.Words(c.now.Sub(w.began))
 		return false, cli.NotFoundf("not all new pods of %s are ready after %s", r.Workload, waited)

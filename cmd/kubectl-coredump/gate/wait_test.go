@@ -48,6 +48,7 @@ func crashPod(function string) func(*history) {
 
 func TestWaitEndsAsSoonAsTheResultIsFinal(t *testing.T) {
 	pending := func(h *history) { h.runs("v2", 1, 0).pods[len(h.pods)-1].status = object{"containerStatuses": nil} }
+	ready := func(h *history) { h.pods[len(h.pods)-1].status = nil }
 	unrecorded := func(h *history) { h.pods[0].crashed = h.now }
 	exit := func(h *history) {
 		h.pods[0].crashed = h.now
@@ -65,6 +66,7 @@ func TestWaitEndsAsSoonAsTheResultIsFinal(t *testing.T) {
 		"good":            {script{2: startPod}, 0, 7, "no crash in 5 minutes"},
 		"second pod":      {script{1: startPod, 3: startPod}, 0, 8, "2 new pods"},
 		"scaled up later": {script{7: startPod, 11: startPod}, 0, 12, "2 new pods"},
+		"pod at timeout":  {script{7: startPod, 9: pending, 11: ready}, 0, 14, "2 new pods"},
 		"late crash":      {script{1: startPod, 4: crashPod("parse")}, 8, 4, "crashes in parse"},
 		"late record":     {script{1: startPod, 6: unrecorded, 7: crashPod("parse")}, 8, 7, "crashes in parse"},
 		"known crashes":   {script{1: startPod, 2: crashPod("old"), 5: crashPod("old")}, 0, 7, "no new crash"},
