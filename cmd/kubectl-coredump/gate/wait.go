@@ -52,6 +52,7 @@ func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*
 	fmt.Fprintf(s.App.ErrOut, "Waiting until the new pods have run for %s.\n", duration.Words(o.wait))
 	w := &watch{options: o, began: s.ServerTime()}
 	var r *Result
+	var missing string
 	err := s.App.Poll(ctx, 2*s.App.PollInterval, func(ctx context.Context) (bool, error) {
 		c, err := look(ctx)
 		if err == nil {
@@ -59,6 +60,10 @@ func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*
 			return w.isFinal(c, r)
 		}
 		if cli.ExitCode(ctx, err) == cli.ExitNotFound && !w.timedOut(s.ServerTime()) {
+			if text := cli.Message(err); text != missing {
+				missing = text
+				fmt.Fprintln(s.App.ErrOut, "waiting:", text)
+			}
 			w.running = time.Time{}
 			return false, nil
 		}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.io/coredump/cmd/kubectl-coredump/clustertest"
@@ -122,6 +123,14 @@ func TestWaitDoesNotPassIfNoPodLasts(t *testing.T) {
 	}
 	c, _ := script{1: startPod, 4: evict, 7: evict, 10: evict, 13: evict}.play(t)
 	c.Expect(4, []string{"no new pod of deployment/web has stayed ready for 5 minutes"}, "gate", "deployment/web", "--wait=5m")
+}
+
+func TestWaitSaysOnceWhatIsMissing(t *testing.T) {
+	c, _ := script{}.play(t)
+	c.Expect(4, nil, "gate", "deployment/wbe", "--wait=5m")
+	if want := "waiting: deployment/wbe does not exist"; strings.Count(c.Err.String(), want) != 1 {
+		t.Errorf("gate prints %q, want %q once", &c.Err, want)
+	}
 }
 
 func TestWaitRejectsWrongTimes(t *testing.T) {
