@@ -16,6 +16,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -80,6 +81,9 @@ func (o *options) validate(*cobra.Command, []string) error {
 		if err != nil || !slices.Contains([]string{"http", "https"}, u.Scheme) || u.Host == "" || u.User != nil {
 			return cli.Usagef("--alertmanager must be a URL with http or https; a password belongs in --credentials")
 		}
+		if strings.ContainsAny(address, "?#") { // as in an address from a browser
+			return cli.Usagef("--alertmanager must be a URL without ? and #")
+		}
 	}
 	used := slices.Clone(ownLabels)
 	for _, key := range o.labels {
@@ -91,8 +95,8 @@ func (o *options) validate(*cobra.Command, []string) error {
 	if _, err := os.ReadDir(o.credentials); err != nil && o.credentials != "" {
 		return cli.Usagef("--credentials: %w", err)
 	}
-	if o.interval <= 0 {
-		return cli.Usagef("--interval must be above 0")
+	if o.interval <= 0 || o.interval > 5*time.Minute { // retries must fit into the window
+		return cli.Usagef("--interval must be above 0, and at most 5m")
 	}
 	return nil
 }

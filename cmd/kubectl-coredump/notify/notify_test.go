@@ -153,10 +153,13 @@ func TestInvalidFlagsAreExplained(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--alertmanager=" + strings.Replace(c.HTTP.URL, "//", "//user:password@", 1): "belongs in --credentials",
 
+		"--alertmanager=" + c.HTTP.URL + "/#/alerts": "without ? and #",
+
 		"--alertmanager=/alerts":        "must be a URL",
 		"--label=namespace":             "none of",
 		"--label=a.b,a-b":               "none of",
 		"--interval=0s":                 "above 0",
+		"--interval=1h":                 "at most 5m",
 		"--credentials=" + c.Dir + "/x": "no such file",
 	} {
 		c.Expect(2, []string{want}, "notify", "--alertmanager="+c.HTTP.URL, flag)
