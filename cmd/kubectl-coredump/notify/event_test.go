@@ -103,6 +103,22 @@ func TestCrashThatComesBackIsReportedOnce(t *testing.T) {
 	}
 }
 
+// The controller notes progress whenever a pod of an unfinished rollout becomes ready again.
+func TestSecondAttemptThatNeverFinishesIsReportedOnce(t *testing.T) {
+	s := newShop(t)
+	s.rollOut("1.1.0")
+	s.crash("total", 4, time.Minute)
+	s.rollOut("1.0.0")
+	s.wait(3 * time.Hour)
+	s.rollOut("1.1.0")
+	s.crash("total", 1, time.Minute)
+	s.expect("Crash is back")
+	s.crash("total", 14, 5*time.Minute)
+	s.Locked(func() { s.deployment.Status.Conditions[0].LastUpdateTime = s.now() })
+	s.crash("total", 1, time.Minute)
+	s.expect()
+}
+
 func TestUncertainCrashesOfAWorkloadShareOneMessageAnHour(t *testing.T) {
 	s := newShop(t)
 	s.observed = 2 * time.Hour

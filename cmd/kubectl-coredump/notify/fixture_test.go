@@ -28,6 +28,7 @@ type shop struct {
 	sets       []*appsv1.ReplicaSet
 	rollouts   int
 	version    string
+	podStart   metav1.Time
 	// observed is the time for which crashes have been recorded before clustertest.Now.
 	observed time.Duration
 	notifier *notifier
@@ -71,6 +72,7 @@ func (s *shop) rollOut(version string) {
 	d.Spec.Template.Spec.Containers = []corev1.Container{{Name: "app", Image: "checkout:" + version}}
 	d.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentProgressing, LastUpdateTime: s.now()}}
 	s.version = version
+	s.podStart = s.now()
 	s.rollouts++
 	if !slices.ContainsFunc(s.sets, func(set *appsv1.ReplicaSet) bool { return set.Name == version }) {
 		set := &appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{
@@ -102,6 +104,7 @@ func (s *shop) crash(function string, n int, pause time.Duration) {
 		c.Name = fmt.Sprint("crash.", len(s.Crashes))
 		c.Labels = map[string]string{"pod-template-hash": s.version}
 		c.Spec.PodName = fmt.Sprint("pod-", len(s.Crashes)%2)
+		c.Spec.PodStartTime = new(s.podStart)
 		c.Spec.Image = "checkout:" + s.version
 		c.Spec.Owner = &v1alpha1.OwnerReference{Kind: "ReplicaSet", Name: "checkout-" + s.version}
 		c.Spec.Process = v1alpha1.Process{Executable: "/server", Signal: 11, SignalName: "SIGSEGV", Time: s.now()}

@@ -96,14 +96,10 @@ func (n *notifier) alertOf(ctx context.Context, e event, w *rollout.Workload) al
 
 // extent returns a text such as "2 of 3 new pods", or the number of crashes if that is unknown.
 func (n *notifier) extent(ctx context.Context, e event, c *v1alpha1.VersionChange) string {
-	small := *n.Session
-	small.WithoutStacks = true
-	crashes, _ := small.GroupCrashes(ctx, e.CrashGroup) // the message is useful without them
+	crashes, _ := n.crashesOf(ctx, e.CrashGroup, c.Revision) // the message is useful without them
 	pods := map[string]bool{}
 	for i := range crashes {
-		if crashgroup.Revision(crashes[i].Labels) == c.Revision {
-			pods[crashes[i].Spec.PodName] = true
-		}
+		pods[crashes[i].Spec.PodName] = true
 	}
 	if len(pods) == 0 || len(pods) > int(c.Pods) {
 		return words.Count(e.Status.Count, "crash")

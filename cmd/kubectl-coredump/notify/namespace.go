@@ -6,11 +6,16 @@ package notify
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/rollout"
+	"example.io/coredump/pkg/util/duration"
 )
 
 const (
@@ -75,7 +80,14 @@ func (n *notifier) read(ctx context.Context, name string, sent map[string]alert,
 	now := n.App.Now()
 	var events []event
 	for i := range groups {
-		if e, ok := eventOf(&groups[i], groups, workloads[groups[i].Spec.Workload], now); ok {
+		g := &groups[i]
+		w := workloads[g.Spec.Workload]
+		if w != nil && retried(g, w) {
+			if err := n.correctStart(ctx, g, w.Current); err != nil && !retry {
+				return err
+			}
+		}
+		if e, ok := eventOf(g, groups, w, now); ok {
 			events = append(events, e)
 		}
 	}
@@ -89,4 +101,28 @@ func (n *notifier) read(ctx context.Context, name string, sent map[string]alert,
 	}
 	n.update(name, func(ns *namespace) { maps.Copy(ns.alerts, added) })
 	return nil
+}
+
+// correctStart moves the start of a rollout back to that of its pods that crash in a group. Without
+// pods, it is the last progress, which advances whenever a crashed pod becomes ready again.
+func (n *notifier) correctStart(ctx context.Context, g *v1alpha1.CrashGroup, v *timeline.Version) error {
+	crashes, err := n.crashesOf(ctx, g, v.Revision)
+	progress := v.Started
+	for i := range crashes {
+		if c := &crashes[i]; c.Spec.PodStartTime != nil && !c.LastTime().Before(progress) {
+			v.Started = duration.Earlier(v.Started, c.Spec.PodStartTime.Time)
+		}
+	}
+	return err
+}
+
+// crashesOf returns the newest crashes of a group that have a revision, without their stacks.
+func (n *notifier) crashesOf(
+	ctx context.Context, g *v1alpha1.CrashGroup, revision string,
+) ([]v1alpha1.PodCrash, error) {
+	small := *n.Session
+	small.WithoutStacks = true
+	crashes, err := small.GroupCrashes(ctx, g)
+	other := func(c v1alpha1.PodCrash) bool { return crashgroup.Revision(c.Labels) != revision }
+	return slices.DeleteFunc(crashes, other), err
 }
