@@ -65,6 +65,11 @@ func eventOf(g *v1alpha1.CrashGroup, all []v1alpha1.CrashGroup, w *rollout.Workl
 	if e, ok := returnWithRollout(g, w, now); ok {
 		return e, true
 	}
+	// On the next two days, the trend would report the same crashes again.
+	if i := crashgroup.WorseVersion(s); i > 0 && now.Sub(s.Versions[i].FirstTime.Time) < 3*day {
+		present := sinceVersion(g, i, w, now)
+		return event{present, worse, present.Status.FirstTime.Time, hourly, "It was rare in earlier versions."}, true
+	}
 	first := g.CreationTimestamp.Time // unlike firstTime, it is not inherited from a related group
 	continuesOther := s.FirstTime.Time.Before(first) && !s.PastUncertain
 	if now.Sub(first) < day && !continuesOther {
@@ -81,8 +86,7 @@ func eventOf(g *v1alpha1.CrashGroup, all []v1alpha1.CrashGroup, w *rollout.Workl
 	return event{g, worse, today, daily, crashgroup.TrendOf(s, s.LastTime.Time).String() + "."}, crashgroup.BecameWorse(s)
 }
 
-// returnWithRollout finds a version of the last day at whose first crash the group had ended. The
-// group of the event has only the crashes since then, so that it names what that rollout changed.
+// returnWithRollout finds a version of the last day at whose first crash the group had ended.
 func returnWithRollout(g *v1alpha1.CrashGroup, w *rollout.Workload, now time.Time) (event, bool) {
 	s := &g.Status
 	if w == nil {
@@ -97,12 +101,21 @@ func returnWithRollout(g *v1alpha1.CrashGroup, w *rollout.Workload, now time.Tim
 		quiet := start.Sub(past.Status.LastTime.Time)
 		w.UpdateClaims([]*v1alpha1.CrashGroup{past}, start)
 		if quiet > window && crashgroup.Assess(past, start).State == crashgroup.Ended {
-			present := crashgroup.WithVersions(g, s.Versions[i:], 1)
-			w.UpdateClaims([]*v1alpha1.CrashGroup{present}, now)
+			present := sinceVersion(g, i, w, now)
 			return event{present, returned, start, hourly, "It had been quiet for " + duration.Words(quiet) + "."}, true
 		}
 	}
 	return event{}, false
+}
+
+// sinceVersion returns a group with only the crashes since its version i, so that it names what that
+// rollout changed. w can be nil.
+func sinceVersion(g *v1alpha1.CrashGroup, i int, w *rollout.Workload, now time.Time) *v1alpha1.CrashGroup {
+	present := crashgroup.WithVersions(g, g.Status.Versions[i:], 1)
+	if w != nil {
+		w.UpdateClaims([]*v1alpha1.CrashGroup{present}, now)
+	}
+	return present
 }
 
 // retried reports whether the current rollout has brought back a version that gate stops.

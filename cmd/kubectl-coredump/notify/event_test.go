@@ -69,6 +69,27 @@ func TestKnownCrashIsReportedOnlyWhenItGetsWorse(t *testing.T) {
 	}
 }
 
+func TestRolloutThatTurnsARecentCrashIntoALoopIsReportedOnce(t *testing.T) {
+	for _, after := range []time.Duration{5 * time.Hour, 30 * time.Hour, 60 * time.Hour} {
+		s := newShop(t)
+		s.crash("total", 1, time.Minute)
+		s.expect("New crash")
+		s.wait(after)
+		s.rollOut("1.1.0")
+		s.crash("total", 9, 10*time.Second)
+		s.expect()
+		s.crash("total", 1, 10*time.Second)
+		if s.notify(); len(s.messages) == 0 {
+			t.Errorf("after %s, the running process has no message, want one", after)
+		}
+		s.expect("Crash gets worse|image 1.0.0 → 1.1.0")
+		for range 4 {
+			s.crash("total", 200, 5*time.Minute)
+			s.expect()
+		}
+	}
+}
+
 func TestCrashThatComesBackIsReportedOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		repair, relapse string

@@ -76,6 +76,7 @@ type state struct {
 	// proof counts the first crashes, which can prove that the group is new.
 	proof, incidents int64
 	versions         int
+	worseVersion     int
 	worse            bool
 }
 
@@ -84,7 +85,9 @@ type state struct {
 func (n *notifier) notice(g *v1alpha1.CrashGroup) {
 	s := &g.Status
 	now := n.App.Now()
-	current := state{g.Name, min(s.Count, 3), s.Incidents, len(s.Versions), crashgroup.BecameWorse(s)}
+	current := state{
+		g.Name, min(s.Count, 3), s.Incidents, len(s.Versions), crashgroup.WorseVersion(s), crashgroup.BecameWorse(s),
+	}
 	began := g.CreationTimestamp.Time
 	for _, v := range s.Versions {
 		began = duration.Later(began, v.FirstTime.Time)

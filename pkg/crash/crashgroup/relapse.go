@@ -13,11 +13,31 @@ import (
 	"example.io/coredump/pkg/util/duration"
 )
 
-// BecameWorse reports whether a group became worse on the day of its last crash, in UTC. The first
-// day of a group can be short, so the comparison needs a second one.
+// BecameWorse reports whether a group became worse on the day of its last crash, in UTC.
 func BecameWorse(s *v1alpha1.CrashGroupStatus) bool {
-	worse := func(at time.Time) bool { return at.Truncate(day).Sub(s.FirstTime.Time) > 2*day && TrendOf(s, at).Worse }
+	worse := func(at time.Time) bool { return hasTrend(s, at) && TrendOf(s, at).Worse }
 	return worse(s.LastTime.Time) && !worse(s.LastTime.Truncate(day).Add(-time.Second))
+}
+
+// hasTrend reports whether a group has days to compare with. Its first day can be short, so it needs
+// a second one before yesterday.
+func hasTrend(s *v1alpha1.CrashGroupStatus, at time.Time) bool {
+	return at.Truncate(day).Sub(s.FirstTime.Time) > 2*day
+}
+
+// WorseVersion returns the index of a version that made a group worse while it was too young for
+// BecameWorse, or 0. That version has worseCount crashes an hour, and earlier ones less than one.
+func WorseVersion(s *v1alpha1.CrashGroupStatus) int {
+	var earlier int64
+	for i, v := range s.Versions {
+		wasRare := earlier > 0 && float64(earlier) < v.FirstTime.Sub(s.FirstTime.Time).Hours()
+		frequent := float64(v.Count) >= worseCount*max(1, v.LastTime.Sub(v.FirstTime.Time).Hours())
+		if wasRare && frequent && !hasTrend(s, v.FirstTime.Time) {
+			return i
+		}
+		earlier += v.Count
+	}
+	return 0
 }
 
 // QuietBefore returns the time without crashes before the day of the last crash, if that time had
