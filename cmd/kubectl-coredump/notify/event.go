@@ -108,8 +108,8 @@ func returnWithRollout(g *v1alpha1.CrashGroup, w *rollout.Workload, now time.Tim
 	return event{}, false
 }
 
-// sinceVersion returns a group with only the crashes since its version i, so that it names what that
-// rollout changed. w can be nil.
+// sinceVersion returns a group with only the crashes since its version i, so that it names what
+// that rollout changed. w can be nil.
 func sinceVersion(g *v1alpha1.CrashGroup, i int, w *rollout.Workload, now time.Time) *v1alpha1.CrashGroup {
 	present := crashgroup.WithVersions(g, g.Status.Versions[i:], 1)
 	if w != nil {

@@ -19,8 +19,8 @@ func BecameWorse(s *v1alpha1.CrashGroupStatus) bool {
 	return worse(s.LastTime.Time) && !worse(s.LastTime.Truncate(day).Add(-time.Second))
 }
 
-// hasTrend reports whether a group has days to compare with. Its first day can be short, so it needs
-// a second one before yesterday.
+// hasTrend reports whether a group has days to compare with. Its first day can be short, so it
+// needs a second one before yesterday.
 func hasTrend(s *v1alpha1.CrashGroupStatus, at time.Time) bool {
 	return at.Truncate(day).Sub(s.FirstTime.Time) > 2*day
 }
