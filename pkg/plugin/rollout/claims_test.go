@@ -11,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/timeline"
 )
 
@@ -28,6 +29,24 @@ func TestUndoReturnsToTheLastGoodVersion(t *testing.T) {
 		change := w.Origin(timeline.New(&w.Workload, []*v1alpha1.CrashGroup{g}, begin), g, true)
 		if got := cmp.Or(change, &v1alpha1.VersionChange{}).UndoRevision; got != want {
 			t.Errorf("after crashes in %q, the revision for undo is %d, want %d", crashed, got, want)
+		}
+	}
+}
+
+func TestEndedGroupHasNoUndoCommand(t *testing.T) {
+	sets := []appsv1.ReplicaSet{*replicaSet("v1", 0, 1, 0), *replicaSet("v2", 10, 2, 1)}
+	w := ofDeployment(&appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: template("v2", nil)}}, sets)
+	const undo = "kubectl rollout undo deployment/checkout -n shop --to-revision=1"
+	for endedWith, want := range map[string]string{"": undo, "v2": ""} {
+		g := &v1alpha1.CrashGroup{}
+		g.Namespace = "shop"
+		g.Spec.Workload = "deployment/checkout"
+		g.Status.Versions = []v1alpha1.CrashVersion{{Revision: "v2"}}
+		g.Status.EndedWith = endedWith
+		change := w.Origin(timeline.New(&w.Workload, []*v1alpha1.CrashGroup{g}, begin), g, true)
+		g.Status.Workload = &v1alpha1.WorkloadStatus{Change: change}
+		if got := crashgroup.UndoCommand(g); got != want {
+			t.Errorf("with endedWith %q, UndoCommand = %q, want %q", endedWith, got, want)
 		}
 	}
 }
