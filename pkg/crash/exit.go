@@ -22,15 +22,16 @@ import (
 const (
 	// OutOfMemory is the error of a container that the kernel has killed for lack of memory.
 	OutOfMemory = cause.OutOfMemory
-	// killed and terminated are the exit codes after SIGKILL and SIGTERM.
-	killed, terminated = 137, 143
+	// OOMKilled is the reason that the container runtime reports for a run in which the kernel has
+	// killed any process for lack of memory.
+	OOMKilled = "OOMKilled"
 )
 
 // ExitError returns the error of a container without a trace in its log. The reason OOMKilled
 // remains after the kill of any process, so it does not explain SIGTERM or a success. The runtime
 // can lose it, but SIGKILL alone proves nothing: it also follows a failed probe.
 func ExitError(code int32, reason string) string {
-	if reason == "OOMKilled" && code != terminated && code != 0 {
+	if reason == OOMKilled && code != lastwords.Terminated && code != 0 {
 		return OutOfMemory
 	}
 	return fmt.Sprint(cause.ExitCode, code)
@@ -54,7 +55,7 @@ func SetExit(c *v1alpha1.PodCrash, trace *logtrace.Trace) {
 func exitCause(e *v1alpha1.ContainerExit, trace *logtrace.Trace) *logtrace.Trace {
 	plain := &logtrace.Trace{Error: ExitError(e.Code, e.Reason)}
 	oom := plain.Error == OutOfMemory
-	signaled := e.Code == killed || e.Code == terminated
+	signaled := lastwords.Signaled(e.Code)
 	interrupted := oom || signaled || e.Ending.ByKubelet() // errors in the log are then consequences
 	if interrupted || lastwords.Class(e.ErrorClass).Text() == "" {
 		e.ErrorClass = ""

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/podexit"
 )
 
@@ -57,7 +58,7 @@ func LastEnd(runs []ContainerRun) *ContainerRun {
 // is that of a sidecar after the end of the other containers.
 func (r *ContainerRun) stoppedWithPod() bool {
 	p := r.Pod
-	if r.Previous || r.DumpsCore() || r.Terminated.Reason == "OOMKilled" {
+	if r.Previous || r.DumpsCore() || r.Terminated.Reason == crash.OOMKilled {
 		return false
 	}
 	grace := time.Duration(*cmp.Or(p.DeletionGracePeriodSeconds, new(int64))) * time.Second

@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/crash/podexit"
@@ -21,14 +22,11 @@ import (
 	"example.io/coredump/pkg/util/duration"
 )
 
-// oomKilled is the reason of a run in which the kernel has killed any process for lack of memory.
-const oomKilled = "OOMKilled"
-
 // end explains the end of a run as a node does. It reports whether the end can be a crash.
 func (d describer) end(ctx context.Context, s *cluster.Session, r *cluster.ContainerRun) bool {
 	end := *r.Terminated
 	if stop := r.Stop(); stop != "" {
-		crashed := r.DumpsCore() || end.Reason == oomKilled
+		crashed := r.DumpsCore() || end.Reason == crash.OOMKilled
 		if !crashed {
 			stop += ", which is no crash"
 		}
@@ -45,12 +43,12 @@ func (d describer) end(ctx context.Context, s *cluster.Session, r *cluster.Conta
 	}
 	var remark string
 	switch signal := corefile.SignalName(int(cluster.ExitSignal(end.ExitCode).Signal)); {
-	case end.Reason == oomKilled && signal != "SIGKILL": // only a node knows when that was
+	case end.Reason == crash.OOMKilled && signal != "SIGKILL": // only a node knows when that was
 		end.Reason = ""
 		remark = "One of its processes ran out of memory at some time before."
 	case completed(r):
 		remark = "This is no crash."
-	case end.Reason != oomKilled && signal != "":
+	case end.Reason != crash.OOMKilled && signal != "":
 		remark = fmt.Sprintf("Exit code %d usually follows %s.", end.ExitCode, signal)
 	}
 	text, note := runLog(ctx, s, r, r.EndTime())

@@ -15,6 +15,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 )
 
@@ -108,7 +109,7 @@ func (d describer) reasons(r *cluster.ContainerRun) {
 	case r.DumpsCore():
 		reasons = append(reasons,
 			"The process dropped root. Its crashes then have no record, or only administrators see them.")
-	case r.Terminated.Reason == oomKilled:
+	case r.Terminated.Reason == crash.OOMKilled:
 	case r.Terminated.ExitCode == 0:
 		reasons = append(reasons, "Exit code 0 is only a crash after a failed probe, or if it repeats soon after each start.")
 	case r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && !inJob: // as on nodes

@@ -12,13 +12,16 @@ import (
 	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
-// killed and terminated are the exit codes after SIGKILL and SIGTERM.
-const killed, terminated = 137, 143
+// Killed and Terminated are the exit codes after SIGKILL and SIGTERM.
+const Killed, Terminated = 137, 143
+
+// Signaled reports whether an exit code shows that another process has ended the program.
+func Signaled(code int32) bool { return code == Killed || code == Terminated }
 
 // OfExit returns the lines that say why a container ended without a core, the best one first, and
 // their class. It returns nothing after SIGKILL and SIGTERM, which another process has sent.
 func OfExit(log []byte, code int32, end time.Time) Words {
-	if code == killed || code == terminated {
+	if Signaled(code) {
 		return Words{}
 	}
 	lines := linesBefore(log, Window, end)

@@ -10,10 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
 )
-
-// killed and terminated are the exit codes after SIGKILL and SIGTERM.
-const killed, terminated = 137, 143
 
 // probes contains parts of the messages of the Events Killing and Unhealthy. Nothing else in the
 // API names the probe; see computePodActions and prober.probe in k8s.io/kubernetes/pkg/kubelet.
@@ -39,8 +37,7 @@ func (r *Run) NamesProbe() bool { return r.Ending.ByKubelet() && r.Ending != v1a
 // FindProbe sets Ending and Message from the Events of the pod. It names a probe only if the
 // kubelet has reported the kill during the run. The times of both come from the clock of the node.
 func (r *Run) FindProbe(container string, events []corev1.Event) {
-	signaled := r.Code == killed || r.Code == terminated
-	if signaled && r.CanBeProbeKill() {
+	if lastwords.Signaled(r.Code) && r.CanBeProbeKill() {
 		r.Ending = v1alpha1.EndingKubelet
 	}
 	// Events have whole seconds, so one in the second of the start can belong to the previous run.
