@@ -37,7 +37,8 @@ func LastEnd(runs []ContainerRun) *ContainerRun {
 		case r.Terminated == nil && r.Stop() != "":
 			r.Terminated = &corev1.ContainerStateTerminated{}
 			failed = append(failed, r)
-		case r.Terminated == nil || r.Terminated.ExitCode == 0 && r.Init:
+		case r.Terminated == nil:
+		case r.Terminated.ExitCode == 0 && r.Init:
 		case r.stoppedWithPod():
 			stopped = append(stopped, r)
 		case r.Terminated.ExitCode == 0 && r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways:

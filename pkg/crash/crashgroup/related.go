@@ -149,7 +149,8 @@ func past(g *Group, heir *v1alpha1.CrashGroupStatus) *Group {
 	p.Status.FirstTime = g.Status.FirstTime
 	p.Status.Days = slices.DeleteFunc(slices.Clone(g.Status.Days), func(d v1alpha1.CrashDay) bool { return d.Date >= first })
 	p.Status.Versions = slices.DeleteFunc(slices.Clone(g.Status.Versions), func(v v1alpha1.CrashVersion) bool {
-		return timeline.Began(&v).After(newest) || hasVersion(heir, &v) && !v.FirstTime.Before(&heir.FirstTime)
+		followsHeir := hasVersion(heir, &v) && !v.FirstTime.Before(&heir.FirstTime)
+		return timeline.Began(&v).After(newest) || followsHeir
 	})
 	return p
 }

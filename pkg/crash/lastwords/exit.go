@@ -35,7 +35,8 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 		if ranked == nil || s.weight > weak || addsCause {
 			ranked = append(ranked, s.message)
 		}
-		if s.weight > weak && (last == nil || s.index > last[0].index) {
+		isLatest := last == nil || s.index > last[0].index
+		if s.weight > weak && isLatest {
 			last = []*message{s.message}
 		}
 	}

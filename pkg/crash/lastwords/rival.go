@@ -19,7 +19,8 @@ func (m *message) rivals(best *message) bool {
 	graver := m.level == fatalLevel && best.level == errorLevel
 	later := m.index > best.index && m.level >= max(errorLevel, best.level)
 	ownReason := m.class == "" && !general.in(m.words) && !ending.in(m.words) && !hints.in(m.words)
-	return ownReason && (graver || later) && !m.sharesSubject(best)
+	outranks := graver || later
+	return ownReason && outranks && !m.sharesSubject(best)
 }
 
 // sharesSubject reports whether two lines contain the same name, as a cause and its consequence do.

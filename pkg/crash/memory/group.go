@@ -32,8 +32,9 @@ func ExplainGroup(crashes []v1alpha1.PodCrash) *Explanation {
 	shown := kills[0]
 	for _, k := range kills {
 		// Holders and heap limits are only known if a reading has succeeded in time.
-		better := k.cause() > atStart && shown.cause() <= atStart
-		if k.sameProgram(shown) && k.limit == shown.limit && (better || shown.cause() == unknown) {
+		addsReading := k.cause() > atStart && shown.cause() <= atStart
+		better := addsReading || shown.cause() == unknown
+		if k.sameProgram(shown) && k.limit == shown.limit && better {
 			shown = k
 		}
 	}

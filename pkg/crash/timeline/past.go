@@ -48,7 +48,9 @@ func (t *Timeline) useOf(crashed *v1alpha1.CrashVersion) (r use) {
 		r.ran = t.firstRollout(i, crashed)
 	}
 	isFirst := created.Sub(t.Created).Abs() < time.Minute
-	if isFirst && (i < 0 || &t.Versions[i] != t.Current && t.Versions[i].First == t.Versions[i].Number) {
+	ranOnce := i >= 0 && &t.Versions[i] != t.Current && t.Versions[i].First == t.Versions[i].Number
+	retired := i < 0 || ranOnce
+	if isFirst && retired {
 		r.ran = max(r.ran, crashed.LastTime.Sub(created))
 	}
 	if isFirst || !t.Manual {

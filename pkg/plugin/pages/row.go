@@ -42,7 +42,8 @@ func (v View) row(r row) node {
 	}
 	title, details := groupTitle(g.CrashGroup)
 	var first node
-	if s := &g.Status; g.state == isNew || g.state == hasEnded && v.Now.Sub(s.FirstTime.Time) < 7*day {
+	shortLived := g.state == hasEnded && v.Now.Sub(g.Status.FirstTime.Time) < 7*day
+	if g.state == isNew || shortLived {
 		first = el("small", nil, text(shorten(crashgroup.FirstSeen(g.CrashGroup, v.Now))))
 	}
 	return el("tr", nil,

@@ -94,7 +94,8 @@ func (s *loggedSearch) read(stream, format int, line string, age time.Duration) 
 	if t != nil {
 		_, frames := t.soFar()
 		ended := t.gap > 0 && (frames.known() || p != nil || t.gap > maxMessage)
-		if (f.linked || !ended) && t.gap <= maxGap && t.read(line) {
+		canContinue := f.linked || !ended
+		if canContinue && t.gap <= maxGap && t.read(line) {
 			t.gap = 0
 			return t
 		}
