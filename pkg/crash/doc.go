@@ -17,5 +17,5 @@
 // firstrule. Four further packages use the results: crashgroup counts the crashes of each group,
 // timeline relates them to versions, table defines the columns of lists, and memory explains the
 // memory usage before an OOM kill. Package lastwords chooses the lines of a log that say why, and
-// the class of their error.
+// the class of their error. Package podexit explains an exit from what Kubernetes knows about it.
 package crash
