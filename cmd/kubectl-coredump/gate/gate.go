@@ -73,7 +73,8 @@ func Command(a *cli.App) *cobra.Command {
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute,
 		"with --wait, exit with 4 if the new pods are not ready after this time; 0 for no limit")
 	f.BoolVar(&o.failIfWorse, "fail-if-worse", false, "also exit with 8 if a known crash happens 5 times or more, at 10 times the rate of its worst day")
-	f.BoolVar(&o.exitCodes, "exit-codes", false, "also count containers of which only the exit code is known, if the nodes record exits")
+	f.BoolVar(&o.exitCodes, "exit-codes", false,
+		"also count each recorded exit code and failed probe, even without a crash loop")
 	f.StringVarP(&o.output, "output", "o", "", "output format: json")
 	o.symbols.Add(f)
 	cli.LimitFlag(cmd, "output", []string{"json"})

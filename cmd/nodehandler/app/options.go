@@ -88,7 +88,7 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 
 	fs = nfs.FlagSet("capture")
 	fs.StringVar(&o.kernel.Mode, "capture", spool.ModePipe, "How dumps get to nodehandler: pipe (the kernel runs corepipe, which writes them to DIRECTORY), socket (the kernel sends them to nodehandler) or file (pods write core files to DIRECTORY).")
-	fs.BoolVar(&o.exits, "capture-exits", false, "Also record containers that fail without a core dump: panics and uncaught exceptions from their log, OOM kills, and exit codes. "+
+	fs.BoolVar(&o.exits, "capture-exits", false, "Also record containers that fail without a core dump: panics and uncaught exceptions from their log, OOM kills, failed probes and starts, and exit codes. "+
 		"It has no effect in mode file. Update the kubectl plugin first: the command gate of older versions fails for each new exit code.")
 	fs.BoolVar(&o.exitLogs, "capture-exit-logs", false, "With --capture-exits, also store the last 32 KiB of the log of these containers. "+
 		"Users with the role view can read it. Update gc first, because older versions never remove logs.")
