@@ -10,13 +10,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/podexit"
 )
 
 // installation is the last line in a cluster without the coredump API.
@@ -103,8 +103,6 @@ func (d describer) reasons(r *cluster.ContainerRun) {
 		reasons = slices.Insert(reasons, 0,
 			"The setting capture.exits is off, so only crashes with a core dump are recorded.")
 	}
-	owner := metav1.GetControllerOf(r.Pod)
-	inJob := owner != nil && owner.Kind == "Job"
 	switch {
 	case r.DumpsCore():
 		reasons = append(reasons,
@@ -112,7 +110,7 @@ func (d describer) reasons(r *cluster.ContainerRun) {
 	case r.Terminated.Reason == crash.OOMKilled:
 	case r.Terminated.ExitCode == 0:
 		reasons = append(reasons, "Exit code 0 is only a crash after a failed probe, or if it repeats soon after each start.")
-	case r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && !inJob: // as on nodes
+	case r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && !podexit.RoleOf(r.Pod, r.Container).MustSucceed:
 		reasons = append(reasons, "The exit code is the result of a pod that runs once, and its log has no fatal trace.")
 	case r.Pod.DeletionTimestamp != nil || r.Pod.Generation != 1: // it is 0 before Kubernetes 1.33
 		reasons = append(reasons,
