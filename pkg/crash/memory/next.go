@@ -23,7 +23,8 @@ func (k *kill) next() string {
 		return "Remove the files in /dev/shm and in emptyDir volumes with the medium Memory, move them to a disk, or " +
 			raise(k.limit) + "."
 	case cause == inHolder:
-		return fmt.Sprintf("Check whether the program needs all that %s holds. If so, %s. If not, free it or bound it.%s",
+		return fmt.Sprintf("Check whether the program needs all that %s holds. "+
+			"If so, %s. If not, free it or bound it.%s",
 			h.holders()[0].Name, raise(k.limit), k.collectEarlier())
 	case cause == largeHeap:
 		return fmt.Sprintf("Lower the heap limit (%s), or %s and keep the size of the heap. "+
