@@ -59,6 +59,7 @@ func TestLoopsAndProbeKillsAreNamedAcrossRestarts(t *testing.T) {
 		"no Event":                {probed, []pastRun{{137, 90, ""}, {0, 90, ""}}, []string{kubelet}},
 		"omitted Events":          {probed, []pastRun{{0, 90, "liveness"}, {0, 80, ""}, {0, 90, ""}}, []string{liveness, kubelet, kubelet}},
 		"other end after a probe": {probed, []pastRun{{1, 90, "liveness"}, {1, 30, ""}}, []string{liveness, "exit code 1"}},
+		"error after a probe":     {probed, []pastRun{{1, 90, "liveness"}, {1, 90, ""}}, []string{liveness, "exit code 1: missing setting"}},
 		"too early for a probe":   {probed, []pastRun{{137, 5, ""}}, []string{"exit code 137"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -66,6 +67,9 @@ func TestLoopsAndProbeKillsAreNamedAcrossRestarts(t *testing.T) {
 				f := newFixture(t)
 				f.identity.result.Restarts = true
 				r := &fakeRuntime{role: test.role}
+				if name == "error after a probe" {
+					r.log = "FATAL: DATABASE_URL is not set"
+				}
 				var got []string
 				for _, run := range test.runs {
 					f.recordExits(t, r, "")

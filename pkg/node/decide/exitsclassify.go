@@ -73,7 +73,9 @@ func (h *Handler) classify(ctx context.Context, j *job) error {
 // findProbe finds out whether a probe has ended the container, and ends the steps if only that
 // would have made the exit a crash. It follows classify, so that stops cause no requests.
 func (h *Handler) findProbe(ctx context.Context, j *job) error {
-	if err := h.opts.Exits.FindProbe(ctx, j.Exit, j.LogTrace != nil && !j.LogTrace.Logged); err != nil {
+	uncaught := j.LogTrace != nil && !j.LogTrace.Logged
+	logged := j.LogTrace != nil || j.Words.Class != ""
+	if err := h.opts.Exits.FindProbe(ctx, j.Exit, uncaught, logged); err != nil {
 		return err
 	}
 	if j.Exit.Ending.ByKubelet() {

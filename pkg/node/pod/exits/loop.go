@@ -67,7 +67,8 @@ func (l *Ledger) InLoop(e *Exit) bool {
 
 // FindProbe sets the ending of an exit if the kubelet has killed the container after a failed
 // probe. It returns an error until that is known. uncaught is true if the log has a fatal trace.
-func (w *Watcher) FindProbe(ctx context.Context, e *Exit, uncaught bool) error {
+// logged is true if it has any trace or an error of a known class, which only an Event outranks.
+func (w *Watcher) FindProbe(ctx context.Context, e *Exit, uncaught, logged bool) error {
 	if !e.CanBeProbeKill() || e.eventRequests == len(eventTimes) {
 		return nil
 	}
@@ -85,7 +86,7 @@ func (w *Watcher) FindProbe(ctx context.Context, e *Exit, uncaught bool) error {
 	e.eventRequests++
 	found := e.Run
 	found.FindProbe(e.Name, events)
-	if found.Ending == "" && !uncaught && w.resemblesKill(e) {
+	if found.Ending == "" && !logged && w.resemblesKill(e) {
 		found.Ending = v1alpha1.EndingKubelet
 	}
 	explained := uncaught || e.Reason == OOMKilled
