@@ -109,7 +109,7 @@ func (s *Sampler) Usage(id cgroup.ID, end time.Time) *v1alpha1.MemoryUsage {
 	for _, m := range h {
 		usage.Samples = append(usage.Samples, v1alpha1.MemorySample{MillisecondsBeforeExit: before(m.time), Anonymous: m.anonymous, Shared: m.shared})
 	}
-	if r := c.heap.kept; r.validAt(last) {
+	if r := c.heap.kept; r.validAt(last) && !r.time.After(end) { // a later one is of the next worker
 		usage.Heap = r.profile.DeepCopy()
 		usage.Heap.MillisecondsBeforeExit = before(r.time)
 	}
