@@ -6,6 +6,7 @@ package java
 import (
 	"testing"
 
+	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/language/languagetest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
@@ -20,4 +21,30 @@ func TestUnreadableHeapLimitIsAnError(t *testing.T) {
 	if heap, err := ReadHeap(p, r.Symbols); err == nil {
 		t.Errorf("ReadHeap = %+v, want an error", heap)
 	}
+}
+
+// FuzzHeapLimit reads any table of flags. Its bytes fill all memory that the recording lacks.
+func FuzzHeapLimit(f *testing.F) {
+	r := stacktest.Recordings[languagetest.Recording](f)["testdata/21"]
+	f.Add([]byte("\x08\x00\x00\x00\x00\x00\x00\x00MaxHeapSize\x00"))
+	f.Fuzz(func(t *testing.T, flags []byte) {
+		heap, err := ReadHeap(&stacktrace.Process{Memory: filled{r.Memory, append([]byte{0}, flags...)}}, r.Symbols)
+		if err == nil && heap.Limit < 0 {
+			t.Errorf("the limit is %d, want no negative size", heap.Limit)
+		}
+	})
+}
+
+type filled struct {
+	recorded languagetest.Memory
+	pattern  []byte
+}
+
+func (m filled) ReadMemory(b []byte, address uint64) error {
+	for i := range b {
+		if at := address + uint64(i); m.recorded.ReadMemory(b[i:i+1], at) != nil {
+			b[i] = m.pattern[at%uint64(len(m.pattern))]
+		}
+	}
+	return nil
 }
