@@ -9,9 +9,9 @@ import "strings"
 type kind uint8
 
 const (
-	// A structKind has its pointers in its struct. That is assumed for unknown types of C
+	// The zero kind has its pointers in its struct. That is assumed for unknown types of C
 	// extensions.
-	structKind kind = iota
+	_ kind = iota
 	// The kinds up to codeKind have no pointers that keep much memory alive.
 	plainKind
 	strKind
