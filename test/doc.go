@@ -32,6 +32,11 @@
 // Their logs are in /tmp/coredump-test-e2e.logs. With COREDUMP_E2E=required, they fail if they
 // cannot run.
 //
+// "make e2e" runs some of the tickets, which are common deaths of containers. This runs all:
+//
+//	test/e2e/testdata/tickets/build-image.sh /tmp/tickets.tar
+//	COREDUMP_TICKETS=/tmp/tickets.tar make e2e E2E=TestTickets
+//
 // In "make e2e-vm", only the node runs in the virtual machine of hack/vm/run.sh, whose image of 1
 // GiB is built once from the apt sources of this machine. VM_TESTS in the Makefile selects the
 // tests, which must use onNode for the files and processes of the node. Package snapshots also
