@@ -75,7 +75,8 @@ func eventOf(g *v1alpha1.CrashGroup, all []v1alpha1.CrashGroup, w *rollout.Workl
 	if now.Sub(first) < day && !continuesOther {
 		proven, doubt := crashgroup.Novelty(g, all, now)
 		if doubt != "" {
-			return event{g, uncertain, first, hourly, "It is uncertain whether this crash is new, because " + doubt + "."}, true
+			remark := "It is uncertain whether this crash is new, because " + doubt + "."
+			return event{g, uncertain, first, hourly, remark}, true
 		}
 		return event{g, isNew, first, hourly, ""}, proven
 	}
@@ -83,7 +84,8 @@ func eventOf(g *v1alpha1.CrashGroup, all []v1alpha1.CrashGroup, w *rollout.Workl
 	if quiet := crashgroup.QuietBefore(s); quiet > 0 {
 		return event{g, returned, today, daily, "It had been quiet for " + duration.Words(quiet) + "."}, true
 	}
-	return event{g, worse, today, daily, crashgroup.TrendOf(s, s.LastTime.Time).String() + "."}, crashgroup.BecameWorse(s)
+	trend := crashgroup.TrendOf(s, s.LastTime.Time)
+	return event{g, worse, today, daily, trend.String() + "."}, crashgroup.BecameWorse(s)
 }
 
 // returnWithRollout finds a version of the last day at whose first crash the group had ended.

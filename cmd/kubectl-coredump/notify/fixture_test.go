@@ -21,7 +21,7 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// shop is a namespace with deployment/checkout, whose history a test tells step by step.
+// shop is a namespace with deployment/checkout. Tests build its history step by step.
 type shop struct {
 	*clustertest.Cluster
 	deployment *appsv1.Deployment

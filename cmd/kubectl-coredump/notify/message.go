@@ -23,7 +23,8 @@ import (
 
 // ownLabels are the labels that tenants must not set. The reason and the version are no labels,
 // because they can change, and Alertmanager would then send a second message.
-var ownLabels = []string{"alertname", "cluster", "group", "namespace", "period", "severity", "workload"}
+var ownLabels = []string{
+	"alertname", "cluster", "group", "namespace", "period", "severity", "workload"}
 
 var notInLabel = regexp.MustCompile(`^[0-9]|\W`)
 
@@ -115,7 +116,8 @@ func (n *notifier) summaries(events []event, now time.Time) map[string]alert {
 		key := string(e.period)
 		if e.end().After(duration.Later(now, alerts[key].EndsAt)) {
 			alerts[key] = n.newAlert("CoredumpManyCrashes", e,
-				fmt.Sprintf("Many crashes in %s: more than %d groups are new, worse or back in one %s", e.Namespace, maxEvents, e.period),
+				fmt.Sprintf("Many crashes in %s: more than %d groups are new, worse or back in one %s",
+					e.Namespace, maxEvents, e.period),
 				"Further groups get no message of their own, such as "+e.Spec.Workload+": "+cause(e.CrashGroup),
 				"kubectl coredump list --group -n "+e.Namespace)
 			alerts[key].Labels["period"] = key

@@ -26,14 +26,15 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/cluster"
 )
 
-const long = `notify sends an alert to Alertmanager for each crash group that is new, gets worse, or comes back after it had ended. The
-alert names the cause, and what the rollout has changed. It contains no text of a log, and no values of variables or arguments.
+const long = `notify sends an alert to Alertmanager for each crash group that is new, gets worse, or comes back after
+it had ended. The alert names the cause, and what the rollout has changed. It contains no text of a log, and no values
+of variables or arguments.
 
-notify runs until it is interrupted, and stores nothing. Several replicas send the same alerts, which Alertmanager delivers once. It needs the
-ClusterRole coredump-viewer, and permission to list workloads and their revisions.
+notify runs until it is interrupted, and stores nothing. Several replicas send the same alerts, which Alertmanager
+delivers once. It needs the ClusterRole coredump-viewer, and permission to list workloads and their revisions.
 
-If notify cannot prove that a group is new, it says so, at most once an hour for each workload. After 10 alerts in an hour, a namespace gets
-one summary instead of further alerts.`
+If notify cannot prove that a group is new, it says so, at most once an hour for each workload. After 10 alerts in an
+hour, a namespace gets one summary instead of further alerts.`
 
 // options are the flags of the command notify.
 type options struct {
@@ -59,9 +60,11 @@ func Command(a *cli.App) *cobra.Command {
 		RunE:    cluster.Run(a, o.run),
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&o.alertmanagers, "alertmanager", nil, "URL of an Alertmanager; repeat it for each of its replicas")
+	f.StringSliceVar(&o.alertmanagers, "alertmanager", nil,
+		"URL of an Alertmanager; repeat it for each of its replicas")
 	f.StringVar(&o.credentials, "credentials", "",
-		"directory with optional files for Alertmanager: ca.crt, tls.crt and tls.key, and either token, or username and password")
+		"directory with optional files for Alertmanager: ca.crt, tls.crt and tls.key, "+
+			"and either token, or username and password")
 	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "report the crashes of all namespaces")
 	f.StringSliceVar(&o.labels, "label", nil,
 		"label of the pod or else of its workload that alerts get, with _ for each punctuation mark in its name")

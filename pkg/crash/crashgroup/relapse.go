@@ -47,7 +47,8 @@ func QuietBefore(s *v1alpha1.CrashGroupStatus) time.Duration {
 		return 0
 	}
 	previous, err := time.Parse(time.DateOnly, s.Days[len(s.Days)-2].Date)
-	past := v1alpha1.CrashGroupStatus{FirstTime: s.FirstTime, LastTime: metav1.NewTime(previous.Add(day)), Incidents: s.Incidents - 1}
+	past := v1alpha1.CrashGroupStatus{FirstTime: s.FirstTime, Incidents: s.Incidents - 1}
+	past.LastTime = metav1.NewTime(previous.Add(day))
 	today := s.LastTime.Truncate(day)
 	if err != nil || whyEnded(&past, today) == "" {
 		return 0

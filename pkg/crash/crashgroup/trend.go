@@ -29,7 +29,8 @@ func TrendOf(s *v1alpha1.CrashGroupStatus, now time.Time) Trend {
 	yesterday := now.UTC().Truncate(day).Add(-day)
 	t := Trend{Recent: crashesBetween(s.Days, yesterday, yesterday.Add(2*day))}
 	if begin := duration.Later(yesterday.Add(-14*day), s.FirstTime.Truncate(day)); begin.Before(yesterday) {
-		t.Usual = float64(crashesBetween(s.Days, begin, yesterday)) * float64(now.Sub(yesterday)) / float64(yesterday.Sub(begin))
+		earlier := crashesBetween(s.Days, begin, yesterday)
+		t.Usual = float64(earlier) * float64(now.Sub(yesterday)) / float64(yesterday.Sub(begin))
 		t.Worse = t.Recent >= worseCount && float64(t.Recent) >= worseFactor*t.Usual
 	}
 	return t
