@@ -8,7 +8,8 @@ package main
 
 import (
 	"os"
-	"time"
+	"os/signal"
+	"syscall"
 )
 
 type order struct{ price int }
@@ -16,6 +17,8 @@ type order struct{ price int }
 var cache []byte
 
 func main() {
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
 	mode := os.Getenv("MODE")
 	println("ERROR cannot log in with", os.Args[1], mode)
 	if _, err := os.Stat("/bug"); err == nil {
@@ -28,7 +31,7 @@ func main() {
 			cache[i] = 1
 		}
 	}
-	time.Sleep(time.Hour)
+	<-stop
 }
 
 //go:noinline
