@@ -123,7 +123,7 @@ func sinceVersion(g *v1alpha1.CrashGroup, i int, w *rollout.Workload, now time.T
 // retried reports whether the current rollout has brought back a version that gate stops.
 func retried(g *v1alpha1.CrashGroup, w *rollout.Workload) bool {
 	s := &g.Status
-	if w.Current == nil || s.Workload == nil || !s.Workload.Introduced {
+	if w.Current == nil || w.Current.First == w.Current.Number || s.Workload == nil || !s.Workload.Introduced {
 		return false
 	}
 	before := w.Current.Started.Add(-window)

@@ -184,6 +184,18 @@ func TestGroupThatContinuesANewOneIsNotReportedAgain(t *testing.T) {
 	s.expect()
 }
 
+func TestLoopOfARecreatedWorkloadIsNoSecondAttempt(t *testing.T) {
+	s := newShop(t)
+	s.crash("total", 60, 3*time.Minute)
+	s.Locked(func() {
+		s.deployment.CreationTimestamp = s.now()
+		s.sets[0].CreationTimestamp = s.now()
+	})
+	s.crash("total", 3, time.Minute)
+	s.crash("other", 1, time.Minute)
+	s.expect("New crash| in other")
+}
+
 func TestManyGroupsGetOneSummary(t *testing.T) {
 	s := newShop(t)
 	for i := range 10 {
