@@ -157,6 +157,9 @@ func FuzzParser(f *testing.F) {
 		if err := inFile.read(); err != nil || inFile.err != nil && strings.Contains(inFile.err.Error(), "reading the core:") {
 			t.Fatalf("read = %v, and the core has the problem %v; want no error and no panic", err, inFile.err)
 		}
+		if started := inFile.StartStrings(); slices.Contains(started, "") {
+			t.Fatalf("StartStrings = %q, want no empty one", started)
+		}
 		file := inFile.CrashInfo()
 		if len(file.Frames) > MaxFrames || len(file.Modules) > maxModules || len(file.Others) > maxOthers || file.PromisedSize < 0 {
 			t.Fatalf("CrashInfo of the file = %+v, want frames, modules and threads within their limits, and no negative size",
