@@ -59,7 +59,7 @@ func Command(a *cli.App) *cobra.Command {
 			"Other exits count only in a crash loop, or with --exit-codes. " +
 			"To compare stripped programs, specify the new and the earlier builds with --symbol-path; " +
 			"a crash of each must still be stored.",
-		Example: "  kubectl set image deployment/checkout app=registry.example.com/checkout:1.1.0 -n shop\n" +
+		Example: "  kubectl set image deployment/checkout app=example.com/checkout:1.1.0 -n shop\n" +
 			"  kubectl coredump gate deployment/checkout -n shop --wait=5m",
 		ValidArgsFunction: cluster.Complete(a, cluster.WorkloadNames),
 		Args:              o.checkArguments,
