@@ -127,6 +127,13 @@ func changes(path string, released, now any) (all []string) {
 		}
 		return all
 	}
+	oldItems, _ := released.([]any)
+	if items, _ := now.([]any); len(items) > 0 && len(items) == len(oldItems) {
+		for i := range items {
+			all = append(all, changes(fmt.Sprintf("%s[%d]", path, i), oldItems[i], items[i])...)
+		}
+		return all
+	}
 	if reflect.DeepEqual(released, now) {
 		return nil
 	}
