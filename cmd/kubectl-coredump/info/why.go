@@ -25,7 +25,7 @@ func (d describer) why(c *v1alpha1.PodCrash, log crashlog.Log) {
 	d.log(log)
 }
 
-// log writes up to three lines of a log, and what is missing.
+// log writes up to three lines of a log, and a note if it is missing.
 func (d describer) log(log crashlog.Log) {
 	for _, line := range log.Lines() {
 		fmt.Fprintln(d.w, line)

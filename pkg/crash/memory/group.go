@@ -13,7 +13,7 @@ import (
 	"example.io/coredump/pkg/util/words"
 )
 
-// maxLimits is the number of memory limits whose runs are described.
+// maxLimits is the number of memory limits for which runs are described.
 const maxLimits = 3
 
 // ExplainGroup describes a group from its newest records, in any order. It returns nil unless they

@@ -11,7 +11,7 @@ import (
 
 const (
 	// justBefore is the longest time from a logged trace to the exit, or to the line in which the
-	// program gives up. After that line, it has shutdownTime, as the workers of gunicorn do.
+	// program will exit. After that line, it has shutdownTime, as the workers of gunicorn do.
 	justBefore, shutdownTime = 2 * time.Second, 35 * time.Second
 	// maxAfterGivingUp is the number of ordinary lines that other threads can still write.
 	maxAfterGivingUp = 3
@@ -35,7 +35,7 @@ type loggedTrace struct {
 	gap int
 	// age is that of its last line, or of the last trace that is its consequence.
 	age time.Duration
-	// survived and final are true if the log says that the program continues, or gives up.
+	// survived and final are true if the log says that the program continues, or will exit.
 	survived, final bool
 	// work counts the ordinary lines after it.
 	work int

@@ -14,7 +14,7 @@ import (
 )
 
 // HeapTimeout limits the time to read a heap. corestack needs at most a second of CPU time, but a
-// busy node gives it only a part of a CPU.
+// busy node can take much longer for that.
 const HeapTimeout = 12 * time.Second
 
 // ReadHeap returns the output of corestack for corestack.Source.Heap. It does not stop the process.

@@ -29,7 +29,7 @@ type Target struct {
 	Snapshot *snapshot.Snapshot
 }
 
-// Measure lists the fields of /proc/PID/status whose sum is the size of a process.
+// Measure lists the fields of /proc/PID/status that add up to the size of a process.
 type Measure []string
 
 var (
