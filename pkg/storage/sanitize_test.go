@@ -30,8 +30,8 @@ func fill(v reflect.Value, path, s string, keep func(path string) bool) {
 		}
 	case reflect.Slice:
 		if v.Type().Elem().PkgPath() == reflect.TypeFor[v1alpha1.CoreDump]().PkgPath() {
-			n := 100 // longer than the limit of each list
-			if strings.Contains(path, ".Stacks.") {
+			n := v1alpha1.MaxFrames + 1 // longer than the limit of each list
+			if strings.Contains(path, ".Stacks.") || strings.Contains(path, "Heap.") {
 				n = 1 // the record must not exceed its maximum size
 			}
 			v.Set(reflect.MakeSlice(v.Type(), n, n))
