@@ -133,3 +133,14 @@ func TestRestartDuringTheRequestDoesNotChangeTheRun(t *testing.T) {
 	}
 	expectLog(c, "FATAL own\n", "", crash.Name)
 }
+
+func TestRepeatReplacesARemovedLogThatTheStatusStillNames(t *testing.T) {
+	c := clustertest.New(t, Command)
+	crash := c.Exit("pay-0", time.Hour, "")
+	removed := c.Restarted(time.Hour).LastTerminationState
+	status := c.Restarted(59*time.Minute, "FATAL again")
+	status.State = status.LastTerminationState
+	status.ContainerID = status.State.Terminated.ContainerID
+	status.LastTerminationState = removed
+	expectLog(c, "FATAL again\n", "similar crash", crash.Name)
+}

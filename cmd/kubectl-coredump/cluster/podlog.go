@@ -36,17 +36,27 @@ var errRunGone = cli.NotFoundf("the pod no longer has the log of that run")
 // podLog returns the log of a crash from its pod. The kubelet keeps only the last two runs, so in a
 // crash loop, that is usually the log of a repeat.
 func (s *Session) podLog(ctx context.Context, r Record) (crashlog.Log, error) {
-	p := r.Spec.Process
 	runs, err := s.containerRuns(ctx, r.Namespace, r.Spec.PodName, r.Spec.PodUID, r.Spec.ContainerName)
 	if err != nil {
 		return crashlog.Log{}, err
 	}
-	var note string
-	run := withID(runs, r.Spec.ContainerID)
-	if run == nil {
-		if run = LastEnd(runs); run == nil || !run.canRepeat(r.PodCrash) {
-			return crashlog.Log{}, errRunGone
+	// The status still names the previous run after the kubelet has removed its log.
+	if own := withID(runs, r.Spec.ContainerID); own != nil {
+		if log, err := s.logOfRun(ctx, r, own, false); !errors.Is(err, errRunGone) {
+			return log, err
 		}
+	}
+	if last := LastEnd(runs); last != nil && last.canRepeat(r.PodCrash) {
+		return s.logOfRun(ctx, r, last, true)
+	}
+	return crashlog.Log{}, errRunGone
+}
+
+// logOfRun returns the log of the run of a crash, or of a run that can be its repeat.
+func (s *Session) logOfRun(ctx context.Context, r Record, run *ContainerRun, repeat bool) (crashlog.Log, error) {
+	p := r.Spec.Process
+	var note string
+	if repeat {
 		p.Time = run.Terminated.FinishedAt
 		note = otherRun(r, r.Spec.PodName, p.Time.Time)
 	}
@@ -60,7 +70,7 @@ func (s *Session) podLog(ctx context.Context, r Record) (crashlog.Log, error) {
 	}
 	log := crashlog.Log{Text: text, Words: lastwords.Of(&p, text)}
 	if p.Exit != nil {
-		if note != "" && !run.hasErrorOf(r.PodCrash, text) {
+		if repeat && !run.hasErrorOf(r.PodCrash, text) {
 			return crashlog.Log{}, errRunGone
 		}
 		if p.Exit.Ending != "" { // the program did not end itself
