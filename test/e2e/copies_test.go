@@ -34,7 +34,7 @@ func TestPodsReceiveCopiesOfTheirDumps(t *testing.T) {
 // second container and an ephemeral container read it.
 func testCopies(t *testing.T, ns, user string) {
 	f := &shared
-	pod := f.create(t, pipe, copying(ns, "copied", "/crash", "-m", "8", "-t", "4"))
+	pod := f.create(t, pipe, copying(t, ns, "copied", "/crash", "-m", "8", "-t", "4"))
 	d := f.awaitDump(t, pipe, user, pod)
 	f.awaitCopy(t, pod, "reader", d)
 
@@ -57,7 +57,7 @@ func testCopies(t *testing.T, ns, user string) {
 // running during the crash.
 func testCopyWithoutNodeHandler(t *testing.T, ns, user string) {
 	f := &shared
-	pod := f.create(t, pipe, copying(ns, "copied-away", "/crash", "-w", "-m", "8"))
+	pod := f.create(t, pipe, copying(t, ns, "copied-away", "/crash", "-w", "-m", "8"))
 	f.awaitPod(t, ns, pod.Name, podRunning)
 	await(t, func(context.Context) error {
 		requests, err := os.ReadFile(filepath.Join(watched, ".spool", "copies.json"))
@@ -88,12 +88,17 @@ func testCopyWithoutNodeHandler(t *testing.T, ns, user string) {
 	f.admin(t, "delete", "pod", "-n", ns, pod.Name, "--wait=false")
 }
 
-// copying returns a pod with a copy of its dumps in a volume, which a second container reads.
-func copying(ns, name string, command ...string) *corev1.Pod {
+// copying returns a pod with a copy of its dumps in a volume, which a second container reads. A copy
+// needs a share of its file system to be free, so the volume is not on the disk of this machine.
+func copying(t *testing.T, ns, name string, command ...string) *corev1.Pod {
+	t.Helper()
 	const dumps = "/dumps"
+	volume := &corev1.HostPathVolumeSource{Path: filepath.Join(dir, name)}
+	mountExt4(t, volume.Path)
+	mustRun(t, "chmod", "777", volume.Path) // like an emptyDir
 	pod := distroless(crashing(ns, name, command...))
 	pod.Annotations = map[string]string{"coredump.example.io/core-pattern": dumps + "/core-%e-%p"}
-	pod.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{HostPath: volume}}}
 	pod.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "dumps", MountPath: dumps}}
 	reader := pod.Spec.Containers[0]
 	reader.Name = "reader"

@@ -33,9 +33,7 @@ func TestQuickStartStoresWhatFitsItsVolume(t *testing.T) {
 	f := &shared
 	volume := filepath.Join(dir, "ext4")
 	f.quickStartVolume(t, volume, "ext4")
-	mustRun(t, "mkfs.ext4", "-q", "-b4096", "-m0", "-Eroot_owner=65532:65532", volume+".img", "64M")
-	mustRun(t, "mount", "-oloop", volume+".img", volume)
-	t.Cleanup(func() { mustRun(t, "umount", "--lazy", volume) })
+	mountExt4(t, volume)
 	released := storagetest.StartS3(t) // uses extended attributes
 	released.SetenvOf(t, released.AccessKey, released.SecretKey)
 	earlier := storeAsReleased(t, released, volume)
@@ -140,4 +138,13 @@ func mustRun(t *testing.T, name string, args ...string) string {
 		t.Fatalf("%s %q failed: %v\n%s", name, args, err, out)
 	}
 	return string(out)
+}
+
+// mountExt4 mounts an empty file system of 64 MiB until the test ends.
+func mountExt4(t *testing.T, volume string) {
+	t.Helper()
+	mustRun(t, "mkdir", "-p", volume)
+	mustRun(t, "mkfs.ext4", "-q", "-b4096", "-m0", "-Eroot_owner=65532:65532", volume+".img", "64M")
+	mustRun(t, "mount", "-oloop", volume+".img", volume)
+	t.Cleanup(func() { mustRun(t, "umount", "--lazy", volume) })
 }
