@@ -22,11 +22,11 @@ func TestCompatibilityNamesTheTestedVersions(t *testing.T) {
 	}
 	document := read("../docs/compatibility.md")
 	for _, c := range []struct{ file, version, text string }{
-		{"../hack/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, ", %s | 1.25 and later |"},
-		{"../hack/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, "the tests compile and\nrun %s."},
+		{"../hack/external/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, ", %s | 1.25 and later |"},
+		{"../hack/external/kubernetes/go.mod", `k8s\.io/kubernetes v(\d+\.\d+)`, "the tests compile and\nrun %s."},
 		{"../hack/build-tools.sh", `kubernetes_version=(\d+\.\d+)`, "| Kubernetes | %s, "},
 		{"../hack/build-tools.sh", `kubernetes_version=(\d+\.\d+)`, "CI runs Kubernetes %s."},
-		{"../hack/containerd/go.mod", `containerd/containerd/v2 v(\d+\.\d+)`, "| container runtime | containerd 1.6, 1.7, %s |"},
+		{"../hack/external/containerd/go.mod", `containerd/containerd/v2 v(\d+\.\d+)`, "| container runtime | containerd 1.6, 1.7, %s |"},
 	} {
 		version := regexp.MustCompile(c.version).FindStringSubmatch(read(c.file))
 		if version == nil || !strings.Contains(document, fmt.Sprintf(c.text, version[1])) {

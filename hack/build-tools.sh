@@ -8,7 +8,7 @@
 #   hack/build-tools.sh gcsserver      fake-gcs-server, an emulator of Google Cloud Storage
 #   hack/build-tools.sh rust           the Rust compiler; needs micromamba and gcc
 #   hack/build-tools.sh runtimes       versions of Node.js and Python, one directory for each file in
-#                                      hack/runtimes; needs micromamba
+#                                      hack/external/runtimes; needs micromamba
 #   hack/build-tools.sh azurite        an emulator of Azure Blob Storage; needs Node.js and npm
 #   hack/build-tools.sh node           kube-scheduler kubelet
 #   hack/build-tools.sh node-arm64     the same, with a kubelet for ARM64
@@ -34,7 +34,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${COREDUMP_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/coredump}
 
 # With micromamba, these programs come from conda-forge, because compiling them takes minutes. Its
-# latest versions are older than those in hack/*/go.mod. To upgrade a program, change both places,
+# latest versions are older than those in hack/external. To upgrade a program, change both places,
 # and test with both. Also test changes of the manifests and of the API server with
 # COREDUMP_COMPILE=1. If conda-forge fails, the program is compiled too, and remains in the cache
 # until you remove it.
@@ -50,10 +50,10 @@ declare -A packages=(
 )
 if [ -n "${COREDUMP_COMPILE:-}" ] || ! command -v micromamba >/dev/null; then packages=(); fi
 
-# build NAME [MODULE]: runs build_NAME DESTINATION in hack/MODULE (default: hack/NAME), unless the
-# result exists, and prints the destination.
+# build NAME [MODULE]: runs build_NAME DESTINATION in hack/external/MODULE (default: NAME),
+# unless the result exists, and prints the destination.
 build() {
-  local name=$1 module=$here/${2:-$1} key dest tmp lock
+  local name=$1 module=$here/external/${2:-$1} key dest tmp lock
   key=$({ cat "$module"/*; declare -f "build_$name" compile kubernetes prebuilt; declare -p packages; } | sha256sum | cut -c1-16)
   dest=$cache/$name-$key
   mkdir -p "$cache"
@@ -248,7 +248,7 @@ for name in "$@"; do
   case $name in
   controlplane | controllers) if [ -n "${KUBEBUILDER_ASSETS:-}" ]; then echo "$KUBEBUILDER_ASSETS"; else build "$name" kubernetes; fi ;;
   node | node-arm64) build "$name" kubernetes ;;
-  vm | vm-*) build "$name" vm/image ;;
+  vm | vm-*) build "$name" ../vm/image ;;
   smallcorpus) build "$name" corpus ;;
   rust) build "$name" runtimes ;;
   *) build "$name" ;;

@@ -27,8 +27,8 @@ for programs in "$@"; do
     COREDUMP_RUNC=$(hack/build-tools.sh runc)
     COREDUMP_CNI=$(hack/build-tools.sh cni)
     # The tests on a node have no network. If this download fails, one of them is skipped.
-    go -C hack/argo mod download github.com/argoproj/argo-rollouts || true
-    COREDUMP_ARGO=$(go -C hack/argo list -m -f '{{.Dir}}' github.com/argoproj/argo-rollouts)
+    go -C hack/external/argo mod download github.com/argoproj/argo-rollouts || true
+    COREDUMP_ARGO=$(go -C hack/external/argo list -m -f '{{.Dir}}' github.com/argoproj/argo-rollouts)
     export COREDUMP_CONTAINERD COREDUMP_RUNC COREDUMP_CNI COREDUMP_ARGO
     ;;
   kubelet-arm64)

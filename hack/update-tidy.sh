@@ -6,8 +6,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 go mod tidy
 mapfile -t project < <(awk '$2 ~ /^v[0-9]/ {print "-require=" $1 "@" $2}' go.mod)
 for mod in kubernetes s3server; do
-  go -C "hack/$mod" mod edit "${project[@]}"
+  go -C "hack/external/$mod" mod edit "${project[@]}"
 done
-for mod in hack/*/go.mod; do
+for mod in hack/{tools,external/*}/go.mod; do
   go -C "$(dirname "$mod")" mod tidy
 done

@@ -3,7 +3,7 @@
 
 // Package corpus grades how well crashes of packaged programs are explained. The directory
 // scenarios contains scripts that crash the programs, and expected.yaml the error and the function
-// of each cause. hack/corpus builds their image, and test/e2e runs them.
+// of each cause. hack/external/corpus builds their image, and test/e2e runs them.
 //
 // In testdata, a file NAME.jsonl contains the stacks that a version stored, and NAME.txt the table
 // that package crash reaches with them. info.txt is the table for the output of "kubectl coredump
@@ -18,7 +18,7 @@
 // micromamba, npm and g++, and keeps an image of 1.6 GiB in the cache. CI runs only the small
 // scenarios, in "make e2e".
 //
-// To add a program, add its package to hack/corpus, a script to scenarios, and its causes to
+// To add a program, add its package to hack/external/corpus, a script to scenarios, and its causes to
 // expected.yaml, and run "E2E_UPDATE=1 make corpus". Redis, Valkey, ripgrep and the programs in Go
 // do not always crash at the same place. CORPUS_RUNS=6 repeats each cause, and _output/corpus.jsonl
 // contains the stacks. Add those that differ to varying.jsonl.

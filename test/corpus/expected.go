@@ -38,7 +38,7 @@ type Scenario struct {
 	// Memory is the memory limit of the container, such as 64Mi, or "".
 	Memory string `json:"memory"`
 	// Small is set if make e2e runs the script. It must need only the packages in
-	// hack/corpus/small.txt, and crash in the same way each time.
+	// hack/external/corpus/small.txt, and crash in the same way each time.
 	Small  bool    `json:"small"`
 	Causes []Cause `json:"causes"`
 }

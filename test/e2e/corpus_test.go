@@ -31,7 +31,7 @@ import (
 )
 
 const (
-	// corpusImage contains the packages of hack/corpus, and test/corpus/scenarios in /in.
+	// corpusImage contains the packages of hack/external/corpus, and test/corpus/scenarios in /in.
 	corpusImage = "registry.example.com/corpus:1"
 	// corpusRuns is the default number of crashes of each cause. It takes two to split a group.
 	corpusRuns = "2"

@@ -151,7 +151,7 @@ func (f *fixture) served(t *testing.T, namespace string) served {
 	return s
 }
 
-// releasedPrograms returns the directory with the programs of a release in hack/release/commits;
+// releasedPrograms returns the directory with the programs of a release in hack/external/release/commits;
 // see required.Missing.
 func releasedPrograms(t *testing.T, release string) string {
 	t.Helper()

@@ -2,7 +2,7 @@
 // not affect its dependency versions.
 //
 // CI takes older programs from conda-forge; see "packages" in hack/build-tools.sh.
-module example.io/coredump/hack/helm
+module example.io/coredump/hack/external/helm
 
 go 1.26.0
 

@@ -4,7 +4,7 @@
 // its staging repositories in version v0.0.0, so each of them needs a replace line.
 //
 // CI takes older programs from conda-forge; see "packages" in hack/build-tools.sh.
-module example.io/coredump/hack/kubernetes
+module example.io/coredump/hack/external/kubernetes
 
 go 1.26.0
 

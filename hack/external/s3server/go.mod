@@ -1,6 +1,6 @@
 // This module pins the S3 server for the tests and the demo. It is separate so that it does not
 // affect the dependency versions of the project.
-module example.io/coredump/hack/s3server
+module example.io/coredump/hack/external/s3server
 
 go 1.26.0
 

@@ -1,6 +1,6 @@
 // This module pins Argo Rollouts, whose resource definitions validate the example in
 // artifacts/examples/argo-rollouts.
-module example.io/coredump/hack/argo
+module example.io/coredump/hack/external/argo
 
 go 1.26.0
 

@@ -1,6 +1,6 @@
 // This module pins the CNI plugins for the tests that run a node. It is separate so that other
 // modules do not affect its dependency versions.
-module example.io/coredump/hack/cni
+module example.io/coredump/hack/external/cni
 
 go 1.26.0
 

@@ -2,7 +2,7 @@
 // affect the dependency versions of the project.
 //
 // CI takes older programs from conda-forge; see "packages" in hack/build-tools.sh.
-module example.io/coredump/hack/delve
+module example.io/coredump/hack/external/delve
 
 go 1.26.0
 

@@ -1,6 +1,6 @@
 // This module pins krew, with which a test installs the plugin. It is separate so that other
 // modules do not affect its dependency versions.
-module example.io/coredump/hack/krew
+module example.io/coredump/hack/external/krew
 
 go 1.26.0
 

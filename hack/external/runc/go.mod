@@ -1,6 +1,6 @@
 // This module pins runc for the tests that run a node. It is separate so that other modules do not
 // affect its dependency versions.
-module example.io/coredump/hack/runc
+module example.io/coredump/hack/external/runc
 
 go 1.26.0
 

@@ -1,6 +1,6 @@
 // This module pins containerd for the tests that run a node. It is separate so that other modules
 // do not affect its dependency versions.
-module example.io/coredump/hack/containerd
+module example.io/coredump/hack/external/containerd
 
 go 1.26.6
 

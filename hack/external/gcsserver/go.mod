@@ -1,6 +1,6 @@
 // This module pins the Cloud Storage server for the tests. It is separate so that it does not affect
 // the dependency versions of the project.
-module example.io/coredump/hack/gcsserver
+module example.io/coredump/hack/external/gcsserver
 
 go 1.26.0
 
