@@ -17,8 +17,8 @@ import (
 	apiserver "example.io/coredump/cmd/apiserver/app"
 	gc "example.io/coredump/cmd/gc/app"
 	plugin "example.io/coredump/cmd/kubectl-coredump/app"
-	plugincli "example.io/coredump/cmd/kubectl-coredump/cli"
 	nodehandler "example.io/coredump/cmd/nodehandler/app"
+	plugincli "example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/test/pty"
 )
 

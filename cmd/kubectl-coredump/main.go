@@ -10,7 +10,7 @@ import (
 	"os/signal"
 
 	"example.io/coredump/cmd/kubectl-coredump/app"
-	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 func main() {

@@ -11,8 +11,6 @@ import (
 	_ "k8s.io/client-go/plugin/pkg/client/auth" // the login methods of a kubeconfig
 	cliflag "k8s.io/component-base/cli/flag"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/cmd/kubectl-coredump/compare"
 	"example.io/coredump/cmd/kubectl-coredump/debug"
 	"example.io/coredump/cmd/kubectl-coredump/download"
@@ -25,6 +23,8 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/snapshot"
 	"example.io/coredump/cmd/kubectl-coredump/ui"
 	"example.io/coredump/cmd/kubectl-coredump/version"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/util/help"
 	build "example.io/coredump/pkg/util/version"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 func TestNamesInTheFormatOfKubectl(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // kubeconfig writes a file with the contexts prod and test, and returns its path.

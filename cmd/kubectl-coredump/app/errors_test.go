@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // The message is the same for users with and without the permission.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 func TestExitsAreListedAndReportedLikeOtherCrashes(t *testing.T) {

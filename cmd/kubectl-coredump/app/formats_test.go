@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/util/version"
 )

@@ -12,8 +12,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // Servers of earlier releases have no podcrashes, and neither do roles that were installed with

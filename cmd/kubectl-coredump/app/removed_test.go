@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 func TestCommandsSayThatRecordsCanBeRemoved(t *testing.T) {

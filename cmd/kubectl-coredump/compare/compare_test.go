@@ -18,10 +18,10 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/plugin/variables"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )

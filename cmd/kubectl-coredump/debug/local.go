@@ -13,10 +13,10 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 const untrustedCore = "warning: a core can attack the debugger. For untrusted pods, use --debugger-image."

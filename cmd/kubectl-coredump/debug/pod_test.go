@@ -20,8 +20,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // The pod contains the crashed image and an exact copy of the core. It is always deleted.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 // rootPlaceholder stands for the root directory of the crashed image in arguments of findRoot.

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 // The default resources of the debugger. A ResourceQuota can reject a pod without them.

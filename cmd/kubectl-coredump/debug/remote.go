@@ -13,9 +13,9 @@ import (
 	"os/signal"
 	"path/filepath"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/fetch"
 	"example.io/coredump/pkg/plugin/gdbremote"
 )

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/cmd/kubectl-coredump/download"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )

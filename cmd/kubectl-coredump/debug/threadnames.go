@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/registry/apistatus"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/storage"

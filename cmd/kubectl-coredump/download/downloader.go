@@ -15,9 +15,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/fetch"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/bytesize"

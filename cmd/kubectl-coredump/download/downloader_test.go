@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/fetch"
 )
 

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 // missingFile is a file that ProgramFiles did not find. err is the error of the API server, or nil

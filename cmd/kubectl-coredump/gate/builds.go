@@ -6,9 +6,9 @@ package gate
 import (
 	"slices"
 
-	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/symbols"
 )
 
 // joinBuilds lets the groups of the current version inherit the past of other groups that have the

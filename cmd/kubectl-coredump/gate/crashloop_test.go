@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // fails lets the container of the first pod end some times, and wait for its restart. change edits

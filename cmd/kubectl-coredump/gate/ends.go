@@ -10,9 +10,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/util/duration"
 )
 

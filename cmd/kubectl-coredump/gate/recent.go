@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/cluster"
 )
 
 // started returns the start of the rollout by the slowest clock of a node.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/test/corpus"
 	"example.io/coredump/test/required"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // script contains the events of a rollout by their minute.

@@ -6,9 +6,9 @@ package info
 import (
 	"fmt"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/util/duration"
 )
 

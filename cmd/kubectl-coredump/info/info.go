@@ -12,13 +12,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/facts"
-	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/facts"
 	"example.io/coredump/pkg/plugin/pages"
+	"example.io/coredump/pkg/plugin/symbols"
 )
 
 // options are the flags of the command info.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 // memory writes the memory of a crash or a snapshot, if it matters.

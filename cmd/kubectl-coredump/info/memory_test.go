@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 func TestInfoShowsTheMemoryBeforeAKill(t *testing.T) {

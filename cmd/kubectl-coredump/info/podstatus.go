@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/util/duration"
 )

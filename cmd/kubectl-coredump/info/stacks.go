@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"io"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 func TestInfoSaysWhyAPodWasEvicted(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/util/words"
 )
 

@@ -6,8 +6,8 @@ package list
 import (
 	"fmt"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/util/words"
 )
 

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/printers"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/facts"
-	"example.io/coredump/cmd/kubectl-coredump/symbols"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/facts"
+	"example.io/coredump/pkg/plugin/symbols"
 )
 
 // options are the flags of the command list.

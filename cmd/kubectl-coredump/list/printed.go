@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cluster"
 )
 
 // printed contains the state of the core with which --watch has printed each crash.

@@ -4,8 +4,8 @@
 package list
 
 import (
-	"example.io/coredump/cmd/kubectl-coredump/facts"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/facts"
 )
 
 // streamsGroups reports whether each change of a group is printed as an object of its own, as by

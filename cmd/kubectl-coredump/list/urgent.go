@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"slices"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 // selects reports whether a group matches --new and --active.

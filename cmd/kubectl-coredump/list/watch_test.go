@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // watchDuring runs list --watch, and calls change after the first list. It returns the printed rows

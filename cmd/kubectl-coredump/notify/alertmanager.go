@@ -20,7 +20,7 @@ import (
 
 	"k8s.io/client-go/transport"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 const (

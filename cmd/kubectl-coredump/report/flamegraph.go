@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/pprof/profile"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
 )
 
 // omittedCalls is the name of the calls that a stack lacks.

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/crashlog"
 )
 

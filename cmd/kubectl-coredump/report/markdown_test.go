@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 

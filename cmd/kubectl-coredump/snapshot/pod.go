@@ -12,8 +12,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/util/words"
 )
 

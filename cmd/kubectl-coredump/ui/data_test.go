@@ -15,10 +15,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
-	"example.io/coredump/cmd/kubectl-coredump/symbols"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/symbols"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/test/required"

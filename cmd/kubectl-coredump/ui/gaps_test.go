@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/plugin/pages"
 )
 

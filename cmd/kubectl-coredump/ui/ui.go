@@ -17,10 +17,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/cluster"
-	"example.io/coredump/cmd/kubectl-coredump/symbols"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/pages"
+	"example.io/coredump/pkg/plugin/symbols"
 )
 
 // options are the flags of the command ui.

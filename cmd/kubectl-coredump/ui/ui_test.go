@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/cmd/kubectl-coredump/cli"
-	"example.io/coredump/cmd/kubectl-coredump/clustertest"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/clustertest"
 )
 
 // browse runs the command ui with a browser, and returns the address and the content of the page

@@ -1,0 +1,138 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/rollout"
+	"example.io/coredump/pkg/storage"
+)
+
+const (
+	// completionTimeout limits how long the shell waits after the Tab key.
+	completionTimeout = 3 * time.Second
+	// completionLimit is the maximum number of objects that completion requests.
+	completionLimit = 1000
+)
+
+// candidates returns what can follow a prefix, with descriptions, which can be empty. The caller
+// filters them. Names that are not valid in Kubernetes could contain shell commands.
+type candidates func(ctx context.Context, s *Session, prefix string) (map[string]string, error)
+
+// Complete returns a function that completes the first argument of a command. If a request fails,
+// there are no completions.
+func Complete(a *cli.App, find candidates) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		s, err := Connect(a)
+		if len(args) > 0 || err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
+		defer cancel()
+		s.WithoutStacks = true
+		descriptions, err := find(ctx, s, prefix)
+		if err != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return completions(descriptions, prefix), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// completions returns the candidates with a prefix in the format of cobra.
+func completions(descriptions map[string]string, prefix string) (names []string) {
+	for _, name := range cli.SortedKeys(descriptions) {
+		if strings.HasPrefix(name, prefix) {
+			names = append(names, name+cli.Enclose("\t", descriptions[name], ""))
+		}
+	}
+	return names
+}
+
+// DumpNames are the candidates for dumps, and pods that have dumps.
+func DumpNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
+	dumps, err := s.ListDumps(ctx, s.Namespace, metav1.ListOptions{Limit: completionLimit})
+	return describeRecords(s.Namespace, dumps), err
+}
+
+// CrashNames are the candidates for the newest crashes with and without a dump, and their pods.
+func CrashNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
+	crashes, _, err := s.NewestCrashes(ctx, s.Namespace, metav1.ListOptions{}, s.App.Now().Add(-Recent))
+	return describeRecords(s.Namespace, crashes), err
+}
+
+func describeRecords(namespace string, records []Record) map[string]string {
+	descriptions := map[string]string{}
+	for _, r := range records {
+		if key, err := storage.ParseName(namespace, r.Name); err == nil {
+			descriptions[key.Name()] = strings.TrimSpace(cli.Line(r.Spec.Process.SignalName) + " " + key.Time().Format(time.RFC3339))
+			descriptions[key.Pod] = "the newest dump of this pod"
+		}
+	}
+	return descriptions
+}
+
+// WithGroups returns the candidates of find, and the workloads that have crashed. After "group/",
+// it returns the crash groups.
+func WithGroups(find candidates) candidates {
+	return func(ctx context.Context, s *Session, prefix string) (map[string]string, error) {
+		descriptions := map[string]string{}
+		if !strings.Contains(prefix, "/") {
+			found, err := find(ctx, s, prefix)
+			if err != nil {
+				return nil, err
+			}
+			descriptions = found
+		}
+		groups, _ := s.WorkloadGroups(ctx, s.Namespace, "") // the other names are useful without them
+		for _, g := range groups {
+			if strings.HasPrefix(prefix, GroupPrefix) && storage.ValidPod(g.Name) {
+				descriptions[GroupPrefix+g.Name] = cli.Line(g.Status.Text)
+			}
+			if isController(g.Spec.Workload) {
+				descriptions[g.Spec.Workload] = ""
+			}
+		}
+		return descriptions, nil
+	}
+}
+
+// WorkloadNames are candidates such as deployment/checkout.
+func WorkloadNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
+	all, err := rollout.Read(ctx, s.Core, s.Namespace)
+	names := map[string]string{}
+	for _, w := range all {
+		if _, name, _ := strings.Cut(w.Name, "/"); storage.ValidPod(name) {
+			names[w.Name] = ""
+		}
+	}
+	return names, err
+}
+
+// PodNames are the candidates for running pods and their workloads.
+func PodNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
+	pods, err := s.listPods(ctx, metav1.ListOptions{FieldSelector: "status.phase=Running"})
+	names := map[string]string{}
+	for i := range pods {
+		if name := pods[i].Name; storage.ValidPod(name) {
+			names[name] = ""
+		}
+		if workload := crashOf(&pods[i]).Status.Workload; isController(workload) {
+			names[workload] = ""
+		}
+	}
+	return names, err
+}
+
+// isController reports whether a workload has a valid name, and is not a single pod.
+func isController(workload string) bool {
+	kind, name, _ := strings.Cut(workload, "/")
+	return kind != "pod" && storage.ValidPod(kind) && storage.ValidPod(name)
+}

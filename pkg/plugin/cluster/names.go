@@ -1,0 +1,72 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/rollout"
+	"example.io/coredump/pkg/storage"
+)
+
+// GroupPrefix is the beginning of the argument that names a crash group.
+const GroupPrefix = "group/"
+
+// NamesHelp describes the names that Resolve accepts.
+const NamesHelp = "NAME is a pod, a crash, a crash group (group/NAME) or a workload (deployment/NAME, sts/NAME, cronjob/NAME and others). " +
+	"The kind is optional, and can have the format of kubectl get -o name. A name that is a pod means the pod. --selector selects pods by their labels. " +
+	"Pods and workloads need not exist any more."
+
+// kinds maps the names of resources in kubectl to kinds. A dump and its crash have the same name.
+var kinds = map[string]string{
+	"pod": "pod", "pods": "pod", "po": "pod", "coredumpendpoint": "pod", "coredumpendpoints": "pod", "cdep": "pod",
+	"coredump": "crash", "coredumps": "crash", "cdump": "crash", "podcrash": "crash", "podcrashes": "crash", "pcrash": "crash",
+	"group": "group", "crashgroup": "group", "crashgroups": "group", "cgrp": "group",
+	"deployment": "deployment", "deployments": "deployment", "deploy": "deployment",
+	"statefulset": "statefulset", "statefulsets": "statefulset", "sts": "statefulset",
+	"daemonset": "daemonset", "daemonsets": "daemonset", "ds": "daemonset",
+	"rollout": "rollout", "rollouts": "rollout", "ro": "rollout",
+	"cronjob": "cronjob", "cronjobs": "cronjob", "cj": "cronjob",
+	"job": "job", "jobs": "job",
+	"replicaset": "replicaset", "replicasets": "replicaset", "rs": "replicaset",
+}
+
+// splitKind splits a name in the format of kubectl -o name, such as deployment.apps/checkout. kind
+// is empty if the argument has none, and known is false for one such as that of a custom resource.
+func splitKind(arg string) (kind, name string, known bool) {
+	resource, name, ok := strings.Cut(arg, "/")
+	if !ok || resource == "" {
+		return "", arg, true
+	}
+	resource, _, _ = strings.Cut(strings.ToLower(resource), ".")
+	return cmp.Or(kinds[resource], resource), name, kinds[resource] != ""
+}
+
+// ParseWorkload returns the name of a workload with versions in the form of rollout.Workload.Name,
+// such as deployment/checkout for deployments.apps/checkout.
+func ParseWorkload(arg string) (string, error) {
+	kind, name, _ := splitKind(arg)
+	if !slices.Contains(rollout.Kinds, kind) || name == "" || strings.Contains(name, "/") {
+		return "", cli.Usagef("invalid workload %q: must be deployment/NAME, statefulset/NAME, daemonset/NAME or rollout/NAME", arg)
+	}
+	return kind + "/" + name, nil
+}
+
+// invalidName returns the error for an argument that cannot name anything.
+func invalidName(arg string) error {
+	return cli.Usagef("invalid name %q: specify a pod in lowercase letters, a dump as <pod>.<container>.<id>, "+
+		"a crash group as group/NAME, or a workload such as deployment/NAME", arg)
+}
+
+// validNamespace returns an error for a name that no namespace can have. Servers answer requests
+// for it as if it had no dumps.
+func validNamespace(name string) error {
+	if !storage.ValidNamespace(name) {
+		return cli.Usagef("invalid namespace %q: must be at most 63 lowercase letters, digits and '-'", name)
+	}
+	return nil
+}

@@ -1,0 +1,166 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/crashlog"
+)
+
+const (
+	// podLogLines is the number of lines that are requested from the end of a log.
+	podLogLines = 5000
+	// logDelay is the time by which a line can follow its crash. Times of the API are rounded down,
+	// and the container runtime dates a line when it reads it.
+	logDelay = 3 * time.Second
+)
+
+var errRunGone = cli.NotFoundf("the pod no longer has the log of that run")
+
+// podLog returns the log of a crash from its pod. The kubelet keeps only the last two runs, so in a
+// crash loop, that is usually the log of a repeat.
+func (s *Session) podLog(ctx context.Context, r Record) (crashlog.Log, error) {
+	runs, err := s.containerRuns(ctx, r.Namespace, r.Spec.PodName, r.Spec.PodUID, r.Spec.ContainerName)
+	if err != nil {
+		return crashlog.Log{}, err
+	}
+	// The status still names the previous run after the kubelet has removed its log.
+	if own := withID(runs, r.Spec.ContainerID); own != nil {
+		if log, err := s.logOfRun(ctx, r, own, false); !errors.Is(err, errRunGone) {
+			return log, err
+		}
+	}
+	if last := LastEnd(runs); last != nil && last.canRepeat(r.PodCrash) {
+		return s.logOfRun(ctx, r, last, true)
+	}
+	return crashlog.Log{}, errRunGone
+}
+
+// logOfRun returns the log of the run of a crash, or of a run that can be its repeat.
+func (s *Session) logOfRun(ctx context.Context, r Record, run *ContainerRun, repeat bool) (crashlog.Log, error) {
+	p := r.Spec.Process
+	var note string
+	if repeat {
+		p.Time = run.Terminated.FinishedAt
+		note = otherRun(r, r.Spec.PodName, p.Time.Time)
+	}
+	if p.Exit != nil && p.Exit.Ending == v1alpha1.EndingStartFailed && run.Terminated != nil {
+		_, words := podexit.Explain(run.Pod, run.Container, run.Terminated, nil, nil)
+		return crashlog.Log{Words: words, ByKubelet: true, Note: note}, nil
+	}
+	text, err := s.RunLog(ctx, run, p.Time.Time)
+	if err != nil {
+		return crashlog.Log{}, err
+	}
+	log := crashlog.Log{Text: text, Words: lastwords.Of(&p, text)}
+	if p.Exit != nil {
+		if repeat && !run.hasErrorOf(r.PodCrash, text) {
+			return crashlog.Log{}, errRunGone
+		}
+		if p.Exit.Ending != "" { // the program did not end itself
+			log.Words = lastwords.Words{}
+		}
+		log = crashlog.OfExit(p.Exit, text, log.Words)
+	}
+	if log.Note = note; len(text) == 0 {
+		log.Note = "The container has logged nothing before this crash."
+	}
+	return log, nil
+}
+
+// hasErrorOf reports whether a run with a log has ended with the error of an exit. Records of
+// release 5eb836a2 have no class.
+func (r *ContainerRun) hasErrorOf(c *v1alpha1.PodCrash, log []byte) bool {
+	own, _ := podexit.Explain(r.Pod, r.Container, r.Terminated, nil, log)
+	class := own.Spec.Process.Exit.ErrorClass
+	sameClass := cmp.Or(c.Spec.Process.Exit.ErrorClass, class) == class
+	return sameClass && c.Status.Summary != nil && c.Status.Summary.Code == own.Status.Summary.Code
+}
+
+// containerRuns returns the runs of a container, if its pod still exists.
+func (s *Session) containerRuns(ctx context.Context, namespace, pod, uid, container string) ([]ContainerRun, error) {
+	p, err := s.Core.CoreV1().Pods(namespace).Get(ctx, pod, metav1.GetOptions{})
+	if err != nil && !apierrors.IsNotFound(err) {
+		return nil, podLogError(err)
+	}
+	if err != nil || string(p.UID) != cmp.Or(uid, string(p.UID)) {
+		return nil, cli.NotFoundf("the pod has been deleted")
+	}
+	return slices.DeleteFunc(runsOf(p), func(r ContainerRun) bool { return r.Container != container }), nil
+}
+
+// withID returns the run with an ID, or nil. The name of the runtime before the ID is optional.
+func withID(runs []ContainerRun, id string) *ContainerRun {
+	for _, r := range runs {
+		if id != "" && path.Base(r.ID) == path.Base(id) {
+			return &r
+		}
+	}
+	return nil
+}
+
+// RunLog returns the log of a run until a time, or until now if that is zero. A request can only
+// name the current or the previous run, so RunLog repeats it if the container restarts meanwhile.
+func (s *Session) RunLog(ctx context.Context, r *ContainerRun, until time.Time) ([]byte, error) {
+	o := corev1.PodLogOptions{Container: r.Container, Timestamps: true, TailLines: new(int64(podLogLines))}
+	if !until.IsZero() {
+		until = until.Add(logDelay)
+		if r.Terminated == nil || r.EndTime().After(until.Add(time.Minute)) { // it has survived the crash
+			o.TailLines = nil
+			o.SinceTime = new(metav1.NewTime(until.Add(-time.Minute)))
+		}
+	}
+	for {
+		o.Previous = r.Previous
+		text, readErr := s.readPodLog(ctx, r.Pod, &o, until)
+		runs, err := s.containerRuns(ctx, r.Pod.Namespace, r.Pod.Name, string(r.Pod.UID), r.Container)
+		switch r = withID(runs, r.ID); {
+		case err != nil:
+			return nil, err
+		case r == nil:
+			return nil, errRunGone
+		case r.Previous == o.Previous:
+			return text, podLogError(readErr)
+		}
+	}
+}
+
+func (s *Session) readPodLog(
+	ctx context.Context, p *corev1.Pod, o *corev1.PodLogOptions, until time.Time,
+) ([]byte, error) {
+	body, err := s.Core.CoreV1().Pods(p.Namespace).GetLogs(p.Name, o).Stream(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	return crashlog.Read(body, until)
+}
+
+// podLogError explains an error of a request for a pod or its log. It returns nil for nil.
+func podLogError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, crashlog.ErrRemoved):
+		return errRunGone
+	case apierrors.IsForbidden(err):
+		return cli.Errorf(cli.ExitForbidden, "the log of the pod requires the role view")
+	}
+	return fmt.Errorf("the log of the pod cannot be read (%w)", err)
+}

@@ -1,0 +1,106 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/generated/clientset/versioned/scheme"
+	"example.io/coredump/pkg/plugin/cli"
+)
+
+// pageSize is the number of objects per request, and groupPageSize that of crash groups without
+// stacks, which are small.
+const pageSize, groupPageSize = 500, 50_000
+
+// Recent is the time for which a list shows crashes without a dump.
+const Recent = 7 * 24 * time.Hour
+
+// Record is a crash, and its dump if the record comes from coredumps.
+type Record struct {
+	*v1alpha1.PodCrash
+	Dump *v1alpha1.CoreDump
+}
+
+// ListDumps returns the dumps that match o. An empty namespace selects all namespaces. If o has a
+// limit, ListDumps stops at that number.
+func (s *Session) ListDumps(ctx context.Context, namespace string, o metav1.ListOptions) (records []Record, err error) {
+	err = eachPage(ctx, o, cmp.Or(o.Limit, pageSize), s.dumpPages(namespace), func(page *v1alpha1.CoreDumpList) (more bool) {
+		for i := range page.Items {
+			records = append(records, RecordOf(&page.Items[i]))
+		}
+		return o.Limit == 0 || int64(len(records)) < o.Limit
+	})
+	return records, err
+}
+
+// pager requests a page of a list.
+type pager[L any] = func(context.Context, metav1.ListOptions) (L, error)
+
+// pages returns a function that requests a page of a resource, with or without stacks. Servers
+// before release 21d51f4 always return them.
+func pages[L any, P interface {
+	*L
+	runtime.Object
+}](s *Session, namespace, resource string) pager[P] {
+	return func(ctx context.Context, o metav1.ListOptions) (P, error) {
+		r := s.Dumps.CoredumpV1alpha1().RESTClient().Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).
+			VersionedParams(&o, scheme.ParameterCodec).Param("stacks", strconv.FormatBool(!s.WithoutStacks)).
+			SetHeader("Accept", runtime.ContentTypeCBOR+","+runtime.ContentTypeJSON)
+		if namespace == "" && s.gaps != nil {
+			r.Param(v1alpha1.ParamPartial, "true").WarningHandlerWithContext(s.gaps)
+		}
+		page := P(new(L))
+		return page, r.Do(ctx).Into(page)
+	}
+}
+
+// eachPage requests a list in pages of size until add returns false. Any page can be shorter, or
+// empty.
+func eachPage[L metav1.ListInterface](ctx context.Context, o metav1.ListOptions, size int64, list pager[L], add func(L) (more bool)) error {
+	o.Limit = size
+	for {
+		page, err := list(ctx, o)
+		if err != nil {
+			return err
+		}
+		o.Continue = page.GetContinue()
+		if !add(page) || o.Continue == "" {
+			return nil
+		}
+	}
+}
+
+// LacksResource reports whether a request for podcrashes or crashgroups failed because the server,
+// or the role of the user, is from a release without them. The status 400 means that the resource
+// lacks a field of the selector.
+func LacksResource(err error) bool {
+	status := cli.HTTPStatus(err)
+	return status == http.StatusNotFound || status == http.StatusForbidden || status == http.StatusBadRequest
+}
+
+// SortKeys maps the values of --sort-by to functions that compare two crashes.
+var SortKeys = map[string]func(a, b Record) int{
+	"time": func(a, b Record) int { return a.LastTime().Compare(b.LastTime()) },
+	"size": func(a, b Record) int { return cmp.Compare(a.Status.Core.Size, b.Status.Core.Size) },
+	"name": func(Record, Record) int { return 0 },
+	"pod":  func(a, b Record) int { return strings.Compare(a.Spec.PodName, b.Spec.PodName) },
+}
+
+// SortRecords sorts crashes by the given key of SortKeys, then by namespace and name.
+func SortRecords(records []Record, by string) {
+	slices.SortFunc(records, func(a, b Record) int {
+		return cmp.Or(SortKeys[by](a, b), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
+	})
+}

@@ -1,0 +1,167 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/storage"
+)
+
+// ownerKinds contains the kinds of controllers that another controller can have created.
+var ownerKinds = map[string]string{"job": "Job", "replicaset": "ReplicaSet"}
+
+// Resolve returns what the first argument of a command, if any, and its flags select in a
+// namespace, or in all if it is empty. See NamesHelp. A name that matches nothing is that of a pod.
+// The target does not have to exist.
+func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, args ...string) (Target, error) {
+	t := Target{Filter: filter}
+	if _, _, err := filter.selectors(); err != nil || len(args) == 0 {
+		return t, err
+	}
+	if err := validNamespace(s.Namespace); err != nil {
+		return t, err
+	}
+	kind, name, known := splitKind(args[0])
+	if key, err := storage.ParseName(s.Namespace, name); err == nil && (kind == "" || kind == "crash") {
+		if filter.Container+filter.UID != "" {
+			return t, cli.Usagef("--container and --uid select dumps of a pod, but %s is the name of a dump", name)
+		}
+		t.Crash = key.Name()
+		return t, nil
+	}
+	switch {
+	case !storage.ValidPod(name) || kind == "crash":
+		return t, invalidName(args[0])
+	case kind == "group":
+		return s.WithGroup(ctx, namespace, t, name), nil
+	case kind == "" || kind == "pod":
+		if isPod, err := s.isPod(ctx, namespace, name); isPod || err != nil {
+			t.Pod = name
+			return t, err
+		}
+	case known && ownerKinds[kind] == "":
+		t.Workload = kind + "/" + name
+		return t, nil
+	}
+	if kind == "" {
+		if group := s.WithGroup(ctx, namespace, t, name); group.groupWorkload != "" {
+			return group, nil
+		}
+	}
+
+	found, err := s.lookUp(ctx, namespace, kind, name)
+	switch {
+	case err != nil:
+		return t, err
+	case len(found) > 1:
+		return t, cli.Usagef("%s is ambiguous: specify %s", name, strings.Join(found, " or "))
+	case len(found) == 1 && found[0] == GroupPrefix+name:
+		t.Group = name
+	case len(found) == 1:
+		t.Workload = found[0]
+	case !known:
+		return t, invalidName(args[0])
+	case ownerKinds[kind] != "":
+		t.ownerKind = ownerKinds[kind]
+		t.ownerName = name
+	case kind == "":
+		return s.ownerOrPod(ctx, namespace, t, name)
+	default:
+		t.Pod = name
+	}
+	return t, nil
+}
+
+// ownerOrPod adds a name to a target: that of a ReplicaSet or Job that has crashed, or else that of
+// a pod.
+func (s *Session) ownerOrPod(ctx context.Context, namespace string, t Target, name string) (Target, error) {
+	c, err := s.AnyCrash(ctx, namespace, Target{ownerName: name})
+	if c != nil && c.Spec.Owner != nil && ownerKinds[strings.ToLower(c.Spec.Owner.Kind)] != "" {
+		t.ownerKind = c.Spec.Owner.Kind
+		t.ownerName = name
+	} else {
+		t.Pod = name
+	}
+	if LacksResource(err) {
+		err = nil
+	}
+	return t, err
+}
+
+// AnyCrash returns a crash of a target without its stacks, or nil if there is none.
+// It is the newest one, unless the server or the role lacks podcrashes.
+func (s *Session) AnyCrash(ctx context.Context, namespace string, t Target) (found *v1alpha1.PodCrash, err error) {
+	small := *s
+	small.WithoutStacks = true
+	err = eachPage(ctx, t.Options(), 1, small.crashPages(namespace), func(page *v1alpha1.PodCrashList) (more bool) {
+		if len(page.Items) > 0 {
+			found = &page.Items[0]
+		}
+		return found == nil
+	})
+	if LacksResource(err) {
+		var dumps []Record
+		if dumps, err = small.ListDumps(ctx, namespace, t.Options()); len(dumps) > 0 {
+			found = dumps[0].PodCrash
+		}
+	}
+	return found, err
+}
+
+// isPod reports whether a pod with the name exists or has crashed. It is also true if the user
+// cannot read crashes, which the command then explains.
+func (s *Session) isPod(ctx context.Context, namespace, name string) (bool, error) {
+	var podErr error
+	if namespace != "" { // first, because the search for a crash lists the bucket
+		if _, podErr = s.Core.CoreV1().Pods(namespace).Get(ctx, name, metav1.GetOptions{}); podErr == nil {
+			return true, nil
+		}
+	}
+	c, err := s.AnyCrash(ctx, namespace, Target{Pod: name})
+	if c != nil || LacksResource(err) {
+		return true, nil
+	}
+	if apierrors.IsNotFound(podErr) || apierrors.IsForbidden(podErr) {
+		return false, err
+	}
+	return false, cmp.Or(err, podErr)
+}
+
+// lookUp returns the crash groups and the workloads with a name, as sorted arguments such as
+// deployment/checkout. An empty kind selects all kinds. Groups know the workloads that have
+// crashed, also deleted ones, and pods know the others.
+func (s *Session) lookUp(ctx context.Context, namespace, kind, name string) (found []string, err error) {
+	add := func(candidate string) {
+		k, n, _ := strings.Cut(candidate, "/")
+		if n == name && k == cmp.Or(kind, k) && storage.ValidPod(k) && !slices.Contains(found, candidate) {
+			found = append(found, candidate)
+		}
+	}
+	groups, err := s.groupsForName(ctx, namespace, kind, name)
+	for i := range groups {
+		add(GroupPrefix + groups[i].Name)
+		add(groups[i].Spec.Workload)
+	}
+	if err == nil && len(found) == 0 && namespace != "" && kind != "pod" {
+		pods, podsErr := s.listPods(ctx, metav1.ListOptions{})
+		for i := range pods {
+			add(crashOf(&pods[i]).Status.Workload)
+		}
+		err = podsErr
+	}
+	if LacksResource(err) {
+		err = nil
+	}
+	slices.Sort(found)
+	return found, err
+}

@@ -1,0 +1,118 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cluster
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
+)
+
+// Pods returns the pods of a target in all phases, because a pod is pending while an init
+// container crashes. For a crash group, these are the pods of its workload.
+func (s *Session) Pods(ctx context.Context, t Target) ([]corev1.Pod, error) {
+	if t.Group != "" {
+		workload, err := s.groupWorkload(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		t = Target{Filter: t.Filter, Workload: workload}
+	}
+	selector, err := fields.ParseSelector(t.Options().FieldSelector)
+	if err != nil {
+		return nil, err
+	}
+	pods, err := s.listPods(ctx, metav1.ListOptions{LabelSelector: t.Labels})
+	return slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !selector.Matches(v1alpha1.SelectableCrashFields(crashOf(&p))) }), err
+}
+
+// FindWorkload returns the workload that an argument names, or that of the group, the pod or the
+// crash that it names. It returns the argument itself if it finds none.
+func (s *Session) FindWorkload(ctx context.Context, arg string) (string, error) {
+	t, err := s.Resolve(ctx, s.Namespace, Filter{Latest: 1}, arg)
+	switch {
+	case err != nil || t.Workload != "":
+		return t.Workload, err
+	case t.Group != "":
+		return s.groupWorkload(ctx, t)
+	}
+	if pods, _ := s.Pods(ctx, t); len(pods) > 0 { // without the permission, a crash may show it
+		return crashOf(&pods[0]).Status.Workload, nil
+	}
+	crashes, err := s.FindCrashes(ctx, t)
+	if err == nil {
+		return crashes[0].Status.Workload, nil
+	}
+	if LacksResource(err) {
+		return arg, nil
+	}
+	return "", err
+}
+
+// SelectWorkload returns the only workload with versions that has pods with the labels of a
+// selector. Other pods, such as those of a Job that migrates its database, do not count.
+func (s *Session) SelectWorkload(ctx context.Context, selector string) (string, error) {
+	t, err := s.Resolve(ctx, s.Namespace, Filter{Labels: selector})
+	if err != nil {
+		return "", err
+	}
+	pods, err := s.Pods(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	var found []string
+	for i := range pods {
+		if name, err := ParseWorkload(crashOf(&pods[i]).Status.Workload); err == nil && !slices.Contains(found, name) {
+			found = append(found, name)
+		}
+	}
+	slices.Sort(found)
+	switch len(found) {
+	case 0:
+		return "", cli.NotFoundf("no pod of a Deployment, StatefulSet, DaemonSet or Rollout in namespace %s matches %s", s.Namespace, &t)
+	case 1:
+		return found[0], nil
+	}
+	return "", cli.Usagef("%s is ambiguous: specify %s", &t, strings.Join(found, " or "))
+}
+
+// groupWorkload returns the workload of a crash group.
+func (s *Session) groupWorkload(ctx context.Context, t Target) (string, error) {
+	if t.groupWorkload != "" {
+		return t.groupWorkload, nil
+	}
+	g, err := s.NamedGroup(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	return g.Spec.Workload, nil
+}
+
+// listPods returns the pods of the namespace that match o.
+func (s *Session) listPods(ctx context.Context, o metav1.ListOptions) (pods []corev1.Pod, err error) {
+	err = eachPage(ctx, o, pageSize, s.Core.CoreV1().Pods(s.Namespace).List, func(page *corev1.PodList) (more bool) {
+		pods = append(pods, page.Items...)
+		return true
+	})
+	return pods, err
+}
+
+// crashOf returns the names that a crash of the pod would have.
+func crashOf(pod *corev1.Pod) *v1alpha1.PodCrash {
+	c := &v1alpha1.PodCrash{}
+	c.Labels = pod.Labels
+	c.Spec.PodName = pod.Name
+	if owner := metav1.GetControllerOf(pod); owner != nil {
+		c.Spec.Owner = &v1alpha1.OwnerReference{Kind: owner.Kind, Name: owner.Name}
+	}
+	c.Status.Workload = c.Workload()
+	return c
+}

@@ -1,0 +1,131 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package facts contains the output of the flag --facts: what the texts of list and info say, for
+// programs. It consists of the objects of the API with the further field facts, which contains what
+// the plugin derives from them. The names of all fields are a part of the interface.
+package facts
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/crashlog"
+)
+
+// Help describes the flag.
+const Help = "For scripts and agents, --facts prints exactly the crashes or groups of the text, as JSON or in the format of --output. " +
+	"Each is a PodCrash or CrashGroup with the further field facts, which contains what the text derives from it."
+
+// Output contains the flags that select the format of list and info.
+type Output struct {
+	cli.Output
+	Facts bool
+}
+
+// AddFlags is like that of cli.Output.
+func (o *Output) AddFlags(cmd *cobra.Command, own ...string) {
+	cmd.Flags().BoolVar(&o.Facts, "facts", false, "print what the text shows, also crashes without a dump, as JSON or in the format of --output")
+	next := cmd.PreRunE
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if o.Facts {
+			o.Format = cmp.Or(o.Format, "json")
+		}
+		if next == nil {
+			return nil
+		}
+		return next(cmd, args)
+	}
+	o.Output.AddFlags(cmd, own...) // is checked first
+}
+
+// OnlyDumps reports whether the output omits crashes without a dump. Programs that were written for
+// the releases download what they read.
+func (o *Output) OnlyDumps() bool { return !o.Facts && o.Format != "" && o.Format != "wide" }
+
+// SymbolsFormat returns the format for symbols.Flags.Open. Facts get the same symbols as the text.
+func (o *Output) SymbolsFormat() string {
+	if o.Facts {
+		return ""
+	}
+	return o.Format
+}
+
+// List is the output of list.
+type List[T any] struct {
+	Items []T `json:"items"`
+}
+
+// Crash is a line of list, or the text of info.
+type Crash struct {
+	*v1alpha1.PodCrash
+	Facts crashFacts `json:"facts"`
+}
+
+type crashFacts struct {
+	// Text is the sentence that describes the crash.
+	Text       string `json:"text,omitempty"`
+	Executable string `json:"executable,omitempty"`
+	Error      string `json:"error,omitempty"`
+	CrashedIn  string `json:"crashedIn,omitempty"`
+	// Count and LastTime include the repeats, as far as their records are stored.
+	Count    int64       `json:"count"`
+	LastTime metav1.Time `json:"lastTime"`
+	// Notes explain echoes, stops, and the cores of snapshots. Those of info also name failed
+	// probes.
+	Notes []string `json:"notes,omitempty"`
+	logFacts
+	// Dump is the status of the CoreDump, if there is one, without the summary.
+	Dump *v1alpha1.CoreDumpStatus `json:"dump,omitempty"`
+}
+
+// logFacts contains text from the log. Only info has them.
+type logFacts struct {
+	// LastWords are lines of the log, from LastWordsSeconds before the crash.
+	LastWords        []string `json:"lastWords,omitempty"`
+	LastWordsSeconds int64    `json:"lastWordsSeconds,omitempty"`
+	// LogEnd contains the last lines of the log, if none of them says why.
+	LogEnd []string `json:"logEnd,omitempty"`
+	// LogNote says why the log is missing, or that it is from another crash.
+	LogNote string `json:"logNote,omitempty"`
+}
+
+func ofLog(log crashlog.Log) logFacts {
+	escape := func(lines []string) (escaped []string) {
+		for _, line := range lines {
+			escaped = append(escaped, cli.Line(line))
+		}
+		return escaped
+	}
+	return logFacts{escape(log.Words.Lines), int64(log.Words.Before.Seconds()), escape(log.End), log.Note}
+}
+
+// OfCrash returns the facts of a crash.
+func OfCrash(r cluster.Record, log crashlog.Log) Crash {
+	p := r.Spec.Process
+	s := r.Status.Summary
+	f := crashFacts{
+		Text: crash.Text(p.SignalName, s), Executable: table.Executable(p), Error: table.Reason(p, s), CrashedIn: crash.CrashedIn(s),
+		Count: r.Count(), LastTime: metav1.NewTime(r.LastTime()), logFacts: ofLog(log),
+	}
+	if s != nil && s.Title != "" {
+		f.Error = s.Code // as in release 5eb836a2; the summary has the title
+	}
+	if remark := crash.FormatRemark(&p); remark != "" {
+		f.Notes = []string{remark}
+	}
+	if r.Dump != nil {
+		f.Notes = slices.Concat(f.Notes, cluster.SnapshotNotes(r.Dump.Status.Snapshot))
+		f.Dump = new(r.Dump.Status)
+		f.Dump.Summary = nil
+	}
+	return Crash{r.PodCrash, f}
+}
