@@ -9,20 +9,12 @@ BIN := $(CURDIR)/_output/bin
 VERSION ?= $(shell hack/version.sh)
 LDFLAGS := -s -w -X k8s.io/component-base/version.gitVersion=$(VERSION) -X example.io/coredump/pkg/util/version.version=$(VERSION)
 
-# Checks, programs and tests use the same flags, so that they share the build cache; so does
-# hack/build-tools.sh. grpcnotrace removes the traces of gRPC, and a third of the size of each
-# program: they use html/template, which prevents the linker from removing unused methods.
+# Checks, programs and tests use the same flags, so that they share the build cache. grpcnotrace
+# removes the traces of gRPC, and a third of the size of each program: they use html/template, which
+# prevents the linker from removing unused methods. hack/fast-build.sh adds flags for CI.
 export CGO_ENABLED := 0
 unexport DEBUGINFOD_URLS
 BUILDFLAGS := -trimpath -tags=grpcnotrace
-# The linker discards debug information, so dependencies are compiled without it. The last matching
-# -gcflags wins: the empty ones keep it for the standard library, this module and the packages on
-# the command line, which tests debug. client-go waits for the network, so it is not inlined.
-BUILDFLAGS += -gcflags=all=-dwarf=false -gcflags=std= -gcflags=work= -gcflags=
-BUILDFLAGS += '-gcflags=k8s.io/client-go/...=-l -dwarf=false'
-# The compiler, the linker and vet trade memory for CPU time. Tests do not: some measure memory.
-# On two cores, which the go command keeps busy, one thread each saves a sixth of the CPU time.
-BUILDFLAGS += '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB$(if $(filter 2,$(shell getconf _NPROCESSORS_ONLN)), GOMAXPROCS=1)'
 export GOFLAGS := $(strip $(subst $(BUILDFLAGS),,$(shell go env GOFLAGS)) $(BUILDFLAGS))
 
 # hack/verify-<check>.sh reports problems, and hack/update-<check>.sh repairs them. Quick
@@ -82,13 +74,7 @@ test-unit: install-deps ## Run unit tests. PKG=./pkg/retention selects packages.
 # The packages below pkg that start goroutines. pkg/apiserver only runs others, for minutes.
 CONCURRENT = $(sort $(dir $(shell grep -rlE '^\s+go |\.Go.func' ./pkg --include=*.go --exclude=*_test.go --exclude-dir={testdata,generated,apiserver})))
 
-# The race detector needs all packages compiled again. To save time, dependencies are compiled
-# without its checks and without optimization. The compressors of klauspost stay optimized, because
-# the tests spend much of their time there. Intrinsics would hide atomic operations from the
-# detector, also those of sync.Map, whose generic code the linker takes from any package.
-UNCHECKED := -race=false -d=ssa/intrinsics/off -dwarf=false
-RACE := -race -gcflags='all=$(UNCHECKED) -N -l' -gcflags={std,work}=-dwarf=false \
-	-gcflags='github.com/klauspost/...=$(UNCHECKED)'
+RACE := -race $(COREDUMP_RACE_FLAGS)
 
 # Fills the build cache for test-race.
 .PHONY: compile-race

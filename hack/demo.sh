@@ -24,6 +24,7 @@ if [[ $pattern == *[/\|@]* && ! -w /proc/sys/kernel/core_pattern ]]; then
   sudo=(sudo)
 fi
 
+. hack/fast-build.sh
 echo "[1/5] Downloading Go modules"
 go mod download
 echo "[2/5] Compiling apiserver, nodehandler and the kubectl plugin (up to 7 minutes)"

@@ -1,0 +1,26 @@
+# shellcheck shell=bash
+# Exports flags with which Go compiles this project faster on a small machine. CI and the demo source
+# this script; releases must not. hack/build-tools.sh uses the same flags, to share the build cache.
+
+# The linker discards debug information, so dependencies are compiled without it. The last matching
+# -gcflags wins: the empty ones keep it for the standard library, this module and the packages on
+# the command line, which tests debug. client-go waits for the network, so it is not inlined.
+GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -gcflags=std= -gcflags=work= -gcflags="
+GOFLAGS+=" '-gcflags=k8s.io/client-go/...=-l -dwarf=false'"
+
+# The compiler, the linker and vet trade memory for CPU time. Tests do not: some measure memory.
+# On two cores, which the go command keeps busy, one thread each saves a sixth of the CPU time.
+threads=
+if [ "$(getconf _NPROCESSORS_ONLN)" = 2 ]; then threads=' GOMAXPROCS=1'; fi
+GOFLAGS+=" '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB$threads'"
+
+# The race detector needs all packages compiled again. To save time, dependencies are compiled
+# without its checks and without optimization. The compressors of klauspost stay optimized, because
+# the tests spend much of their time there. Intrinsics would hide atomic operations from the
+# detector, also those of sync.Map, whose generic code the linker takes from any package.
+unchecked='-race=false -d=ssa/intrinsics/off -dwarf=false'
+COREDUMP_RACE_FLAGS="-gcflags='all=$unchecked -N -l' -gcflags=std=-dwarf=false -gcflags=work=-dwarf=false"
+COREDUMP_RACE_FLAGS+=" -gcflags='github.com/klauspost/...=$unchecked'"
+
+unset threads unchecked
+export GOFLAGS COREDUMP_RACE_FLAGS
