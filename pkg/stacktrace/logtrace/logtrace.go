@@ -19,7 +19,7 @@
 //   - Add a fatal and a handled error to logtrace_test.go. The logs of real programs are in
 //     pkg/node/pod/podcontext/testdata.
 //   - Add a program with secrets and its log to secrets_test.go.
-//   - Add it to the table in docs/exits.md.
+//   - Add it to the table in docs/reference/exits.md.
 package logtrace
 
 import (
