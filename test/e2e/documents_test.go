@@ -6,11 +6,13 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,15 +31,19 @@ const (
 	toolImage = "registry.example.com/tools/gdb:1"
 )
 
-// transcripts are the documents with console sessions. Later sessions use files of earlier ones.
-var transcripts = []string{"docs/getting-started.md", "README.md"}
+// findings are the parts of the sessions that the documents explain. A command must print those
+// that its document shows. The rest of the output has times and names that differ in each run.
+var findings = []string{
+	"null pointer", "crash_here", "exit code 1: missing setting", "DATABASE_URL is not set",
+	"out of memory", "Next step: ", "where = 0x0", "Deadlock: ", "transfer (deadlock.cc:",
+}
 
-// TestDocumentedSessionsSucceed runs the console sessions of the transcripts. Commands must print
-// something, and an error, only if the document shows it. With E2E_UPDATE=1, the test writes the
-// output into the documents instead.
+// TestDocumentedSessionsSucceed runs the sessions that name it, by default as alice. Commands must
+// print something, and an error, only if the document shows it. With E2E_UPDATE=1, the test writes
+// the output into the documents instead.
 func TestDocumentedSessionsSucceed(t *testing.T) {
 	f := &shared
-	f.deploy(t, pipe)
+	f.deploy(t, shopMode)
 	f.loadDebugger(t)
 	files := map[string]string{"app/server": program("crash")}
 	required.NoError(t, f.node.LoadImage(t.Context(), shopImage, image.Image{Files: files}))
@@ -45,38 +51,63 @@ func TestDocumentedSessionsSucceed(t *testing.T) {
 	users := f.shopUsers(t)
 	f.shopCrashes(t)
 
-	shell := newShell(t, filepath.Join(users, "alice"), f.cluster.Assets+":/usr/bin:/bin") // without the plugin, which the document installs
-	as := ""
-	for _, document := range transcripts {
-		path := filepath.Join(f.repo, document)
-		content, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		commands := transcript.Commands(string(content))
-		if len(commands) == 0 {
-			t.Errorf("%s has no commands", document)
-		}
-		var printed []string
-		for _, c := range commands {
-			if c.As != as { // not for each command: the next one may print $?
-				as = c.As
-				shell.run(t, "export KUBECONFIG="+filepath.Join(users, as, ".kube", "config"))
-			}
-			out := strings.ReplaceAll(transcript.Screen(shell.run(t, c.Line)), users, "/home")
-			printed = append(printed, out)
-			const failure = "error:"
-			same := (out == "") == (c.Output == "") && strings.Contains(out, failure) == strings.Contains(c.Output, failure)
-			if !same && os.Getenv("E2E_UPDATE") == "" {
-				t.Errorf("%s: $ %s\nprinted:\n%s\ndocumented:\n%s", document, c.Line, out, c.Output)
-			}
-		}
-		if os.Getenv("E2E_UPDATE") != "" {
-			if err := os.WriteFile(path, []byte(transcript.Rewrite(string(content), printed)), 0o644); err != nil {
-				t.Fatal(err)
-			}
+	// The PATH lacks the plugin, which the first page installs.
+	s := sessions{shell: newShell(t, filepath.Join(users, "alice"), f.cluster.Assets+":/usr/bin:/bin"), users: users}
+	s.shell.run(t, "stty cols 120")
+	var later []transcript.Command
+	for _, c := range transcript.Owned(t) {
+		if filepath.Base(c.Path) != "getting-started.md" {
+			later = append(later, c)
+		} else if err := s.check(t, c); err != nil {
+			t.Error(err)
 		}
 	}
+
+	s.shell.run(t, "unset COREDUMP_DEBUGGER_IMAGE") // the first page has set it
+	hangs := f.create(t, shopMode, hanging(shop, "ledger", deadlock.image, deadlock.command...))
+	f.shopExits(t)
+	f.awaitHealth(t, hangs)
+	await(t, func(context.Context) error {
+		groups, errs, _ := f.runPlugin(t, f.cluster.Admin, "list", "--group", "-n", shop)
+		if !strings.Contains(groups, "pay-") {
+			return fmt.Errorf("list --group lacks the group of pay:\n%s%s", groups, errs)
+		}
+		return nil
+	})
+	for _, c := range later { // on a busy machine, info can stop waiting for the log
+		await(t, func(context.Context) error { return s.check(t, c) })
+	}
+	// Later tests count the exits of the node.
+	f.admin(t, "delete", "-n", shop, "deployment/pay")
+	f.admin(t, "delete", "-n", shop, "pods", "--all", "--grace-period=1", "--ignore-not-found")
+}
+
+// sessions runs the commands of documents in one shell.
+type sessions struct {
+	shell *shell
+	users string // the parent of the home directories
+	as    string // the current user
+}
+
+// check runs a command, and returns an error if its output contradicts the document.
+func (s *sessions) check(t *testing.T, c transcript.Command) error {
+	t.Helper()
+	if as := cmp.Or(c.As, "alice"); as != s.as { // not for each command: the next one may print $?
+		s.as = as
+		s.shell.run(t, "export KUBECONFIG="+filepath.Join(s.users, as, ".kube", "config"))
+	}
+	out := strings.ReplaceAll(transcript.Screen(s.shell.run(t, c.Line)), s.users, "/home")
+	if os.Getenv("E2E_UPDATE") != "" {
+		c.Update(t, out)
+		return nil
+	}
+	const failure = "error:"
+	same := (out == "") == (c.Output == "") && strings.Contains(out, failure) == strings.Contains(c.Output, failure)
+	missing := func(text string) bool { return strings.Contains(c.Output, text) && !strings.Contains(out, text) }
+	if !same || slices.ContainsFunc(findings, missing) {
+		return fmt.Errorf("%s: $ %s\nprinted:\n%s\ndocumented:\n%s", c.Path, c.Line, out, c.Output)
+	}
+	return nil
 }
 
 // shopUsers creates the users of the document and their home directories. It returns the parent of

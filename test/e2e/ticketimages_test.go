@@ -35,11 +35,7 @@ func (f *fixture) loadTicketImages(t *testing.T) (all bool) {
 		required.Missing(t, "the tickets need the packages of Debian 12")
 	}
 	load("reports-base:1", packages, map[string]string{"usr/local/bin/nginx": ticketFiles + "nginx"})
-
-	source := filepath.Join(t.TempDir(), "main.go")
-	copyFile(t, ticketFiles+"checkout.go.txt", source)
-	stacktest.Run(t, "go", "build", "-trimpath", "-ldflags=-X main.version=1.0.0", "-o", source+".bin", source)
-	load("user/checkout:1.0.0", "", map[string]string{"app/checkout": source + ".bin"})
+	f.loadTicketCheckout(t)
 
 	files, err := cluster.Programs(t.Context(), "/usr/bin/python3")
 	required.NoError(t, err)
@@ -59,4 +55,14 @@ func (f *fixture) loadTicketImages(t *testing.T) (all bool) {
 	files["app/server.js"] = ticketFiles + "server.js"
 	load("user/cart:3.0.0", "", files)
 	return true
+}
+
+// loadTicketCheckout loads the image of the tickets that are written in Go.
+func (f *fixture) loadTicketCheckout(t *testing.T) {
+	t.Helper()
+	source := filepath.Join(t.TempDir(), "main.go")
+	copyFile(t, ticketFiles+"checkout.go.txt", source)
+	stacktest.Run(t, "go", "build", "-trimpath", "-ldflags=-X main.version=1.0.0", "-o", source+".bin", source)
+	i := image.Image{Files: map[string]string{"app/checkout": source + ".bin"}}
+	required.NoError(t, f.node.LoadImage(t.Context(), "registry.example.com/user/checkout:1.0.0", i))
 }

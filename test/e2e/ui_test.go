@@ -17,6 +17,7 @@ import (
 
 	"example.io/coredump/hack/images/image"
 	"example.io/coredump/test/browser"
+	"example.io/coredump/test/required"
 )
 
 // looping is a Deployment that crashes again and again: namespace, name, number of pods, image and
@@ -37,13 +38,14 @@ spec:
 `
 
 // TestPicturesOfPages draws the pictures in docs/groups.md with E2E_UPDATE=1. They show pods with
-// bugs in several languages; the one of deployment/checkout is new in its second version.
+// exits, and with bugs in several languages; the one of deployment/checkout is new in its second
+// version.
 func TestPicturesOfPages(t *testing.T) {
 	if os.Getenv("E2E_UPDATE") == "" {
 		t.Skip("draws pictures only with E2E_UPDATE=1; TestBrowserShowsCrashes of test/integration tests the pages")
 	}
 	f := &shared
-	f.deploy(t, pipe)
+	f.deploy(t, shopMode)
 	files := f.languages(t)
 	for tag, program := range map[string]string{"1.14.1": program("pause"), "1.14.2": files["exception"]} {
 		content := maps.Clone(files)
@@ -52,23 +54,24 @@ func TestPicturesOfPages(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	const otherImage = "registry.example.com/services:3.8.0"
+	required.NoError(t, f.node.LoadImage(t.Context(), otherImage, image.Image{Files: files}))
 	deploy := func(ns, name string, pods int, image, command string) {
 		f.apply(t, fmt.Sprintf(looping, ns, name, pods, image, command))
 	}
-	for _, name := range []string{"shop", "payments", "search", "web"} {
+	for _, name := range []string{"shop", "payments", "search"} {
 		f.namespace(t, name)
 	}
 	deploy("shop", "checkout", 3, "registry.example.com/shop/checkout:1.14.1", "[/app/checkout]")
 	f.admin(t, "rollout", "status", "-n", "shop", "deployment/checkout", "--timeout=2m")
 	f.oldCrash(t, "shop")
-	deploy("payments", "ledger", 2, languagesImage, "[/gobugs, load_name]")
-	deploy("search", "indexer", 1, languagesImage, "[/panic]")
-	deploy("web", "frontend", 1, languagesImage, "[node, /abort.js]")
-	deploy("web", "images", 1, languagesImage, "[/bugs, check_cart]")
+	f.shopExits(t)
+	deploy("payments", "ledger", 2, otherImage, "[/gobugs, load_name]")
+	deploy("search", "indexer", 1, otherImage, "[/panic]")
 	deploy("shop", "checkout", 3, "registry.example.com/shop/checkout:1.14.2", "[/app/checkout]")
 
 	address := browser.Serve(t, f.pluginCommand(context.WithoutCancel(t.Context()), f.cluster.Admin, "ui", "--no-browser", "-A"))
-	for _, want := range []string{"new in 1.14.2", "ledger", "indexer", "frontend", "images"} {
+	for _, want := range []string{"new in 1.14.2", "ledger", "indexer", "missing setting"} {
 		await(t, func(context.Context) error {
 			if !strings.Contains(browser.Open(t, address).HTML, want) {
 				return errors.New("the page lacks " + want)
@@ -78,8 +81,8 @@ func TestPicturesOfPages(t *testing.T) {
 	}
 	crashes := browser.Open(t, address)
 	group := crashes.Follow(t, "group", "shop::Cart::total")
-	dump := group.Follow(t, "crash", "checkout-")
-	for name, page := range map[string]browser.Page{"groups": crashes, "group": group, "crash": dump} {
+	kill := crashes.Follow(t, "group", "out of memory").Follow(t, "crash", "")
+	for name, page := range map[string]browser.Page{"groups": crashes, "group": group, "crash": kill} {
 		page.Draw(t, filepath.Join(f.repo, "docs", "images", "ui-"+name+".png"), "1100,720")
 	}
 }

@@ -15,6 +15,8 @@ import (
 
 	"example.io/coredump/pkg/node/capture/snapshot/snapshottest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
+	"example.io/coredump/test/required"
+	"example.io/coredump/test/transcript"
 )
 
 func TestGDBShowsThreadsWithTheirIDs(t *testing.T) {
@@ -42,8 +44,11 @@ func TestJHSDBShowsThreadsWithTheirIDs(t *testing.T) {
 	must(t, err)
 	options := append([]string{java, "-XX:-UsePerfData", "-cp", classes}, stacktest.SmallJava...)
 	core, id := snapshotOfMarked(t, append(options, "Marked")...)
+	required.Programs(t, "jhsdb")
+	t.Setenv("JAVA_HOME", filepath.Dir(filepath.Dir(java)))
+	t.Setenv("CORE", core)
+	expect(t, stacktest.Run(t, "sh", "-c", transcript.Owned(t)[0].Line), `"marked thread".*\n(.+\n)*.*Marked\.marked\(`)
 	jstack := []string{"jstack", "--exe", java, "--core", core}
-	expect(t, stacktest.Run(t, "jhsdb", jstack...), `"marked thread".*\n(.+\n)*.*Marked\.marked\(`)
 	// --mixed names a thread only if its ID in the core is the one that Java has stored.
 	expect(t, stacktest.Run(t, "jhsdb", append(jstack, "--mixed")...), `- `+id+` -+\n"marked thread"`)
 }

@@ -3,6 +3,9 @@
 
 // Package transcript finds the commands in the console blocks of Markdown documents, and writes new
 // output to the documents. It does not run commands.
+//
+// A session is a console block with commands after "$ ". The comment <!-- test: NAME --> before
+// each session names the test that runs it. That test gets the commands from Owned.
 package transcript
 
 import (
@@ -15,19 +18,26 @@ type Command struct {
 	// As is the user who runs the command: NAME in the last comment <!-- run as: NAME --> before
 	// it.
 	As string
+	// Test is NAME in the comment <!-- test: NAME --> before its block, or empty.
+	Test string
+	// Path is the file of the document. Only Owned sets it.
+	Path string
 	// Line is the command after "$ ", with its continuation lines after "> ".
 	Line string
 	// Output is the text until the next command or the end of the block.
 	Output string
 
+	index      int // among the commands of the document
 	start, end int // position of Output in the document
 }
 
 var runAs = regexp.MustCompile(`^<!-- run as: ([a-z]+) -->\s*$`)
 
+var testedBy = regexp.MustCompile(`^<!-- test: (\w+) -->\s*$`)
+
 // Commands returns the commands of a document in their order.
 func Commands(document string) (commands []Command) {
-	as := ""
+	var as, test string
 	console := false
 	at := 0
 	var last *Command
@@ -39,12 +49,18 @@ func Commands(document string) (commands []Command) {
 			if m := runAs.FindStringSubmatch(line); m != nil {
 				as = m[1]
 			}
+			if m := testedBy.FindStringSubmatch(line); m != nil {
+				test = m[1]
+			}
 			console = strings.TrimSpace(line) == "```console"
 		case strings.HasPrefix(line, "```"):
 			console = false
 			last = nil
+			test = ""
 		case strings.HasPrefix(line, "$ "):
-			commands = append(commands, Command{As: as, Line: strings.TrimSpace(line[2:]), start: at, end: at})
+			commands = append(commands, Command{
+				As: as, Test: test, Line: strings.TrimSpace(line[2:]), index: len(commands), start: at, end: at,
+			})
 			last = &commands[len(commands)-1]
 		case last != nil && last.Output == "" && strings.HasPrefix(line, "> "):
 			last.Line += "\n" + strings.TrimRight(line[2:], "\n")

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-const document = "# Title\n\n$ not a command\n\n<!-- run as: alice -->\n```console\n$ one 'x\n> y'\nfirst\n\n$ second line of the output\n```\ntext\n\n" +
+const document = "# Title\n\n$ not a command\n\n<!-- run as: alice -->\n<!-- test: TestOne -->\n" +
+	"```console\n$ one 'x\n> y'\nfirst\n\n$ second line of the output\n```\ntext\n\n" +
 	"```sh\n$ none either\n```\n\n<!-- run as: bob -->\n```console\n$ two\n$ three\nthird\n```\nend\n"
 
 func TestCommands(t *testing.T) {
@@ -17,10 +18,11 @@ func TestCommands(t *testing.T) {
 	for i := range got {
 		got[i].start = 0
 		got[i].end = 0
+		got[i].index = 0
 	}
 	want := []Command{
-		{As: "alice", Line: "one 'x\ny'", Output: "first\n\n"},
-		{As: "alice", Line: "second line of the output"}, // a line with a prompt is always a command
+		{As: "alice", Test: "TestOne", Line: "one 'x\ny'", Output: "first\n\n"},
+		{As: "alice", Test: "TestOne", Line: "second line of the output"}, // a line with a prompt is always a command
 		{As: "bob", Line: "two"},
 		{As: "bob", Line: "three", Output: "third\n"},
 	}

@@ -98,8 +98,7 @@ func TestRolloutHasOneNameEverywhere(t *testing.T) {
 }
 
 func TestDocumentedSessionOfGate(t *testing.T) {
-	document := clustertest.Read(t, "../../../docs/rollouts.md")
-	session := transcript.Commands(string(document))[0]
+	session := transcript.Owned(t)[0]
 	c := badRollout(t, func(app *corev1.Container) { app.Image = "checkout:1.1.0" })
 	c.Expect(8, nil, strings.Fields(session.Line)[2:]...)
 	if got := strings.ReplaceAll(c.Err.String()+c.Out.String(), " --server="+c.HTTP.URL, ""); got != session.Output {

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
+	"example.io/coredump/test/transcript"
 )
 
 func TestSymbolsAreFoundAnywhereBelowADirectory(t *testing.T) {
@@ -33,6 +34,26 @@ func TestSymbolsAreFoundAnywhereBelowADirectory(t *testing.T) {
 	required.NoError(t, os.Symlink(dir, link))
 	for _, path := range []string{dir, link} {
 		c.Expect(0, []string{"null pointer in parse (http.c:2)"}, "info", "checkout", "--symbol-path="+path)
+	}
+}
+
+func TestDocumentedPipelineKeepsSymbols(t *testing.T) {
+	required.Programs(t, "objcopy", "strip")
+	t.Setenv("DEBUGINFOD_URLS", "")
+	t.Setenv("VERSION", "v1")
+	c := clustertest.New(t, Command)
+	program := stacktest.Build(t, 1)
+	c.CrashStripped("checkout", "v1", time.Hour, program, "parse")
+	session := transcript.Owned(t)[0]
+	_, script, _ := strings.Cut(string(clustertest.Read(t, session.Path)), "```bash\n")
+	script, _, _ = strings.Cut(script, "```")
+
+	t.Chdir(t.TempDir())
+	stacktest.Run(t, "cp", program, "server")
+	stacktest.Run(t, "bash", "-euc", script)
+	c.Expect(0, nil, strings.Fields(strings.ReplaceAll(session.Line, "'", ""))[2:]...)
+	if got := transcript.Screen(c.Out.String()); got != session.Output {
+		t.Errorf("%s prints\n%swant the output in %s:\n%s", session.Line, got, session.Path, session.Output)
 	}
 }
 

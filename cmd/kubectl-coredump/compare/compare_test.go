@@ -25,6 +25,7 @@ import (
 	"example.io/coredump/pkg/plugin/variables"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
+	"example.io/coredump/test/transcript"
 )
 
 // shopCrash is the output of gdb for a crash with 20 healthy calls.
@@ -62,6 +63,11 @@ func TestCompareAGroup(t *testing.T) {
 	c.Expect(0, nil, "compare", group)
 	if want := "These values come from the memory of the processes, and can be secrets.\n" + cause + "\n"; c.Out.String() != want {
 		t.Errorf("printed\n%swant\n%s", &c.Out, want)
+	}
+	for _, session := range transcript.Owned(t) {
+		if c.Expect(0, nil, strings.Fields(session.Line)[2:]...); c.Out.String() != session.Output {
+			t.Errorf("%s prints\n%swant the output in %s:\n%s", session.Line, &c.Out, session.Path, session.Output)
+		}
 	}
 	c.Expect(0, []string{"can be secrets"}, "compare", group, "-o", "json")
 	var got struct {
