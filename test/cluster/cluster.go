@@ -34,6 +34,8 @@ type Options struct {
 	// Node prepares the cluster for StartNode: all controllers run, and pods can reach the API
 	// server and Services. It requires Isolated or ConnectGuest.
 	Node bool
+	// MaxBackOff is the longest time until the node restarts a failed container. 0 means 2 s.
+	MaxBackOff time.Duration
 }
 
 // Cluster is a running control plane.

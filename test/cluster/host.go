@@ -42,6 +42,8 @@ type state struct {
 	Sysctls map[string]string
 	// Absent are the directories that did not exist, Empty those that were empty.
 	Absent, Empty []string
+	// DiscardLogs removes the logs with the other files of the run.
+	DiscardLogs bool
 }
 
 func stateFile(dir string) string { return filepath.Join(dir, "state.json") }
@@ -50,8 +52,8 @@ func stateFile(dir string) string { return filepath.Join(dir, "state.json") }
 var ErrInUse = errors.New("another node, or a container runtime, runs on this machine")
 
 // prepare creates dir and saves the state of the machine.
-func prepare(dir string) error {
-	s := state{Sysctls: map[string]string{}}
+func prepare(dir string, discardLogs bool) error {
+	s := state{Sysctls: map[string]string{}, DiscardLogs: discardLogs}
 	for _, h := range hierarchies() {
 		for _, name := range append(podCgroups, cgroupName) {
 			if populated(filepath.Join(h, name)) {
@@ -65,7 +67,7 @@ func prepare(dir string) error {
 		}
 	}
 	// An earlier run was killed and its state is lost. The program in its pattern no longer exists.
-	if pattern := s.Sysctls["kernel/core_pattern"]; strings.Contains(pattern, "coredump") || strings.Contains(pattern, os.TempDir()+"/") {
+	if leftByRun(s.Sysctls["kernel/core_pattern"]) {
 		s.Sysctls["kernel/core_pattern"] = "core"
 		s.Sysctls["kernel/core_pipe_limit"] = "0"
 	}
@@ -83,7 +85,7 @@ func prepare(dir string) error {
 			return fmt.Errorf("%w: %s is not empty", ErrInUse, d)
 		}
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o755), checkOwner(dir)); err != nil {
 		return err
 	}
 	data, err := json.Marshal(s)
@@ -91,6 +93,27 @@ func prepare(dir string) error {
 		return err
 	}
 	return atomicfile.Write(stateFile(dir), bytes.NewReader(data), 0o600)
+}
+
+// leftByRun reports whether a value of core_pattern comes from a node or a test of this project.
+func leftByRun(pattern string) bool {
+	path := strings.TrimLeft(pattern, "|@")
+	return strings.Contains(path, "coredump-test-") || slices.ContainsFunc(
+		[]string{"/opt/coredump/", "/var/coredump/", "/run/coredump/"},
+		func(dir string) bool { return strings.HasPrefix(path, dir) })
+}
+
+// checkOwner returns an error if dir belongs to another user, who could then select the files that
+// cleanUp removes.
+func checkOwner(dir string) error {
+	var stat unix.Stat_t
+	if err := unix.Lstat(dir, &stat); err != nil {
+		return err
+	}
+	if int(stat.Uid) != os.Geteuid() {
+		return fmt.Errorf("%s belongs to another user; remove it", dir)
+	}
+	return nil
 }
 
 // cleanUp restores the state that was saved in dir. Without a saved state it does nothing.
@@ -101,7 +124,7 @@ func cleanUp(dir string) error {
 	}
 	var s state
 	if err == nil {
-		err = json.Unmarshal(data, &s)
+		err = errors.Join(checkOwner(dir), json.Unmarshal(data, &s))
 	}
 	if err != nil {
 		return fmt.Errorf("state of the last run: %w", err)
@@ -109,7 +132,10 @@ func cleanUp(dir string) error {
 	if err := errors.Join(restoreSysctls(s), killAll(), unmountBelow(slices.Concat(s.Absent, s.Empty, []string{dir})...)); err != nil {
 		return err // the saved state remains for the next run, and no files are removed through a mount
 	}
-	errs := []error{saveLogs(dir)}
+	var errs []error
+	if !s.DiscardLogs {
+		errs = append(errs, saveLogs(dir))
+	}
 	for _, d := range s.Absent {
 		errs = append(errs, os.RemoveAll(d))
 	}

@@ -36,3 +36,17 @@ func TestStateOfRunRemainsUntilItsOtherFilesAreRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestCorePatternOfTheMachineIsRestored(t *testing.T) {
+	for pattern, want := range map[string]bool{
+		"|/usr/lib/systemd/systemd-coredump %P %u": false,
+		"@/run/systemd/coredump":                   false,
+		"/tmp/core.%p":                             false,
+		"|/opt/coredump/corepipe %P":               true,
+		"/tmp/coredump-test-e2e/cores/%p":          true,
+	} {
+		if got := leftByRun(pattern); got != want {
+			t.Errorf("the pattern %q counts as left by a killed run: %t, want %t", pattern, got, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -72,7 +73,10 @@ func (n *Node) importArchive(ctx context.Context, archive string) error {
 	defer file.Close()
 	args := []string{"--namespace=k8s.io", "images", "import"}
 	if n.Machine == Local {
-		args = append(args, "--local") // containerd 1 has no other way, and no flag
+		// containerd 1.6 has no other way, and no flag.
+		if help, _ := n.ctr(ctx, "images", "import", "--help").Output(); bytes.Contains(help, []byte("--local")) {
+			args = append(args, "--local")
+		}
 	}
 	cmd := n.ctr(ctx, append(args, "-")...)
 	cmd.Stdin = file
@@ -88,6 +92,9 @@ func (n *Node) ctr(ctx context.Context, args ...string) *exec.Cmd {
 
 // loadPause builds and loads the image of the pause container, which holds the namespaces of a pod.
 func (n *Node) loadPause(ctx context.Context) error {
+	if n.Assets.Pause != "" {
+		return n.LoadImage(ctx, pauseImage, image.Image{Files: map[string]string{"pause": n.Assets.Pause}})
+	}
 	program := n.Cluster.file("pause")
 	source := filepath.Join(n.Cluster.Dir, "pause.go")
 	if err := os.WriteFile(source, []byte(pauseSource), 0o600); err != nil {

@@ -45,7 +45,14 @@ const role = "COREDUMP_ISOLATED"
 // If the cleaner is killed too, the next run cleans up first, with the saved state. Isolated
 // removes dir but keeps the logs in dir + ".logs". It returns the result of main. If another node
 // runs on this machine, it returns ErrInUse and does not call main.
-func Isolated(dir string, main func() int) (code int, err error) {
+func Isolated(dir string, main func() int) (code int, err error) { return isolated(dir, false, main) }
+
+// IsolatedWithoutLogs is like Isolated, but also removes the logs.
+func IsolatedWithoutLogs(dir string, main func() int) (code int, err error) {
+	return isolated(dir, true, main)
+}
+
+func isolated(dir string, discardLogs bool, main func() int) (code int, err error) {
 	switch os.Getenv(role) {
 	case "inside":
 		if err := errors.Join(network(), allowCores()); err != nil {
@@ -53,15 +60,15 @@ func Isolated(dir string, main func() int) (code int, err error) {
 		}
 		return main(), nil
 	case "cleaner":
-		// Ctrl-C does not end the cleaner, and neither does a closed output.
-		signal.Ignore(syscall.SIGPIPE)
+		// Ctrl-C does not end the cleaner, and neither does a closed output or a logout.
+		signal.Ignore(syscall.SIGPIPE, syscall.SIGTERM, syscall.SIGHUP)
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		if err := cleanUp(dir); err != nil {
 			return 1, fmt.Errorf("clean up: %w", err)
 		}
 		return 0, nil
 	}
-	if code, err = startIsolated(dir); err != nil {
+	if code, err = startIsolated(dir, discardLogs); err != nil {
 		return 1, fmt.Errorf("isolated: %w", err)
 	}
 	return code, nil
@@ -95,7 +102,7 @@ func Unsupported() error {
 	return nil
 }
 
-func startIsolated(dir string) (code int, err error) {
+func startIsolated(dir string, discardLogs bool) (code int, err error) {
 	lock, err := os.OpenFile(crash.LockFile, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return 0, err
@@ -110,7 +117,7 @@ func startIsolated(dir string) (code int, err error) {
 	if err := cleanUp(dir); err != nil { // after an earlier run that was killed
 		return 0, err
 	}
-	if err := prepare(dir); err != nil {
+	if err := prepare(dir, discardLogs); err != nil {
 		return 0, err
 	}
 	group, err := Cgroup(cgroupName)
@@ -141,7 +148,7 @@ func startIsolated(dir string) (code int, err error) {
 		Cloneflags: syscall.CLONE_NEWNET, UseCgroupFD: true, CgroupFD: int(group.Fd()), Pdeathsig: syscall.SIGKILL,
 	})
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT, syscall.SIGHUP)
 	if err := inside.Start(); err != nil {
 		return 0, err
 	}

@@ -5,11 +5,13 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"text/template"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,6 +32,8 @@ type NodeAssets struct {
 	Runc string
 	// CNI contains the network plugins.
 	CNI string
+	// Pause is a static program that waits for SIGTERM. By default, StartNode compiles one.
+	Pause string
 }
 
 // Node consists of a scheduler, a container runtime and a kubelet. It uses the mount namespace of
@@ -78,29 +82,28 @@ func (n *Node) startScheduler(context.Context) error {
 // pauseImage is the image of pod sandboxes. It is imported, not pulled.
 const pauseImage = "registry.example.com/pause:1"
 
-var containerdConfig = template.Must(template.New("").Parse(`version = 3
+// containerdConfig has version 2, which containerd 1 and 2 can read.
+var containerdConfig = template.Must(template.New("").Parse(`version = 2
 root = '{{.Dir}}/containerd'
 state = '{{.Dir}}/containerd-state'
 [grpc]
   address = '{{.Socket}}'
-[plugins.'io.containerd.cri.v1.images']
-  snapshotter = 'overlayfs'
-  [plugins.'io.containerd.cri.v1.images'.pinned_images]
-    sandbox = '{{.Pause}}'
-[plugins.'io.containerd.cri.v1.runtime']
+[plugins.'io.containerd.grpc.v1.cri']
+  sandbox_image = '{{.Pause}}'
   disable_apparmor = true
   # Without CAP_SYS_RESOURCE, which root does not have everywhere, no score can be lower than one's own.
   restrict_oom_score_adj = true
   netns_mounts_under_state_dir = true
-  [plugins.'io.containerd.cri.v1.runtime'.containerd]
+  [plugins.'io.containerd.grpc.v1.cri'.containerd]
+    snapshotter = 'overlayfs'
     default_runtime_name = 'runc'
-    [plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.runc]
+    [plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes.runc]
       runtime_type = 'io.containerd.runc.v2'
-      [plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.runc.options]
+      [plugins.'io.containerd.grpc.v1.cri'.containerd.runtimes.runc.options]
         BinaryName = '{{.Runc}}/runc'
         SystemdCgroup = false
-  [plugins.'io.containerd.cri.v1.runtime'.cni]
-    bin_dirs = ['{{.CNI}}']
+  [plugins.'io.containerd.grpc.v1.cri'.cni]
+    bin_dir = '{{.CNI}}'
     conf_dir = '{{.Dir}}/cni'
 [plugins.'io.containerd.nri.v1.nri']
   disable = true
@@ -183,7 +186,7 @@ volumePluginDir: {{.Dir}}/kubelet/volumeplugins
 syncFrequency: 10s
 nodeStatusUpdateFrequency: 4s
 # Pods that crash on purpose need not wait for minutes.
-crashLoopBackOff: {maxContainerRestartPeriod: 2s}
+crashLoopBackOff: {maxContainerRestartPeriod: {{.BackOff}}}
 # Both are disabled by default before Kubernetes 1.35.
 featureGates: {KubeletCrashLoopBackOffMax: true, ImageVolume: true}
 `))
@@ -208,6 +211,7 @@ func (n *Node) startKubelet(ctx context.Context) error {
 	}
 	values := map[string]string{
 		"Address": NodeAddress, "Driver": "cgroupfs", "DNS": NodeAddress, "CA": c.ca.File, "Cert": serving.Cert, "Key": serving.Key, "PodLogs": podLogs,
+		"BackOff": cmp.Or(c.MaxBackOff, 2*time.Second).String(),
 	}
 	if n.Machine == Guest {
 		values["Address"] = guestAddress
