@@ -42,8 +42,8 @@ push: ## Publish container images, for example with REGISTRY=registry.example.co
 	@go run ./hack/images -push
 
 .PHONY: demo
-demo: ## Run a crash, upload and download in a local cluster, until Ctrl-C.
-	@hack/demo.sh
+demo: ## Crash the pods of a small shop on a local node and explain why, until Ctrl-C.
+	@exec hack/demo.sh
 
 .PHONY: clean
 clean: ## Remove _output. The cache of hack/build-tools.sh remains.
@@ -100,6 +100,11 @@ test-e2e: e2e
 e2e: build ## Test the programs on a node with crashing pods. Needs root. E2E=NAME selects tests.
 	@hack/install-deps.sh test node
 	@. hack/test-env.sh node runtimes smallcorpus; go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 30m -v -run='$(E2E)' ./test/e2e
+
+.PHONY: test-demo
+test-demo: build ## Test make demo: its output, its page and its cleanup. Needs root.
+	@hack/install-deps.sh test node
+	@. hack/test-env.sh; KUBEBUILDER_ASSETS=$$COREDUMP_CONTROLPLANE go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 30m -v ./test/demo
 
 # With E2E_UPDATE=1, the unit test rewrites its tables for the new stacks.
 .PHONY: corpus

@@ -12,6 +12,8 @@
 #   hack/build-tools.sh azurite        an emulator of Azure Blob Storage; needs Node.js and npm
 #   hack/build-tools.sh node           kube-scheduler kubelet
 #   hack/build-tools.sh node-arm64     the same, with a kubelet for ARM64
+#   hack/build-tools.sh demonode       kube-controller-manager kube-scheduler kubelet, from dl.k8s.io
+#   hack/build-tools.sh aptruntime     containerd and runc in the versions of this distribution; needs apt
 #   hack/build-tools.sh containerd     containerd containerd-shim-runc-v2 ctr
 #   hack/build-tools.sh runc           runc; needs gcc and libseccomp-dev
 #   hack/build-tools.sh cni            bridge host-local loopback
@@ -151,6 +153,37 @@ build_node-arm64() {
   GOARCH=arm64 kubernetes "$1" kubelet
 }
 
+build_demonode() {
+  local program url sum missing=() get=(curl -fsSL --connect-timeout 5 --speed-limit 100000 --speed-time 10)
+  url=https://dl.k8s.io/release/$(go list -m -f '{{.Version}}' k8s.io/kubernetes)/bin/linux/$(go env GOARCH)
+  for program in kube-controller-manager kube-scheduler kubelet; do
+    if sum=$("${get[@]}" "$url/$program.sha256") && "${get[@]}" -o "$1/$program" "$url/$program" &&
+      sha256sum --check --quiet <<<"$sum  $1/$program" >&2; then
+      chmod 755 "$1/$program"
+    else
+      rm -f "$1/$program"
+      missing+=("$program")
+    fi
+  done
+  [ ${#missing[@]} = 0 ] || kubernetes "$1" "${missing[@]}"
+}
+
+# Unpacks the packages, which needs neither root nor gcc, and starts no service. The package lists
+# of a new machine are missing or old, so apt gets its own.
+build_aptruntime() {
+  local package apt=(apt-get -qq -o "Dir::State::Lists=$1/apt/lists" -o "Dir::Cache=$1/apt")
+  mkdir -p "$1/apt/lists/partial"
+  cd "$1/apt"
+  apt-get -qq download containerd runc >&2 || { "${apt[@]}" update && "${apt[@]}" download containerd runc; } >&2
+  for package in *.deb; do dpkg -x "$package" .; done
+  cp usr/bin/{containerd,containerd-shim-runc-v2,ctr} usr/sbin/runc "$1"
+  dpkg --compare-versions "$(dpkg -f containerd_*.deb Version)" ge 1.6 # kubelet needs CRI v1
+  cd "$1"
+  rm -rf apt
+  ./runc --version >&2
+  ./containerd --version >&2
+}
+
 # The tags remove plugins that the tests do not use.
 build_containerd() {
   compile "$1/" -tags=grpcnotrace,no_btrfs,no_devmapper,no_zfs,no_tracing \
@@ -247,7 +280,8 @@ for name in "$@"; do
   declare -F "build_$name" >/dev/null || { echo "build-tools.sh: unknown tool $name" >&2; exit 2; }
   case $name in
   controlplane | controllers) if [ -n "${KUBEBUILDER_ASSETS:-}" ]; then echo "$KUBEBUILDER_ASSETS"; else build "$name" kubernetes; fi ;;
-  node | node-arm64) build "$name" kubernetes ;;
+  node | node-arm64 | demonode) build "$name" kubernetes ;;
+  aptruntime) build "$name" containerd ;;
   vm | vm-*) build "$name" ../vm/image ;;
   smallcorpus) build "$name" corpus ;;
   rust) build "$name" runtimes ;;

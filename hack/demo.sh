@@ -11,29 +11,77 @@ command -v go >/dev/null || fail "go is not in PATH. If you used sudo, which res
 go list -m >/dev/null || fail "requires the Go version in go.mod"
 mkdir -p "$(go env GOCACHE)"
 free=$(df --output=avail --block-size=1G "$(go env GOCACHE)" | tail -1)
-[ "$free" -ge 6 ] || fail "requires 6 GiB of free disk space for compiled packages; $(go env GOCACHE) has $free GiB"
+needed=6
+[ ! -e _output/bin/apiserver ] || needed=2 # most packages are compiled
+[ "$free" -ge $needed ] || fail "requires $needed GiB of free disk space; $(go env GOCACHE) has $free GiB"
+
+without_node() {
+  echo "The demo runs without a node, so it has no pods, rollout or web page: $*."
+  node=false
+}
+
+PATH=$PATH:/usr/sbin:/sbin # for ip
+node=true
+reason=$(hack/demo/check-node.sh) || without_node "$reason"
 
 # If core_pattern is a file name, the kernel writes cores to the directory of the process, and the
-# demo can use them. Otherwise it must set core_pattern.
+# demo without a node can use them. Otherwise it must set core_pattern.
 sudo=()
 pattern=$(</proc/sys/kernel/core_pattern)
-if [[ $pattern == *[/\|@]* && ! -w /proc/sys/kernel/core_pattern ]]; then
+if $node; then
+  [ "$(id -u)" = 0 ] || sudo=(sudo ${DEMO_EXIT:+-n})
+elif [[ $pattern == *[/\|@]* && ! -w /proc/sys/kernel/core_pattern ]]; then
   [ "$(id -u)" != 0 ] || fail "cannot set core_pattern, which is read-only in most containers. Run the demo outside of the container"
   echo "The last step needs root to set core_pattern, which is \"$pattern\". It runs with sudo."
-  sudo -v || fail "sudo failed. Run the demo as root"
-  sudo=(sudo)
+  sudo=(sudo ${DEMO_EXIT:+-n})
+  "${sudo[@]}" true || fail "sudo failed. Run the demo as root"
 fi
 
-. hack/fast-build.sh
-echo "[1/5] Downloading Go modules"
-go mod download
-echo "[2/5] Compiling apiserver, nodehandler and the kubectl plugin (up to 7 minutes)"
-make -s build PROGRAMS='apiserver nodehandler kubectl-coredump'
-echo "[3/5] Downloading or compiling a control plane (up to 5 minutes)"
-COREDUMP_CONTROLPLANE=$(hack/build-tools.sh controlplane)
-echo "[4/5] Compiling an S3 server (1 minute)"
-COREDUMP_S3SERVER=$(hack/build-tools.sh s3server)/s3server
-echo "[5/5] Compiling and starting the demo"
-go build -o _output/demo/ ./hack/demo ./test/crash/crasher
-"${sudo[@]}" env "PATH=$PATH" "DEMO_EXIT=${DEMO_EXIT:-}" "COREDUMP_BIN=$PWD/_output/bin" \
-  "COREDUMP_CONTROLPLANE=$COREDUMP_CONTROLPLANE" "COREDUMP_S3SERVER=$COREDUMP_S3SERVER" _output/demo/demo
+# Prints the time each minute, and keeps sudo from asking again, until its input ends.
+show_progress() {
+  local minutes=0
+  while read -rt 60 || [ $? -gt 128 ]; do
+    echo "      $((++minutes)) min"
+    [ ${#sudo[@]} = 0 ] || sudo -n true 2>/dev/null || true
+  done
+}
+
+# quietly COMMAND...: prints the messages of a command only if it fails.
+quietly() { "$@" 2>_output/demo/build.log || { tail -20 _output/demo/build.log >&2; return 1; }; }
+
+# add TOOL...: links the programs of hack/build-tools.sh into one directory.
+add() {
+  local name dir
+  for name in "$@"; do
+    dir=$(hack/build-tools.sh "$name") && ln -sf "$dir"/* "$tools" || return
+  done
+}
+
+# Each program comes from the fastest source that this machine has.
+add_node() {
+  if [ -e "$tools/kube-controller-manager" ]; then add node; else add demonode; fi || return
+  add cni && { add aptruntime || add runc containerd; }
+}
+
+tools=$PWD/_output/demo/tools
+$node || tools+=-without-node # a demo with a node may be running
+rm -rf "$tools"
+mkdir -p "$tools"
+exec {progress}> >(show_progress)
+[[ $(go env GOFLAGS) == *-toolexec* ]] || . hack/fast-build.sh
+echo "[1/4] Compiling this project (up to 7 minutes the first time)"
+if $node; then quietly make -s build; else quietly make -s build PROGRAMS='apiserver nodehandler kubectl-coredump'; fi
+quietly go build -ldflags='-s -w' -o _output/demo/ ./hack/demo
+quietly go build -o _output/demo/ ./test/crash/crasher
+for version in 1.0.0 1.1.0; do
+  quietly go build -gcflags='-N -l' -ldflags="-X main.version=$version" -o _output/demo/shop-$version ./hack/demo/shop
+done
+echo "[2/4] Downloading or compiling Kubernetes (up to 8 minutes)"
+if $node && command -v micromamba >/dev/null; then quietly add controllers; else quietly add controlplane; fi
+if $node; then quietly add_node || without_node "its programs could not be downloaded or compiled"; fi
+echo "[3/4] Compiling an S3 server (up to 1 minute)"
+quietly add s3server
+exec {progress}>&-
+echo "[4/4] Starting the cluster (1 minute)"
+exec "${sudo[@]}" env "PATH=$PATH" "DEMO_EXIT=${DEMO_EXIT:-}" "COREDUMP_BIN=$PWD/_output/bin" \
+  "COREDUMP_CONTROLPLANE=$tools" "COREDUMP_S3SERVER=$tools/s3server" _output/demo/demo --node=$node --parent=$PPID

@@ -23,6 +23,9 @@ const (
 	pod       = "checkout"
 	container = "app"
 
+	// minFree lets the node handler keep dumps on a disk that is nearly full.
+	minFree = "--min-free=1%"
+
 	// setUpTime is the maximum time until the cluster is ready. An idle machine needs a few
 	// seconds.
 	setUpTime = 3 * time.Minute
@@ -94,7 +97,9 @@ func (d *demo) setUp(ctx context.Context) (err error) {
 	if _, err = d.system.StartAPIServer(ctx); err != nil {
 		return err
 	}
-	if d.handler, err = d.system.StartNodeHandler(ctx, d.mkdir("dumps"), "--settle=2s", "--core-name-template="+d.coreName); err != nil {
+	d.handler, err = d.system.StartNodeHandler(ctx, d.mkdir("dumps"),
+		minFree, "--settle=2s", "--core-name-template="+d.coreName)
+	if err != nil {
 		return err
 	}
 	return d.createTenants(ctx)

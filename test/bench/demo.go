@@ -11,8 +11,8 @@ import (
 )
 
 // demo measures the CPU time of the first "make demo" on a machine: without compiled packages, but
-// with the source code of the modules. If the release of the control plane can be downloaded, this
-// does not include its compilation.
+// with the source code of the modules. If the programs of Kubernetes can be downloaded, this does
+// not include their compilation.
 var demo = benchmark{
 	results:   []result{{name: "demo_cold_cpu_minutes", Unit: "min", most: 25}},
 	onRequest: "demo",

@@ -1,0 +1,82 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"example.io/coredump/hack/images/image"
+	"example.io/coredump/test/cluster"
+)
+
+const (
+	// developer is the user that has access to the namespace of the shop, and to nothing else.
+	developer = "alice"
+
+	shopImage   = "example.com/shop:"
+	goodVersion = "1.0.0"
+	badVersion  = "1.1.0"
+)
+
+// service is the manifest for a name and an image.
+const service = `---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: %[1]s}
+spec:
+  selector: {matchLabels: {app: %[1]s}}
+  template:
+    metadata: {labels: {app: %[1]s}}
+    spec:
+      containers:
+      - name: app
+        image: %[2]s
+        imagePullPolicy: Never
+        args: [%[1]s]
+        resources: {limits: {memory: 64Mi}}
+`
+
+// shopProgram returns the path of a version of the shop, which hack/demo.sh has compiled.
+func shopProgram(version string) string { return "_output/demo/shop-" + version }
+
+// deployShop starts the services of the shop, and gives the developer access to them.
+func deployShop(ctx context.Context, node *cluster.Node) error {
+	for _, version := range []string{goodVersion, badVersion} {
+		files := map[string]string{"shop": shopProgram(version)}
+		if err := node.LoadImage(ctx, shopImage+version, image.Image{Files: files}); err != nil {
+			return err
+		}
+	}
+	var manifests string
+	for _, name := range []string{"cart", "checkout", "payments", "search"} {
+		manifests += fmt.Sprintf(service, name, shopImage+goodVersion)
+	}
+	c := node.Cluster
+	for _, args := range []string{
+		"create namespace " + namespace,
+		"create rolebinding edit --clusterrole=edit --user=" + developer,
+		"create rolebinding download --clusterrole=coredump-downloader --user=" + developer,
+		"create -f -",
+		"rollout status deployment/checkout",
+	} {
+		cmd := c.Command(ctx, c.Admin, strings.Fields(args+" -n "+namespace)...)
+		cmd.Stdin = strings.NewReader(manifests)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("kubectl %s: %w: %s", args, err, out)
+		}
+	}
+	return writeUserDir(c)
+}
+
+// awaitCrashes blocks until the three broken services have a crash group, and cart has a dump.
+func awaitCrashes(ctx context.Context) error {
+	_, err := awaitOutput(ctx, "kubectl coredump list --group -n shop", "applyCoupon", "payments", "search")
+	if err != nil {
+		return err
+	}
+	_, err = awaitOutput(ctx, "kubectl get coredumps -o name -n shop", "cart")
+	return err
+}
