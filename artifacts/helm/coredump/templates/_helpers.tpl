@@ -6,11 +6,16 @@ notify.
 {{/*
 The images loaded on nodes have names of coredump.invalid. "helm upgrade --reuse-values" can still
 contain the earlier default, which was a domain that anybody can register.
+
+"make release" adds digests.yaml, with the digest for each full name. As values, these digests would
+override image.tag, and --reuse-values would keep those of the earlier release.
 */}}
 {{- define "coredump.image" -}}
 {{- $missing := "image.registry is required: the REGISTRY of \"make push\", such as registry.example.com/coredump. If you loaded the images of \"make images\" on each node, set image.registry=coredump.invalid." }}
-{{- required $missing .Values.image.registry | replace "registry.example.io/coredump" "coredump.invalid" }}/{{ .program }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-{{- with index .Values.image.digests .program }}@{{ . }}{{ end }}
+{{- $registry := required $missing .Values.image.registry | replace "registry.example.io/coredump" "coredump.invalid" }}
+{{- $name := printf "%s/%s:%v" $registry .program (.Values.image.tag | default .Chart.AppVersion) }}
+{{- $name }}
+{{- with index .Values.image.digests .program | default (get (.Files.Get "digests.yaml" | fromYaml) $name) }}@{{ . }}{{ end }}
 {{- end }}
 
 {{- define "coredump.serviceAccount" -}}
