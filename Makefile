@@ -33,6 +33,10 @@ build: ## Build static programs in _output/bin.
 	@mkdir -p $(BIN)
 	go build -ldflags '$(LDFLAGS)' -o $(BIN)/ $(PROGRAMS:%=./cmd/%)
 
+.PHONY: install
+install: ## Install the kubectl plugin and its completion in the PATH. BINDIR=DIR selects the directory.
+	@hack/install-plugin.sh
+
 .PHONY: images
 images: ## Write container images to _output/images. ARCH=amd64 selects one architecture.
 	@go run ./hack/images
