@@ -19,6 +19,8 @@
 #   hack/build-tools.sh cni            bridge host-local loopback
 #   hack/build-tools.sh helm           helm
 #   hack/build-tools.sh krew           krew, which installs plugins of kubectl
+#   hack/build-tools.sh cosign         cosign, which signs releases
+#   hack/build-tools.sh actionlint     actionlint, which checks the workflows for GitHub
 #   hack/build-tools.sh delve          dlv, a debugger for Go programs
 #   hack/build-tools.sh corpus         the files of the image for test/corpus; needs apt and micromamba
 #   hack/build-tools.sh smallcorpus    those of them that make e2e needs; needs apt
@@ -211,6 +213,16 @@ build_helm() {
 build_krew() {
   compile "$1/krew" sigs.k8s.io/krew/cmd/krew
 }
+
+# pinned DESTINATION PACKAGE: installs a Go program in the version that the file "version" names.
+pinned() {
+  local program=${2##*/}
+  if [ ${#packages[@]} != 0 ]; then packages[$program]=$program=$(<version); fi
+  prebuilt "$1" "$program" || GOBIN=$1 go install "$2@v$(<version)"
+}
+
+build_cosign() { pinned "$1" github.com/sigstore/cosign/v3/cmd/cosign; }
+build_actionlint() { pinned "$1" github.com/rhysd/actionlint/cmd/actionlint; }
 
 build_delve() {
   prebuilt "$1" dlv || compile "$1/dlv" github.com/go-delve/delve/cmd/dlv

@@ -6,6 +6,7 @@
 #   kubelet   of these, only kubelet and the scheduler; kubelet-arm64: with a kubelet for ARM64
 #   stores    the servers for the tests of the storage drivers
 #   runtimes  compilers, runtimes and debuggers that Debian lacks, for crashes in many languages
+#   cosign    cosign, for the rehearsal of a release
 #   kernels   Linux for emulated processors
 #   release   the programs of releases, unless COREDUMP_RELEASE_BIN has a directory for each
 #   corpus    the packages for test/corpus; smallcorpus: only those for make e2e
@@ -46,6 +47,10 @@ for programs in "$@"; do
       COREDUMP_AZURITE=$(hack/build-tools.sh azurite)/node_modules/.bin/azurite-blob
       export COREDUMP_AZURITE
     fi
+    ;;
+  cosign)
+    COREDUMP_COSIGN=$(hack/build-tools.sh cosign)/cosign
+    export COREDUMP_COSIGN
     ;;
   kernels)
     if grep -qsx ID=debian /etc/os-release; then
