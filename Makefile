@@ -103,7 +103,7 @@ test-e2e: e2e
 .PHONY: e2e
 e2e: build ## Test the programs on a node with crashing pods. Needs root. E2E=NAME selects tests.
 	@hack/install-deps.sh test node
-	@. hack/test-env.sh node runtimes smallcorpus; go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 30m -v -run='$(E2E)' ./test/e2e
+	@. hack/test-env.sh node runtimes smallcorpus cosign; go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 30m -v -run='$(E2E)' ./test/e2e
 
 .PHONY: test-demo
 test-demo: build ## Test make demo: its output, its page and its cleanup. Needs root.
@@ -160,6 +160,16 @@ fuzz: ## Run each fuzz test for FUZZTIME (default 30s).
 bench: build ## Compare with other programs; writes _output/bench.json. Needs root. BENCH=PREFIX selects benchmarks.
 	@hack/install-deps.sh bench
 	@. hack/test-env.sh; go run ./test/bench --run='$(BENCH)' --output=_output/bench.json
+
+##@ Releases (docs/releasing.md)
+
+.PHONY: release
+release: ## Publish the images and the chart, and write _output/releases. Needs VERSION and REGISTRY.
+	@go run ./hack/images -release -push
+
+.PHONY: release-files
+release-files: ## Write the same files, but publish nothing.
+	@go run ./hack/images -release
 
 ##@ Checks
 

@@ -37,7 +37,7 @@ while read -r archive; do
   mkdir "$dir"
   program=kubectl-coredump
   if [[ $platform == windows-* ]]; then program+=.exe; fi
-  CGO_ENABLED=0 GOOS=${platform%-*} GOARCH=${platform#*-} go build -trimpath \
+  CGO_ENABLED=0 GOOS=${platform%-*} GOARCH=${platform#*-} go build -trimpath -buildvcs=false \
     -ldflags "-s -w -X example.io/coredump/pkg/util/version.version=$version" -o "$dir/$program" ./cmd/kubectl-coredump
   cp LICENSE "$dir/"
   if [[ $platform != windows-* ]]; then cp artifacts/krew/kubectl_complete-coredump "$dir/"; fi # a shell script

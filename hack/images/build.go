@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -15,6 +16,28 @@ import (
 
 	"example.io/coredump/hack/images/image"
 )
+
+// build returns the images of each program, one for each architecture in ARCH.
+func build(ctx context.Context, version string) (map[string][]image.Image, error) {
+	source, err := describe(ctx, version)
+	if err != nil {
+		return nil, err
+	}
+	images := map[string][]image.Image{}
+	for arch := range strings.FieldsSeq(cmp.Or(strings.TrimSpace(os.Getenv("ARCH")), "amd64 arm64")) {
+		if err := compile(ctx, arch, version); err != nil {
+			return nil, err
+		}
+		for _, p := range image.Programs {
+			i, err := p.Image(filepath.Join(output, arch), arch, source)
+			if err != nil {
+				return nil, err
+			}
+			images[p.Name] = append(images[p.Name], i)
+		}
+	}
+	return images, nil
+}
 
 // compile builds the programs for an architecture with "make build".
 func compile(ctx context.Context, arch, version string) error {

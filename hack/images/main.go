@@ -4,12 +4,14 @@
 // Command images builds the container images of the project. Run it with "make images", which
 // writes an archive of each image and its SBOMs to _output/images, or with "make push", which
 // publishes the images and prints their digests. The same commit results in the same digests.
+// "make release" adds the other parts of a release; see docs/releasing.md.
 //
 // It reads these environment variables, which are also variables of make:
 //
 //	REGISTRY  registry and path, such as registry.example.com/coredump
 //	VERSION   version of the programs, and tag of the images. By default, this is the version of
-//	          hack/version.sh, and the images also get the tag that the manifests use.
+//	          hack/version.sh, and the images also get the tags of the current and the earlier
+//	          manifests. "make push" never changes a released tag.
 //	ARCH      architectures, separated by spaces; by default "amd64 arm64"
 //
 // "make push" uses the credentials of "docker login", in ~/.docker/config.json. Each image contains
@@ -20,7 +22,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -32,15 +33,18 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
 	"example.io/coredump/hack/images/image"
+	"example.io/coredump/hack/images/release"
 )
 
 // output is the directory for archives, and for the programs of each architecture.
 const output = "_output/images"
+
+// formerTag was the default tag up to release 5eb836a2, so overlays and values contain it.
+const formerTag = "v0.1.0"
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -54,7 +58,11 @@ func main() {
 
 func run(ctx context.Context) error {
 	push := flag.Bool("push", false, "publish the images instead of writing archives")
+	whole := flag.Bool("release", false, "build a whole release")
 	flag.Parse()
+	if *whole {
+		return runRelease(ctx, *push)
+	}
 	version, tags, err := versions(ctx)
 	if err != nil {
 		return err
@@ -63,29 +71,18 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	source, err := describe(ctx, version)
+	images, err := build(ctx, version)
+	if err == nil && *push {
+		err = dropReleased(ctx, names)
+	}
 	if err != nil {
 		return err
 	}
-	architectures := strings.Fields(cmp.Or(os.Getenv("ARCH"), "amd64 arm64"))
-	for _, arch := range architectures {
-		if err := compile(ctx, arch, version); err != nil {
-			return err
-		}
-	}
 	for _, p := range image.Programs {
-		var images []image.Image
-		for _, arch := range architectures {
-			i, err := p.Image(filepath.Join(output, arch), arch, source)
-			if err != nil {
-				return err
-			}
-			images = append(images, i)
-		}
 		if *push {
-			err = publish(ctx, names[p.Name], images)
+			err = publish(ctx, names[p.Name], images[p.Name])
 		} else {
-			err = write(filepath.Join(output, p.Name), names[p.Name], images)
+			err = write(filepath.Join(output, p.Name), names[p.Name], images[p.Name])
 		}
 		if err != nil {
 			return fmt.Errorf("image %s: %w", p.Name, err)
@@ -107,9 +104,9 @@ func versions(ctx context.Context) (version string, tags []string, err error) {
 	}
 	version = strings.TrimSpace(string(out))
 	if version == image.Version {
-		return version, []string{version}, nil
+		return version, []string{formerTag, version}, nil
 	}
-	return version, []string{image.Version, version}, nil
+	return version, []string{formerTag, image.Version, version}, nil
 }
 
 // describeUse prints the values that select the images in the Helm chart and in kustomize.
@@ -152,7 +149,7 @@ func publish(ctx context.Context, names []name.Tag, images []image.Image) error 
 		return err
 	}
 	for _, tag := range names { // a registry stores the content only once
-		if err := remote.WriteIndex(tag, index, remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain)); err != nil {
+		if err := remote.WriteIndex(tag, index, release.Options(ctx)...); err != nil {
 			return err
 		}
 	}
@@ -165,12 +162,7 @@ func publish(ctx context.Context, names []name.Tag, images []image.Image) error 
 
 // write writes path.tar and an SBOM for each architecture.
 func write(path string, names []name.Tag, images []image.Image) error {
-	errs := []error{image.WriteArchive(path+".tar", names, images...)}
-	for _, i := range images {
-		data, err := json.MarshalIndent(i.SBOM, "", "  ")
-		errs = append(errs, err, os.WriteFile(path+"-"+i.Architecture+".spdx.json", append(data, '\n'), 0o644))
-	}
-	err := errors.Join(errs...)
+	err := errors.Join(image.WriteArchive(path+".tar", names, images...), image.WriteSBOMs(path, images...))
 	if err == nil {
 		fmt.Println(path + ".tar")
 	}

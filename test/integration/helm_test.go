@@ -94,6 +94,7 @@ func TestHelmChart(t *testing.T) {
 		digest := regexp.MustCompile(`nodehandler@(sha256:[0-9a-f]{64})`)
 		values := regexp.MustCompile(`--set (image\.registry=\S+,image\.tag=(\S+))`)
 		before := ""
+		defaultTag := strings.TrimSpace(shell(t, repo, "", "sed -n 's/^appVersion: //p' artifacts/helm/*/Chart.yaml"))
 		for _, commit := range []string{"first", "second"} {
 			shell(t, repo, "", "git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m "+commit)
 			out := shell(t, repo, "", "ARCH=amd64 VERSION= make push REGISTRY="+strings.TrimPrefix(server.URL, "http://")+"/coredump")
@@ -109,7 +110,8 @@ func TestHelmChart(t *testing.T) {
 				t.Errorf("the pods of the second commit have the image of the first one, %s", image)
 			}
 			before = image
-			for _, reference := range []string{image, strings.TrimSuffix(image, set[2]) + "v0.1.0"} {
+			repository := strings.TrimSuffix(image, set[2])
+			for _, reference := range []string{image, repository + "v0.1.0", repository + defaultTag} {
 				tag, err := name.NewTag(reference)
 				if err != nil {
 					t.Fatal(err)

@@ -23,14 +23,14 @@ configurations:
 
 patches:
 - target: {kind: FormerImage, name: ".*/apiserver:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.1.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.2.0"}]'
 - target: {kind: FormerImage, name: ".*/gc:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.1.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.2.0"}]'
 - target: {kind: FormerImage, name: ".*/nodehandler:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.1.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.2.0"}]'
 - target: {kind: UnchangedImage, name: ".*/apiserver:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.1.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.2.0"}]'
 - target: {kind: UnchangedImage, name: ".*/gc:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.1.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.2.0"}]'
 - target: {kind: UnchangedImage, name: ".*/nodehandler:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.1.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.2.0"}]'

@@ -6,9 +6,11 @@ package image
 import (
 	"cmp"
 	"debug/buildinfo"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/url"
+	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -63,4 +65,18 @@ func sbom(name, architecture string, s Source, programs map[string]string) (*spd
 		})
 	}
 	return d, nil
+}
+
+// WriteSBOMs writes the SBOM of each image to PREFIX-ARCHITECTURE.spdx.json.
+func WriteSBOMs(prefix string, images ...Image) error {
+	for _, i := range images {
+		data, err := json.MarshalIndent(i.SBOM, "", "  ")
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(prefix+"-"+i.Architecture+".spdx.json", append(data, '\n'), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
 }
