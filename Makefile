@@ -19,7 +19,7 @@ export GOFLAGS := $(strip $(subst $(BUILDFLAGS),,$(shell go env GOFLAGS)) $(BUIL
 
 # hack/verify-<check>.sh reports problems, and hack/update-<check>.sh repairs them. Quick
 # checks come first.
-CHECKS := format prose shell licenses tidy lint codegen manifests docs
+CHECKS := format prose shell workflows licenses tidy lint codegen manifests docs
 
 ##@ Everyday
 
@@ -170,6 +170,10 @@ release: ## Publish the images and the chart, and write _output/releases. Needs 
 .PHONY: release-files
 release-files: ## Write the same files, but publish nothing.
 	@go run ./hack/images -release
+
+.PHONY: release-github
+release-github:
+	@.github/release.sh
 
 ##@ Checks
 

@@ -1,0 +1,34 @@
+# This workflow has never run. "make verify-workflows" checks it with actionlint.
+name: CI
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  quick:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+    - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+      with: {fetch-depth: 0, persist-credentials: false}
+    - uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
+      with: {go-version: "1.26", check-latest: true}
+    - run: make verify
+    - run: make test
+      env:
+        CI: "false" # skips the tests with programs that this runner lacks
+
+  # These tests need root on Debian, micromamba, and no Docker, so the runners of GitHub do not suit
+  # them. The variable TEST_RUNNER is the label of your own runner.
+  all:
+    if: github.event_name == 'push' && vars.TEST_RUNNER != ''
+    runs-on: ${{ vars.TEST_RUNNER }}
+    timeout-minutes: 120
+    steps:
+    - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+      with: {fetch-depth: 0, persist-credentials: false}
+    - uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
+      with: {go-version: "1.26", check-latest: true}
+    - run: make test-all
