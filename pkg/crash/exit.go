@@ -25,7 +25,19 @@ const (
 	// OOMKilled is the reason that the container runtime reports for a run in which the kernel has
 	// killed any process for lack of memory.
 	OOMKilled = "OOMKilled"
+	// ReasonModeNone is status.core.reason of the exits on a node that runs in mode none.
+	ReasonModeNone = "mode-none"
 )
+
+// IsFault reports whether an exit code stands for a signal that a bug raises, and that dumps core:
+// SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV or SIGSYS.
+func IsFault(code int32) bool {
+	switch code {
+	case 132, 133, 134, 135, 136, 139, 159:
+		return true
+	}
+	return false
+}
 
 // ExitError returns the error of a container without a trace in its log. The reason OOMKilled
 // remains after the kill of any process, so it does not explain SIGTERM or a success. The runtime

@@ -87,7 +87,8 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	fs.StringVar(&o.texts.maxSize, "max-size", size(defaults.MaxSize), "Maximum uncompressed size of a core, such as 512Gi; for a sparse file, this is more than its disk usage. Larger dumps from the kernel are truncated to --truncated-size. Larger files are moved to DIRECTORY/.aside and not uploaded.")
 
 	fs = nfs.FlagSet("capture")
-	fs.StringVar(&o.kernel.Mode, "capture", spool.ModePipe, "How dumps get to nodehandler: pipe (the kernel runs corepipe, which writes them to DIRECTORY), socket (the kernel sends them to nodehandler) or file (pods write core files to DIRECTORY).")
+	fs.StringVar(&o.kernel.Mode, "capture", spool.ModePipe, "How dumps get to nodehandler: pipe (the kernel runs corepipe, which writes them to DIRECTORY), socket (the kernel sends them to nodehandler) or file (pods write core files to DIRECTORY). "+
+		"With none, nodehandler changes no kernel settings, and records only what --capture-exits describes.")
 	fs.BoolVar(&o.exits, "capture-exits", false, "Also record containers that fail without a core dump: panics and uncaught exceptions from their log, OOM kills, failed probes and starts, and exit codes. "+
 		"It has no effect in mode file. Update the kubectl plugin first: the command gate of older versions fails for each new exit code.")
 	fs.BoolVar(&o.exitLogs, "capture-exit-logs", false, "With --capture-exits, also store the last 32 KiB of the log of these containers. "+

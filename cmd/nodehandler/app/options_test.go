@@ -44,7 +44,7 @@ func TestInvalidOptionsAreReportedTogether(t *testing.T) {
 		"--default-container=a.b":         `--default-container "a.b": must be a DNS label`,
 		"--kubernetes=maybe":              `--kubernetes "maybe": must be auto, required or off`,
 		"--listen-address=127.0.0.1":      "--listen-address: address 127.0.0.1: missing port",
-		"--capture=ptrace":                `--capture "ptrace": must be pipe, socket or file`,
+		"--capture=ptrace":                `--capture "ptrace": must be pipe, socket, file or none`,
 		"--capture-default=maybe":         `--capture-default "maybe": must be enabled or disabled`,
 		"--opted-out-action=keep":         `--opted-out-action "keep": must be drop or forward`,
 		"--suid-dumpable=1":               `--suid-dumpable "1": must be keep, 0 or 2`,

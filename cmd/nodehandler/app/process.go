@@ -15,7 +15,6 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/node/metrics"
-	"example.io/coredump/pkg/node/setup"
 	"example.io/coredump/pkg/node/spool"
 )
 
@@ -28,7 +27,7 @@ const gcPercent = 20
 const replacedPause = time.Second
 
 var fileMode = metrics.Gauge("file_mode",
-	"1 with --capture=file, in which pods write core files and the kernel settings do not matter. Otherwise 0.")
+	"1 with --capture=file or none, in which the kernel settings do not matter. Otherwise 0.")
 
 // run prepares this process, and runs the node handler until ctx ends. The node handler starts
 // again when another directory replaces the dump directory.
@@ -54,7 +53,7 @@ func (o *options) prepare() error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	if o.kernel.Mode == setup.ModeFile {
+	if !o.kernel.ChangesKernel() {
 		fileMode.Set(1)
 	}
 	// The memory of this program contains the credentials of the store.

@@ -155,7 +155,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		Copier: copier, Trace: decide.NewTracer(corestack.PathFor(o.kernel.Corepipe)).Trace, Reporter: reporter, Recorder: recorder,
 		Offer: pool.Offer, StoreModules: modules.Add, DecideTest: kernel.DecideTest, Interval: spoolInterval,
 		Exits: watcher, Memory: sampler, FatalTrace: o.context.Logs.FatalTrace, LogEnd: o.context.Logs.End,
-		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize,
+		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize, OnlyExits: o.kernel.Mode == setup.ModeNone,
 	})
 	probes.Observe(pool, files, crashes)
 	loops.Go(func() error {
@@ -177,9 +177,11 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		captures.Go(func() { watcher.Run(ctx, crashes.Exited) })
 	}
 	if sampler != nil {
-		sampler.ReadHeap = decide.HeapProfiles{
-			Lookup: pods.Lookup, Confirm: pods.Kubernetes.Confirm, Admitter: admitter, ReadHeap: kernel.ReadHeap,
-		}.Read
+		if o.kernel.ChangesKernel() {
+			sampler.ReadHeap = decide.HeapProfiles{
+				Lookup: pods.Lookup, Confirm: pods.Kubernetes.Confirm, Admitter: admitter, ReadHeap: kernel.ReadHeap,
+			}.Read
+		}
 		captures.Go(func() { sampler.Run(ctx) })
 	}
 

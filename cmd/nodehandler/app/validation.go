@@ -53,7 +53,7 @@ func (o *options) validate(args []string) error {
 	}
 	o.parseTexts(&p)
 	o.checkRanges(&p)
-	checkOneOf(&p, "--capture", o.kernel.Mode, spool.ModePipe, spool.ModeSocket, setup.ModeFile)
+	checkOneOf(&p, "--capture", o.kernel.Mode, spool.ModePipe, spool.ModeSocket, setup.ModeFile, setup.ModeNone)
 	checkOneOf(&p, "--capture-default", o.texts.captureDefault, "enabled", "disabled")
 	checkOneOf(&p, "--opted-out-action", string(o.admission.OptedOutAction), string(capture.Drop), string(capture.Forward))
 	checkOneOf(&p, "--suid-dumpable", o.kernel.SuidDumpable, "keep", "0", "2") // 1 is insecure, see proc_sys_fs(5)
@@ -100,7 +100,7 @@ func (o *options) parseTexts(p *problems) {
 	} else if o.minFreePercent, err = strconv.Atoi(percent); err != nil || o.minFreePercent < 0 || o.minFreePercent > 90 {
 		p.add("--min-free %q: must be a number of bytes or from 0%% to 90%%", o.texts.minFree)
 	}
-	if o.kernel.Mode != setup.ModeFile && o.capture.MaxBytes > 0 && o.capture.MaxBytes < capture.MinSpace { // no dump would be kept
+	if o.kernel.ChangesKernel() && o.capture.MaxBytes > 0 && o.capture.MaxBytes < capture.MinSpace { // no dump would be kept
 		p.add("--spool-size %q: must be at least %dMi", o.texts.spoolSize, capture.MinSpace>>20)
 	}
 }
@@ -145,6 +145,7 @@ func (o *options) checkRanges(p *problems) {
 
 // shareValues completes the options of packages that need the value of the same flag.
 func (o *options) shareValues() {
+	o.exits = o.exits || o.kernel.Mode == setup.ModeNone
 	o.uploads.MaxSize = o.capture.MaxSize
 	o.files.Rules.MaxSize = o.capture.MaxSize
 	o.files.Rules.Version = version.Get()

@@ -26,6 +26,7 @@ var errNoCrash = errors.New("the end of the container is no further crash")
 // argument of exits.Watcher.Run.
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
 	j := &job{Crash: publish.NewExit(e)}
+	j.OnlyExits = h.opts.OnlyExits
 	var first sync.Once // the counters of the kernel change while the exit waits
 	remaining := []moment{exited, described}
 	return func(ctx context.Context) error {

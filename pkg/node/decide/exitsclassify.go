@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/pod/exits"
 )
 
@@ -37,6 +38,8 @@ func (h *Handler) isFailure(j *job) bool {
 		loops := e.Ending.ByKubelet() || h.opts.Exits.InLoop(e)
 		return loops && j.Container.Restarts && !e.Init
 	case j.Container.Restarts, e.MustSucceed:
+		return true
+	case j.OnlyExits && crash.IsFault(e.Code): // in other modes, the kernel reports it
 		return true
 	case e.Ending == v1alpha1.EndingStartFailed:
 		return !e.Helper

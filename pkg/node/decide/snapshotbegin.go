@@ -61,7 +61,7 @@ func (r *SnapshotRequests) begin(ctx context.Context, pod identity.Container, va
 	err = r.take(ctx, &capture.Snapshot{
 		Namespace: pod.Namespace, PodUID: pod.PodUID, Value: value, ContainerID: container.ID, Exact: exact,
 	})
-	if err == nil || errors.Is(err, ErrFileMode) {
+	if err == nil || errors.Is(err, ErrNoSnapshots) {
 		return err == nil, err
 	}
 	if request.WhenUnready && errors.Is(err, snapshotrequest.ErrBusy) {

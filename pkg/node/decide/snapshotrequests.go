@@ -29,8 +29,8 @@ const (
 	snapshotPause = 10 * time.Second
 )
 
-// ErrFileMode is the error of SnapshotRequests.Take that is not retried.
-var ErrFileMode = errors.New("the node handler runs in mode file, which has no snapshots")
+// ErrNoSnapshots is the error of SnapshotRequests.Take that is not retried.
+var ErrNoSnapshots = errors.New("no snapshots")
 
 // SnapshotRequests takes the snapshots that pods request with an annotation.
 type SnapshotRequests struct {

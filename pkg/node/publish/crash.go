@@ -50,6 +50,8 @@ type Crash struct {
 	// Exit is set if a container has failed without a core. Meta then only has the time, and Entry
 	// does not exist.
 	Exit *exits.Exit
+	// OnlyExits is true if the node runs in mode none.
+	OnlyExits bool
 	// Memory is the memory of the container before Exit, or nil.
 	Memory *v1alpha1.MemoryUsage
 	// LogTrace is the fatal trace in the log of the container, or nil.

@@ -38,6 +38,10 @@ func (c *Crash) exitRecord(p *v1alpha1.PodCrash) {
 		p.Spec.Process.Exit.RunMilliseconds = max(e.Finished.Sub(e.Started).Milliseconds(), 1)
 	}
 	crash.SetExit(p, c.LogTrace)
+	if c.OnlyExits {
+		p.Status.Core.Reason = crash.ReasonModeNone
+		p.Status.Core.Message = "the node handler runs in mode none, which captures no cores"
+	}
 	p.Spec.Process.Exit.Reason = e.Reason // only the summary has the actual one
 	p.Spec.Process.LastSnapshot = c.LastSnapshot.Name
 	p.Status.Summary.Hang = c.LastSnapshot.Hang

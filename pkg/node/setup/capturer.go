@@ -26,9 +26,14 @@ import (
 	"example.io/coredump/pkg/node/spool"
 )
 
-// ModeFile is the mode in which pods write core files, and the kernel settings stay unchanged. The
-// other modes are spool.ModePipe and spool.ModeSocket.
-const ModeFile = "file"
+// In these modes, the kernel settings stay unchanged. The other modes are spool.ModePipe and
+// spool.ModeSocket.
+const (
+	// ModeFile is the mode in which pods write core files.
+	ModeFile = "file"
+	// ModeNone is the mode that records only exits, and reads no process.
+	ModeNone = "none"
+)
 
 // Options define how the kernel passes crashes to the node handler. The flags of nodehandler
 // describe them.
@@ -40,6 +45,9 @@ type Options struct {
 	Force, RestoreOnExit               bool
 	Interval                           time.Duration
 }
+
+// ChangesKernel reports whether the mode changes the kernel settings to receive crashes.
+func (o *Options) ChangesKernel() bool { return o.Mode != ModeFile && o.Mode != ModeNone }
 
 // Capturer makes the kernel pass crashes to the handler. In mode pipe, it installs corepipe, which
 // asks the handler and writes the dumps to the spool. In mode socket, it does that work itself.
@@ -138,7 +146,7 @@ func (c *Capturer) applySettings(ctx context.Context, settings *Settings, patter
 // RestoreAtEnd restores the original kernel settings if --restore-on-exit is set, unless ctx
 // ended only because the spool was replaced. Calling it again has no effect.
 func (o *Options) RestoreAtEnd(ctx context.Context) {
-	if !o.RestoreOnExit || o.Mode == ModeFile {
+	if !o.RestoreOnExit || !o.ChangesKernel() {
 		return
 	}
 	if errors.Is(context.Cause(ctx), spool.ErrReplaced) {

@@ -11,7 +11,7 @@ import (
 var (
 	// Capturing is 1 while the kernel settings of a Capturer are applied.
 	Capturing = metrics.Gauge("capturing",
-		"1 if the kernel passes core dumps to the node handler (core_pattern), 0 if not. It is always 0 with --capture=file.")
+		"1 if the kernel passes core dumps to the node handler (core_pattern), 0 if not. It is always 0 with --capture=file or none.")
 	socketRefused = metrics.Counters("socket_refused_total",
 		"Refused connections to the coredump socket (--capture=socket), by reason. forged: the connection is not from the kernel. "+
 			"All other reasons mean that a crash has no dump: busy (too many crashes at once), limit (a program that handles core dumps crashed), "+

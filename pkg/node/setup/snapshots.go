@@ -6,6 +6,7 @@ package setup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -25,7 +26,7 @@ func (c *Capturer) BeginSnapshot(ctx context.Context, r *capture.Snapshot) error
 	case spool.ModeSocket:
 		return c.takeSnapshot(ctx, r)
 	}
-	return decide.ErrFileMode
+	return c.wrongMode()
 }
 
 // ReadHeap reads the heap profile of a container in the mode of the node handler.
@@ -40,7 +41,13 @@ func (c *Capturer) ReadHeap(ctx context.Context, containerID string) (*capture.H
 	case spool.ModeSocket:
 		return c.socketCapturer(ctx, "").ReadHeap(ctx, containerID), nil
 	}
-	return nil, decide.ErrFileMode
+	return nil, c.wrongMode()
+}
+
+// wrongMode returns the error of a mode that reads no process.
+func (c *Capturer) wrongMode() error {
+	return fmt.Errorf("the node handler runs in mode %s, which has %w; capture.mode=pipe adds them",
+		c.Mode, decide.ErrNoSnapshots)
 }
 
 // WaitForSnapshots blocks until the snapshots have ended. BeginSnapshot must not be called any

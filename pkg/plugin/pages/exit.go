@@ -60,9 +60,25 @@ func Advice(c *v1alpha1.PodCrash) []string {
 	case p.Exit == nil:
 	case p.Exit.Ending == v1alpha1.EndingWorkerKilled:
 		return []string{"The kernel killed a process of the container for lack of memory, and the container continued."}
+	case c.Status.Core.Reason == crash.ReasonModeNone:
+		return modeAdvice(c)
 	case p.Exit.Ending.ByKubelet() && p.LastSnapshot == "":
 		return []string{fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
 			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)}
+	}
+	return nil
+}
+
+// modeAdvice says what mode pipe would add to an exit of mode none, if anything.
+func modeAdvice(c *v1alpha1.PodCrash) []string {
+	const adds = "The node runs in mode none. capture.mode=pipe adds "
+	switch e := c.Spec.Process.Exit; {
+	case crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory:
+		return []string{adds + "heap profiles for some languages."}
+	case e.Ending.ByKubelet():
+		return []string{adds + "snapshots, which show where a program hangs."}
+	case crash.IsFault(e.Code):
+		return []string{adds + "the stack trace and the core."}
 	}
 	return nil
 }
