@@ -56,6 +56,7 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		"suid-dumpable":           "nodehandler.extraArgs={--suid-dumpable=2}",
 		"exits":                   "capture.exits=true",
 		"exits exit-logs":         "capture.exits=true,capture.exitLogs=true",
+		"recommended":             "recommended=true",
 		"thin-records":            "retention.maxRecordsPerGroup=20",
 		"store-modules":           "capture.storeModules=true",
 		"notify":                  "notify.alertmanagers={http://alertmanager.invalid:9093}",

@@ -5,10 +5,7 @@ kind: Kustomization
 resources:
 - ../artifacts/overlays/self-signed
 components:
-- ../artifacts/components/store-modules # stores the programs, which debuggers need
-- ../artifacts/components/exits # also records panics, exceptions and OOM kills
-- ../artifacts/components/exit-logs # stores the end of their logs
-- ../artifacts/components/thin-records # thins out the records of crash loops
+- ../artifacts/components/recommended
 configMapGenerator:
 - name: coredump
   namespace: coredump-system

@@ -23,11 +23,7 @@ import (
 // it.
 func TestHelmChart(t *testing.T) {
 	f := &shared
-	f.deploy(t, pipe)
-	f.uninstall(t)
-	f.admin(t, "delete", "--ignore-not-found", "-k", filepath.Join(f.deployment.Dir, "overlay"), "--wait=false")
-	f.admin(t, "delete", "pods", "-n", cluster.SystemNamespace, "--all", "--grace-period=1") // apiserver would wait for downloads
-	f.admin(t, "wait", "--for=delete", "namespace/"+cluster.SystemNamespace, "--timeout=2m")
+	f.removeDeployment(t)
 	data := filepath.Join(dir, "quick-start")
 	f.quickStartVolume(t, data, "")
 	step := stopwatch(t)
@@ -48,6 +44,11 @@ func TestHelmChart(t *testing.T) {
 	checkCore(t, f.download(t, user, d), 8, 1)
 	step("download the dump")
 	f.checkPodSecurity(t)
+	_, err := f.cluster.Helm(t.Context(), f.helm, "upgrade", "coredump", filepath.Join(f.repo, "artifacts/helm/coredump"),
+		"--reuse-values", "--set=capture.mode=none")
+	if err == nil || !strings.Contains(err.Error(), "helm uninstall coredump") {
+		t.Fatalf("the change from mode pipe to none returns %v, want the advice to uninstall first", err)
+	}
 
 	f.loadNextVersion(t)
 	upgraded := make(chan error, 1)
@@ -82,6 +83,16 @@ func TestHelmChart(t *testing.T) {
 	if dumps, _ := filepath.Glob(filepath.Join(data, "coredumps", ns, "*", "*", "*.json")); len(dumps) != len(crashed)+1 {
 		t.Errorf("%d records are left in the volume, want %d", len(dumps), len(crashed)+1)
 	}
+}
+
+// removeDeployment removes the installation of kustomize with its namespace.
+func (f *fixture) removeDeployment(t *testing.T) {
+	t.Helper()
+	f.deploy(t, pipe)
+	f.uninstall(t)
+	f.admin(t, "delete", "--ignore-not-found", "-k", filepath.Join(f.deployment.Dir, "overlay"), "--wait=false")
+	f.admin(t, "delete", "pods", "-n", cluster.SystemNamespace, "--all", "--grace-period=1") // apiserver would wait for downloads
+	f.admin(t, "wait", "--for=delete", "namespace/"+cluster.SystemNamespace, "--timeout=2m")
 }
 
 // checkPodSecurity checks that only the node handler violates the Pod Security level "restricted".

@@ -3,6 +3,10 @@
 #
 # README.md contains these comments as a table: run "make update-manifests" after a change.
 
+# Turns on capture.storeModules, capture.exits and capture.exitLogs, also if they are false, and
+# replaces a retention.maxRecordsPerGroup of 0 by 20. It omits what capture.mode does not support.
+recommended: false
+
 store:
   # Required: URL of the store, such as s3://BUCKET/PREFIX?region=eu-central-1.
   # docs/reference/store-url.md describes its parameters.
@@ -52,7 +56,8 @@ image:
   pullSecrets: []
 
 capture:
-  # How dumps get to the node handler: pipe, socket or file. docs/nodes.md describes the modes.
+  # How dumps get to the node handler: pipe, socket or file. With none, it records only exits and
+  # OOM kills, and changes no kernel settings. docs/nodes.md describes the modes.
   mode: pipe
   # Directory on the nodes for dumps that wait for their upload.
   dumpDir: /var/coredump

@@ -6,3 +6,11 @@
 {{- if ne $level "privileged" }}
 {{- fail (printf "the node handler cannot run in the namespace %s, which has the Pod Security level %s. To allow it, run: kubectl label --overwrite namespace %s %s=privileged" .Release.Namespace $level .Release.Namespace $label) }}
 {{- end }}
+{{- /* Mode none lacks the permissions to undo what another mode has done on the nodes. */}}
+{{- if eq .Values.capture.mode "none" }}
+{{- with lookup "apps/v1" "DaemonSet" .Release.Namespace "coredump-nodehandler" }}
+{{- if not (contains "--capture=none" (toJson .spec.template.spec.containers)) }}
+{{- fail (printf "capture.mode=none cannot replace another mode, because it cannot restore the kernel settings of the nodes. Run \"helm uninstall %s -n %s\", which keeps the stored crashes, and install the chart again" $.Release.Name $.Release.Namespace) }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -46,7 +46,7 @@ spec:
             {{- if hasKey $retention "maxCrashAge" }}{{/* missing with --reuse-values after an upgrade */}}
             - --max-crash-age={{ $retention.maxCrashAge }}
             {{- end }}
-            {{- with $retention.maxRecordsPerGroup | int64 }}
+            {{- with (include "coredump.features" . | fromYaml).maxRecordsPerGroup | int64 }}
             - --max-records-per-group={{ . }}
             {{- end }}
             - --orphan-grace=24h

@@ -1,6 +1,10 @@
 {{- $scope := merge (dict "program" "nodehandler") . }}
 {{- $capture := .Values.capture }}
-{{- $host := ne $capture.mode "file" }}
+{{- $none := eq $capture.mode "none" }}
+{{- /* With $host, it changes the kernel settings. With $runtime, it reads containers and logs. */}}
+{{- $host := has $capture.mode (list "pipe" "socket") }}
+{{- $runtime := ne $capture.mode "file" }}
+{{- $features := include "coredump.features" . | fromYaml }}
 {{- $socketDir := dir $capture.runtimeSocket }}
 {{- /*
 The default AppArmor profile denies access to the namespaces of the host. Clusters before 1.30 know
@@ -85,22 +89,24 @@ spec:
         {{- end }}
         - --store=$(COREDUMP_STORE)
         - --listen-address=:8080
+        {{- if not $none }}
         - --proc-sys=/host/proc/sys
-        {{- if $host }}
-        {{- if ne $capture.hostDir "/opt/coredump" }}
+        {{- end }}
+        {{- if $runtime }}
+        {{- if and $host (ne $capture.hostDir "/opt/coredump") }}
         - --host-dir={{ $capture.hostDir }}
         {{- end }}
         {{- if not $knownSocket }}
         - --cri-endpoint=unix:///host{{ $capture.runtimeSocket }}
         {{- end }}
         {{- end }}
-        {{- if $capture.exitLogs }}
+        {{- if $features.exitLogs }}
         - --capture-exit-logs
         {{- end }}
-        {{- if $capture.exits }}
+        {{- if $features.exits }}
         - --capture-exits
         {{- end }}
-        {{- if $capture.storeModules }}
+        {{- if $features.storeModules }}
         - --store-modules
         {{- end }}
         - --workers=2 # fits the memory limit; see "Memory" in --help
@@ -137,11 +143,15 @@ spec:
         resources:
           {{- toYaml .Values.nodehandler.resources | nindent 10 }}
         securityContext:
+          {{- if $none }}
+          # The socket of the container runtime and the logs belong to root.
+          {{- else }}
           # Kernel settings belong to root. Cores belong to the user of the crashed process, with
           # mode 0600. The container therefore runs as root with these capabilities:
           # - DAC_OVERRIDE: to read and remove the cores
           # - FOWNER: to remove them from sticky directories
           # - LEASE: to detect that a core is still being written
+          {{- end }}
           {{- if $host }}
           # - SETUID, SETGID: to write a copy to the pod (annotation core-pattern) with the
           #   permissions of the crashed process
@@ -159,7 +169,11 @@ spec:
           readOnlyRootFilesystem: true
           capabilities:
             drop: [ALL]
+            {{- if not $none }}
             add: [DAC_OVERRIDE, FOWNER, LEASE{{ if $host }}, SETGID, SETUID{{ end }}{{ if eq $capture.mode "socket" }}, SYS_ADMIN, SYS_CHROOT, SYS_PTRACE{{ end }}]
+            {{- else if .Values.store.existingClaim }}
+            add: [DAC_OVERRIDE] # the store belongs to another user
+            {{- end }}
         volumeMounts:
         - name: dumps
           mountPath: {{ $capture.dumpDir }}
@@ -173,6 +187,8 @@ spec:
           mountPath: /host/proc/sys/kernel
         - name: suid-dumpable
           mountPath: /host/proc/sys/fs/suid_dumpable
+        {{- end }}
+        {{- if $runtime }}
         - name: runtime
           mountPath: {{ if not $knownSocket }}/host{{ end }}{{ $socketDir }}
           readOnly: true
@@ -180,7 +196,7 @@ spec:
           mountPath: /var/log/pods
           readOnly: true
         {{- end }}
-        {{- if and $host $capture.exits }}
+        {{- if and $runtime $features.exits }}
         - name: cgroups
           mountPath: /host/sys/fs/cgroup
           readOnly: true
@@ -216,6 +232,8 @@ spec:
         hostPath:
           path: /proc/sys/fs/suid_dumpable
           type: File
+      {{- end }}
+      {{- if $runtime }}
       # The container runtime identifies the pod of a container.
       - name: runtime
         hostPath:
@@ -227,7 +245,7 @@ spec:
           path: /var/log/pods
           type: DirectoryOrCreate
       {{- end }}
-      {{- if and $host $capture.exits }}
+      {{- if and $runtime $features.exits }}
       # The node handler reads the memory of containers from their cgroups.
       - name: cgroups
         hostPath:
@@ -265,7 +283,7 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
-{{- if and $host $capture.exits }}
+{{- if and $runtime $features.exits }}
 # Only the Events of a pod show that a failed probe has ended one of its containers.
 - apiGroups: [""]
   resources: [events]

@@ -1,0 +1,106 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package artifacts
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.io/coredump/test/required"
+)
+
+var (
+	// installCommand matches an installation with Helm, also in a comment: its chart and its flags.
+	installCommand = regexp.MustCompile(`(?m)^[#$ ]*helm (?:install|upgrade --install) coredump +(\S+)(.*)`)
+	continuedLine  = regexp.MustCompile(`\\\n#?`)
+	ownValues      = regexp.MustCompile(`(?s)cat > my-values.yaml <<'END'\n(.*?)END\n`)
+)
+
+func TestDocumentedInstallationsHaveTheRecommendedSettings(t *testing.T) {
+	for _, document := range []string{"../README.md", "../docs/install.md", chart + "/README.md", "examples/kind.yaml"} {
+		t.Run(document, func(t *testing.T) {
+			t.Parallel() // it mostly waits for Helm
+			for _, flags := range installations(t, document) {
+				cmd := helm(t, append([]string{"template", "coredump", chart, "--set=tls.existingSecret=tls"}, flags...)...)
+				cmd.Stderr = t.Output()
+				out, err := cmd.Output()
+				if err != nil {
+					t.Fatalf("the chart cannot be rendered with %q: %v", flags, err)
+				}
+				checkRecommended(t, decode(t, out))
+			}
+		})
+	}
+	t.Run("kustomize", func(t *testing.T) {
+		t.Parallel()
+		example, err := os.ReadFile("examples/my-cluster.yaml")
+		required.NoError(t, err)
+		_, lines, _ := strings.Cut(strings.ReplaceAll(string(example), "../artifacts/", "../../"), "/self-signed\n")
+		checkRecommended(t, buildWith(t, lines, "overlays/self-signed"))
+	})
+}
+
+// installations returns the flags of each installation in a document, for the chart in this
+// directory.
+func installations(t *testing.T, document string) (all [][]string) {
+	t.Helper()
+	text, err := os.ReadFile(document)
+	required.NoError(t, err)
+	values := filepath.Join(t.TempDir(), "values.yaml")
+	if m := ownValues.FindSubmatch(text); m != nil {
+		required.NoError(t, os.WriteFile(values, m[1], 0o600))
+	}
+	local := strings.NewReplacer("'", "", "my-values.yaml", values, "artifacts/", "", "coredump/presets", chart+"/presets",
+		"REGISTRY", "registry.example.com")
+	for _, m := range installCommand.FindAllStringSubmatch(continuedLine.ReplaceAllString(string(text), ""), -1) {
+		flags := strings.Fields(local.Replace(m[2]))
+		if strings.HasPrefix(m[1], "oci://") { // a released chart contains its registry
+			flags = append(flags, "--set=image.registry=registry.example.com")
+		}
+		all = append(all, flags)
+	}
+	if all == nil {
+		t.Fatalf("%s has no command that installs the chart", document)
+	}
+	return all
+}
+
+// programArgs returns the arguments of the node handler and of gc.
+func programArgs(t *testing.T, all objects) []string {
+	t.Helper()
+	return slices.Concat(pod(t, all, "nodehandler").Spec.Containers[0].Args, pod(t, all, "gc").Spec.Containers[0].Args)
+}
+
+func checkRecommended(t *testing.T, all objects) {
+	t.Helper()
+	args := programArgs(t, all)
+	for flag, want := range map[string]bool{
+		"--capture-exits": true, "--capture-exit-logs": true, "--max-records-per-group=20": true,
+		"--store-modules": !slices.Contains(args, "--capture=none"),
+	} {
+		if got := slices.Contains(args, flag); got != want {
+			t.Errorf("the programs have %s: %t, want %t; their arguments are %q", flag, got, want, args)
+		}
+	}
+}
+
+func TestRecommendedKeepsAnOwnLimitOfRecords(t *testing.T) {
+	t.Parallel()
+	args := programArgs(t, render(t, "--set=recommended=true,retention.maxRecordsPerGroup=1000000"))
+	if want := "--max-records-per-group=1000000"; !slices.Contains(args, want) {
+		t.Errorf("the programs have the arguments %q, want %s", args, want)
+	}
+}
+
+func TestRecommendedChangesNothingInFileMode(t *testing.T) {
+	t.Parallel()
+	got := programArgs(t, render(t, "--set=capture.mode=file,recommended=true"))
+	if want := programArgs(t, render(t, "--set=capture.mode=file")); !slices.Equal(got, want) {
+		t.Errorf("the programs have the arguments %q, want %q", got, want)
+	}
+}

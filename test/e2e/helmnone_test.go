@@ -1,0 +1,111 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"example.io/coredump/hack/images/image"
+	"example.io/coredump/test/cluster"
+)
+
+// TestModeNone runs the trial of docs/install.md, uninstalls it, and changes it to mode pipe.
+func TestModeNone(t *testing.T) {
+	f := &shared
+	f.removeDeployment(t)
+	f.quickStartVolume(t, filepath.Join(dir, "trial"), "trial")
+	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
+	install := []string{"upgrade", "--install", "coredump", chart, "--timeout=2m",
+		"--set=quickStart.enabled=true,capture.mode=none,recommended=true",
+		"--set=quickStart.storageClassName=trial,apiserver.replicas=1",
+		"--set=image.registry=" + image.Registry + ",nodehandler.extraArgs={" + minFree + "}"}
+	t.Cleanup(func() {
+		_, _ = f.cluster.Helm(context.WithoutCancel(t.Context()), f.helm, "uninstall", "coredump", "--ignore-not-found")
+	})
+	step := stopwatch(t)
+	f.admin(t, "create", "namespace", cluster.SystemNamespace)
+	f.mustHelm(t, append(install, "--wait")...)
+	f.admin(t, "wait", "--for=condition=Available", "apiservice/v1alpha1.coredump.example.io", "--timeout=2m")
+	step("install")
+
+	ns := f.namespace(t, "trial")
+	f.checkExitsOfModeNone(t, ns)
+	if got := hostSettings(); got != f.before {
+		t.Errorf("mode none has changed the kernel settings to\n%s\nwant\n%s", got, f.before)
+	}
+	for _, file := range hostFiles() {
+		if !strings.HasPrefix(file, watched) && !slices.Contains(f.beforeFiles, file) {
+			t.Errorf("mode none has created %s, want only files in %s", file, watched)
+		}
+	}
+	if f.metrics(t)["coredump_nodehandler_file_mode"] != 1 {
+		t.Error("the metric file_mode is not 1, so the alert CoredumpNotCapturing would fire")
+	}
+	if _, err := f.cluster.Helm(t.Context(), f.helm, append(install, "--dry-run=server")...); err != nil {
+		t.Errorf("the chart refuses an upgrade that keeps mode none: %v", err)
+	}
+	step("explain the exits")
+
+	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
+	f.checkHostRestored(t, "")
+	step("uninstall")
+
+	f.mustHelm(t, append(install, "--wait")...)
+	f.mustHelm(t, "upgrade", "coredump", chart, "--reuse-values", "--set=capture.mode=pipe")
+	await(t, func(context.Context) error {
+		if got := hostSettings(); !strings.Contains(got, "corepipe") {
+			return fmt.Errorf("the kernel settings after the change to mode pipe lack corepipe:\n%s", got)
+		}
+		return nil
+	})
+	f.awaitDeaths(t, f.cluster.Admin, ns, []death{{name: "segv", cause: "exit code 139"}})
+	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
+	f.checkHostRestored(t, "")
+	step("change to mode pipe, and keep the records")
+}
+
+// checkExitsOfModeNone checks what the plugin says about exits and about a snapshot.
+func (f *fixture) checkExitsOfModeNone(t *testing.T, ns string) {
+	t.Helper()
+	all := []death{
+		{name: "exit", command: []string{"/gocrash"}, cause: "Go panic"},
+		{name: "oom", command: []string{"/crash", "-m", "512"}, cause: "out of memory"},
+		{name: "segv", command: []string{"/crash"}, cause: "exit code 139"},
+	}
+	for _, d := range all {
+		pod := crashing(ns, d.name, d.command...)
+		pod.Labels = map[string]string{"death": d.name}
+		pod.Spec.Containers[0].Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("128Mi")}
+		f.create(t, pipe, pod)
+	}
+	f.create(t, pipe, crashing(ns, "running", "/crash", "-s", "3600"))
+	f.awaitDeaths(t, f.cluster.Admin, ns, all)
+	more := map[string]string{
+		"exit": "main.checkout",
+		"oom":  "capture.mode=pipe adds heap profiles",
+		"segv": "capture.mode=pipe adds the stack trace",
+	}
+	for _, d := range all {
+		out, err := f.pluginCommand(t.Context(), f.cluster.Admin, "info", d.name, "-n", ns).CombinedOutput()
+		t.Logf("\n%s", out)
+		if err != nil || !strings.Contains(string(out), d.cause) || !strings.Contains(string(out), more[d.name]) {
+			t.Errorf("info %s does not print %q and %q: %v", d.name, d.cause, more[d.name], err)
+		}
+	}
+	f.awaitPod(t, ns, "running", podRunning)
+	out, err := f.pluginCommand(t.Context(), f.cluster.Admin, "snapshot", "running", "-n", ns).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "mode none, which has no snapshots; capture.mode=pipe adds them") {
+		t.Errorf("snapshot returns %v, want a failure that names mode pipe:\n%s", err, out)
+	}
+}
