@@ -55,24 +55,37 @@ clean: ## Remove _output. The cache of hack/build-tools.sh remains.
 
 ##@ Tests
 
+# make verify checks all packages, so the tests run without vet, which would analyze all
+# dependencies again.
+.PHONY: test
+test: ## Run the quick tests. They need only Go, and do not change this machine.
+	COREDUMP_ALL_TESTS= go test -vet=off -p 3 ./...
+	@printf '%s\n' '' 'The quick tests have passed. They leave out these layers, which make test-all adds:' \
+		'  unit tests that need root, other programs or much time   make test-unit' \
+		'  the race detector                                        make test-race' \
+		'  a control plane and an S3 server                         make test-integration' \
+		'  a node with crashing pods                                make e2e' \
+		'  a virtual machine                                        make e2e-vm test-unit-vm' \
+		'  random kills and outages                                 make soak'
+
 # The end-to-end tests and the soak change core_pattern, as unit tests do, so only a virtual machine
 # can run beside them. They mostly wait, so they run first, while CI compiles the race tests. The
 # virtual machine with a kubelet needs two cores.
-# The integration tests also mostly wait, so the unit tests run beside them. make verify checks all
-# packages, so the tests run without vet, which would analyze all dependencies again.
-.PHONY: test
-test: install-deps build ## Run all tests. Installs missing dependencies.
+# The integration tests also mostly wait, so the unit tests run beside them.
+.PHONY: test-all
+test-all: install-deps build ## Run all tests. As root, installs packages and temporarily sets core_pattern.
 	@failed=0; $(MAKE) test-e2e || failed=1; $(MAKE) e2e-vm || failed=1; \
 	$(MAKE) --jobs=2 --keep-going test-unit-vm soak SOAK=1m || failed=1; \
 	$(MAKE) --jobs=2 --keep-going test-integration test-packages && exit $$failed
 
-# Runs each unit test once: with the race detector if the package starts goroutines.
+# Runs the quick tests, and then each unit test: with the race detector if the package starts goroutines.
 .PHONY: test-packages
 test-packages:
-	@failed=0; $(MAKE) test-unit PKG="$$(go list ./... | grep -vxFf <(go list $(CONCURRENT)) | xargs)" || failed=1; $(MAKE) test-race && exit $$failed
+	@failed=0; $(MAKE) test || failed=1; \
+	$(MAKE) test-unit PKG="$$(go list ./... | grep -vxFf <(go list $(CONCURRENT)) | xargs)" || failed=1; $(MAKE) test-race && exit $$failed
 
 .PHONY: test-unit
-test-unit: install-deps ## Run unit tests. PKG=./pkg/retention selects packages.
+test-unit: install-deps ## Run all unit tests. Installs missing dependencies. PKG=./pkg/retention selects packages.
 	@. hack/test-env.sh stores runtimes kernels; go test -vet=off -p 2 -parallel 4 -timeout 20m $(or $(PKG),./...)
 
 # The packages below pkg that start goroutines. pkg/apiserver only runs others, for minutes.
@@ -136,7 +149,7 @@ e2e-vm: build ## Test the programs on a virtual machine with systemd and cgroup 
 	. hack/test-env.sh kubelet$(ARM64:%=-%); go test -tags grpcnotrace,e2e,vm -vet=off -c -o _output/e2e.test ./test/e2e; \
 	cd test/e2e; exec ../../hack/vm/run.sh ../../_output/e2e.test -test.timeout=$(if $(ARM64),3h,30m) -test.v -test.run='$(or $(E2E),$(VM_TESTS))'
 
-# The packages whose unit tests make test also runs in the virtual machine. Each boots its own.
+# The packages whose unit tests make test-all also runs in the virtual machine. Each boots its own.
 VM_PACKAGES := ./test/snapshots
 
 .PHONY: test-unit-vm

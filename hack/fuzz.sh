@@ -4,6 +4,7 @@
 # because cores are large.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+export COREDUMP_ALL_TESTS=1 # some seeds are real cores
 time=${FUZZTIME:-30s}
 failed=0
 while IFS=: read -r file function; do

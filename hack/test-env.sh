@@ -12,6 +12,7 @@
 #   corpus    the packages for test/corpus; smallcorpus: only those for make e2e
 #
 # Tests without their program are skipped. Source this script at the top of the repository.
+export COREDUMP_ALL_TESTS=1 # see test/required
 COREDUMP_S3SERVER=$(hack/build-tools.sh s3server)/s3server
 COREDUMP_CONTROLPLANE=$(hack/build-tools.sh controllers)
 COREDUMP_HELM=$(hack/build-tools.sh helm)/helm

@@ -44,9 +44,9 @@
 //
 // "make soak" checks that no crash is lost or counted twice, that dumps have the right bytes, and
 // that nothing leaks. It runs for an hour, or as long as SOAK says, and prints its SEED. Its
-// package comment lists the conditions, and what it needs. "make test" runs a minute of it.
+// package comment lists the conditions, and what it needs. "make test-all" runs a minute of it.
 //
-// "make test" kills 30 snapshots of each program. This command kills 1,000:
+// "make test-all" kills 30 snapshots of each program. This command kills 1,000:
 //
 //	go test ./pkg/node/capture/snapshot -timeout=0 -run=TestKilledCopier -kills=1000
 //

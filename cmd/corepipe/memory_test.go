@@ -70,6 +70,7 @@ func TestPagesOfFilesAreLoadedAfterReservedMemory(t *testing.T) {
 func mountVolume(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
+	required.Root(t, "needs root to mount a file system")
 	if err := unix.Mount("volume", dir, "ramfs", 0, ""); err != nil {
 		required.Missing(t, "cannot mount a file system: "+err.Error())
 	}

@@ -194,6 +194,7 @@ func TestP17_DumpWithoutSpaceForAnEntryIsCounted(t *testing.T) {
 }
 
 func TestMissingConfigIsLogged(t *testing.T) {
+	required.Root(t, "needs root to write to the kernel log")
 	log, err := os.OpenFile("/dev/kmsg", os.O_RDWR|unix.O_NONBLOCK, 0)
 	if err != nil {
 		required.Missing(t, "the kernel log is not accessible: "+err.Error())

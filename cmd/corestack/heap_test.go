@@ -72,9 +72,7 @@ func readHeap(t *testing.T, own string, answers int, program ...string) (heap *s
 }
 
 func TestHeapProfileOfRunningProgram(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "only root can open the mapped files of a process")
-	}
+	required.Root(t, "only root can open the mapped files of a process")
 	own := filepath.Join(t.TempDir(), "corestack")
 	stacktest.Run(t, "go", "build", "-o", own, ".")
 	server := buildGo(t, "testdata/server.go")

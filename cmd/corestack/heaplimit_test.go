@@ -5,7 +5,6 @@ package main
 
 import (
 	"maps"
-	"os/exec"
 	"slices"
 	"testing"
 
@@ -26,9 +25,7 @@ func testHeapLimits(t *testing.T, own, server string) {
 	check(stacktrace.Go, 300, "GOMEMLIMIT=300MiB", server, "off")
 	check(stacktrace.Go, 0, "GOMEMLIMIT=off", server, "off")
 
-	if _, err := exec.LookPath("node"); err != nil {
-		required.Missing(t, "node is not installed: hack/install-deps.sh")
-	}
+	required.Programs(t, "node")
 	const echo = "process.stdin.pipe(process.stdout)"
 	check(stacktrace.JavaScript, 200, "NODE_OPTIONS=--max-old-space-size=200", "node", "-e", echo)
 	check(stacktrace.JavaScript, 100, "node", "--max-old-space-size=100", "-e", echo)

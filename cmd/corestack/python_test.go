@@ -68,8 +68,9 @@ var leaks = []leak{
 //	micromamba create --prefix=/tmp/leaks --file=cmd/corestack/testdata/environment.yaml
 //	go test ./cmd/corestack -v -run=TestPythonLeaks -python=/tmp/leaks/bin/python3
 func TestPythonLeaks(t *testing.T) {
-	if _, err := os.Stat(systemPython); err != nil || os.Geteuid() != 0 {
-		required.Missing(t, "the test needs python3, and root to open the mapped files of a process")
+	required.Root(t, "needs root to open the mapped files of a process")
+	if _, err := os.Stat(systemPython); err != nil {
+		required.Missing(t, "python3 is not installed: hack/install-deps.sh")
 	}
 	own := filepath.Join(t.TempDir(), "corestack")
 	stacktest.Run(t, "go", "build", "-o", own, ".")

@@ -61,7 +61,7 @@ var layers = []string{"util", "apis", "corefile", "stacktrace", "crash", "storag
 var programs = []string{"node", "registry", "retention", "plugin"}
 
 // testHelpers are the packages below pkg that only tests import, and that need test/.
-var testHelpers = []string{"pkg/stacktrace/stacktest", "pkg/stacktrace/language/languagetest"}
+var testHelpers = []string{"pkg/stacktrace/stacktest", "pkg/stacktrace/language/languagetest", "pkg/storage/storagetest"}
 
 // folderRules returns the rules for the picture in pkg/doc.go.
 func folderRules() (all []rule) {

@@ -46,9 +46,7 @@ func TestSnapshotOfRunningProcessIsNoCrash(t *testing.T) {
 // select a process. The program and its arguments come last, after --args.
 func generateCore(t *testing.T, args ...string) corefile.CrashInfo {
 	t.Helper()
-	if _, err := exec.LookPath("gdb"); err != nil {
-		required.Missing(t, err.Error())
-	}
+	required.Programs(t, "gdb")
 	core := filepath.Join(t.TempDir(), "core")
 	last := len(args)
 	if i := slices.Index(args, "--args"); i >= 0 {

@@ -31,9 +31,7 @@ func program(t *testing.T, source string, flags ...string) string {
 	if strings.HasSuffix(source, ".go") {
 		args = append([]string{"go", "build", "-o", exe}, append(flags, source)...)
 	}
-	if _, err := exec.LookPath(args[0]); err != nil {
-		required.Missing(t, err.Error())
-	}
+	required.Programs(t, args[0])
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), "GOFLAGS=", "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -67,9 +65,7 @@ func parse(t *testing.T, core string) *corefile.Parser {
 // gdb returns what gdb prints for each command about each core of a program.
 func gdb(t *testing.T, exe string, cores []string, commands ...string) (output [][]string) {
 	t.Helper()
-	if _, err := exec.LookPath("gdb"); err != nil {
-		required.Missing(t, err.Error())
-	}
+	required.Programs(t, "gdb")
 	const mark = "-=-=-"
 	args := []string{"-batch", "-nx", "-iex", "set debuginfod enabled off"}
 	for _, core := range cores {

@@ -19,9 +19,7 @@ import (
 var must = required.NoError
 
 func TestWithPatternRestoresCorePattern(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "setting core_pattern needs root")
-	}
+	required.Root(t, "setting core_pattern needs root")
 	before := settings(t)
 	dir, err := os.MkdirTemp("", marker)
 	must(t, err)
@@ -61,9 +59,7 @@ func settings(t *testing.T) (text string) {
 }
 
 func TestWithSettingsRestoresSettingsAfterError(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "setting core_pattern needs root")
-	}
+	required.Root(t, "setting core_pattern needs root")
 	before := settings(t)
 	failed := errors.New("failed")
 	err := WithSettings(func() error {
@@ -90,9 +86,7 @@ func TestSettingsAreRestoredAfterKill(t *testing.T) {
 		fmt.Println("changed")
 		select {}
 	}
-	if os.Geteuid() != 0 {
-		required.Missing(t, "setting core_pattern needs root")
-	}
+	required.Root(t, "setting core_pattern needs root")
 	before := settings(t)
 	cmd := exec.Command(os.Args[0], "-test.run=^TestSettingsAreRestoredAfterKill$")
 	cmd.Env = append(os.Environ(), killedEnv+"=1")

@@ -24,6 +24,7 @@ func ContainerCgroup(t testing.TB, pod, container string) string {
 // Cgroup creates a cgroup v2 with its parents. It is removed when the test ends, with its parent.
 func Cgroup(t testing.TB, name string) string {
 	t.Helper()
+	required.Root(t, "needs root to create a cgroup")
 	for _, root := range []string{"/sys/fs/cgroup/unified", "/sys/fs/cgroup"} {
 		if _, err := os.Stat(root + "/cgroup.procs"); err != nil {
 			continue

@@ -21,6 +21,7 @@ import (
 // does after the first signal. Core locks the kernel settings while the program runs.
 func Core(t testing.TB, env []string, program ...string) string {
 	t.Helper()
+	required.NotQuick(t, "may change core_pattern")
 	dir := t.TempDir()
 	cmd := exec.Command("/bin/sh", append([]string{"-c", `ulimit -c unlimited && exec "$0" "$@"`}, program...)...)
 	cmd.Dir = dir

@@ -28,6 +28,7 @@ func SlowFile(t testing.TB, name string, size int64) (end func()) {
 // mode and size.
 func SlowMount(t testing.TB, name string, mode uint32, size int64) (end func()) {
 	t.Helper()
+	required.Root(t, "needs root to mount a file system")
 	dev, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
 		required.Missing(t, "no FUSE here: "+err.Error())

@@ -28,9 +28,7 @@ const sysctl = "/proc/sys/"
 // is empty, core_pattern. It skips the test if the settings cannot be changed.
 func Configure(t testing.TB, pattern, pipeLimit string) {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to change kernel settings")
-	}
+	required.Root(t, "needs root to change kernel settings")
 	if unix.Access(sysctl+"kernel/core_pattern", unix.W_OK) != nil {
 		required.Missing(t, "kernel.core_pattern is not writable")
 	}

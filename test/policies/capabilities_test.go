@@ -41,9 +41,8 @@ func TestMain(m *testing.M) {
 // docs/install/stores.md, so that the other programs can read it. The kernel removes the setgid bit
 // of new directories if the node handler is not in their group.
 func TestNodeHandlerHasNeededCapabilities(t *testing.T) {
-	if _, err := exec.LookPath("setpriv"); err != nil || os.Geteuid() != 0 {
-		required.Missing(t, "needs root and setpriv (util-linux)")
-	}
+	required.Programs(t, "setpriv")
+	required.Root(t, "needs root to drop capabilities")
 	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

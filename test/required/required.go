@@ -5,20 +5,9 @@
 package required
 
 import (
-	"os"
 	"os/exec"
 	"testing"
 )
-
-// Missing skips a test that cannot run, for the given reason. With CI=true the test fails instead,
-// because CI must run all tests.
-func Missing(t testing.TB, why string) {
-	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatal("NOT TESTED:", why)
-	}
-	t.Skip("NOT TESTED:", why)
-}
 
 // NoError ends the test after an error.
 func NoError(t testing.TB, err error) {
@@ -28,10 +17,11 @@ func NoError(t testing.TB, err error) {
 	}
 }
 
-// Programs skips a test if one of the programs is not installed; see Missing.
+// Programs skips a test in a quick run, or if one of the programs is not installed; see Missing.
 func Programs(t testing.TB, names ...string) {
 	t.Helper()
 	for _, name := range names {
+		NotQuick(t, "needs "+name)
 		if _, err := exec.LookPath(name); err != nil {
 			Missing(t, name+" is not installed: hack/install-deps.sh")
 		}
@@ -53,6 +43,7 @@ func Alertmanager(t testing.TB) string {
 // unpacked finds a program that hack/install-deps.sh unpacks below the top of the repository.
 func unpacked(t testing.TB, debianPackage, program string) string {
 	t.Helper()
+	NotQuick(t, "needs "+program)
 	file := "../_output/" + debianPackage + "/usr/bin/" + program
 	for _, name := range []string{program, file, "../" + file} {
 		if path, err := exec.LookPath(name); err == nil {
@@ -66,6 +57,7 @@ func unpacked(t testing.TB, debianPackage, program string) string {
 // Zstandard skips a test if Debian's Python lacks the module zstandard; see Missing.
 func Zstandard(t testing.TB) {
 	t.Helper()
+	NotQuick(t, "needs Python")
 	if out, err := exec.Command("/usr/bin/python3", "-c", "import zstandard").CombinedOutput(); err != nil {
 		Missing(t, "Python cannot import zstandard: hack/install-deps.sh\n"+string(out))
 	}

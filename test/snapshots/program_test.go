@@ -8,7 +8,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -59,9 +58,7 @@ func start(t *testing.T, command ...string) *program {
 
 func requireRoot(t *testing.T) {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root for cgroups and PID namespaces")
-	}
+	required.Root(t, "needs root for cgroups and PID namespaces")
 }
 
 // line returns the next line that the program prints.

@@ -43,9 +43,7 @@ func TestFindRoot(t *testing.T) {
 
 // The kernel denies access to the root of a process if the user cannot read its program.
 func TestFindRootWithoutAccess(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "processes of another user require root")
-	}
+	required.Root(t, "processes of another user require root")
 	dir, err := os.MkdirTemp("/tmp", "coredump-test-root-") // accessible to other users
 	if err != nil {
 		t.Fatal(err)

@@ -87,6 +87,7 @@ func TestUploadsContinueDespiteFailures(t *testing.T) {
 func fill(t *testing.T, dir string) {
 	core, err := os.ReadFile(filepath.Join(dir, "team/pod-0/app/core.1"))
 	must(t, err)
+	required.Root(t, "needs root to mount a file system")
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "nr_inodes=64"); err != nil {
 		required.Missing(t, "mounting requires root: "+err.Error())
 	}

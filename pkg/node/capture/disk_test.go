@@ -41,9 +41,7 @@ func TestP17_CoreBeyondFreeSpaceIsTruncated(t *testing.T) {
 // mountSmall returns a file system in memory with the given limit.
 func mountSmall(t *testing.T, limit string) (dir string) {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to mount a small file system")
-	}
+	required.Root(t, "needs root to mount a small file system")
 	dir = t.TempDir()
 	must(t, unix.Mount("tmpfs", dir, "tmpfs", 0, limit))
 	t.Cleanup(func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) })

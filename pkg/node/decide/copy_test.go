@@ -18,9 +18,7 @@ import (
 )
 
 func TestOnlyCompleteDumpsAreCopied(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "using the credentials of a process needs root")
-	}
+	required.Root(t, "using the credentials of a process needs root")
 	const uid, gid, group = 1000, 1001, 2000
 	for name, complete := range map[string]bool{"complete": true, "capture killed": false} {
 		t.Run(name, func(t *testing.T) {

@@ -97,6 +97,7 @@ func TestMissingFileReturnsErrNotExist(t *testing.T) {
 func mountTmpfs(t *testing.T, dir string) {
 	t.Helper()
 	must(t, os.Mkdir(dir, 0o755))
+	required.Root(t, "needs root to mount a file system")
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, ""); err != nil {
 		required.Missing(t, "mounting is not allowed here: "+err.Error())
 	}

@@ -125,9 +125,7 @@ func TestSocketOfSystemdIsRestored(t *testing.T) {
 }
 
 func TestInstallFailsOnNoexecFileSystem(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to mount")
-	}
+	required.Root(t, "needs root to mount")
 	s := newSettings(t, before)
 	must(t, os.Mkdir(s.Dir, 0o755))
 	if err := unix.Mount("none", s.Dir, "tmpfs", unix.MS_NOEXEC, ""); err != nil {

@@ -25,9 +25,7 @@ import (
 // If the disk is too small, nothing is downloaded. If it becomes full during the download, the next
 // call resumes.
 func TestFullDisk(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "mounting a small file system requires root")
-	}
+	required.Root(t, "mounting a small file system requires root")
 	cmd := child(t, "full disk", "DIR="+t.TempDir())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS}
 	if err := cmd.Run(); err != nil {

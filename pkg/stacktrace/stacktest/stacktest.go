@@ -24,6 +24,7 @@ import (
 // gdb writes all of it.
 func Crash(t testing.TB, program string, commands ...string) (core, output string) {
 	t.Helper()
+	required.Programs(t, "gdb")
 	core = filepath.Join(t.TempDir(), "core")
 	args := []string{
 		"-batch", "-nx", "-iex", "set debuginfod enabled off", "-ex", "set pagination off", "-ex", "set confirm off",

@@ -4,7 +4,6 @@
 package tracer_test
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -24,9 +23,7 @@ func compileThreads(t *testing.T) string {
 }
 
 func TestThreadsAreInOrderOfCreationIfTheirIDsWrapAround(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to create a PID namespace")
-	}
+	required.Root(t, "needs root to create a PID namespace")
 	required.Programs(t, "unshare")
 	// The last two of the ten threads get IDs below that of the process.
 	const script = `read max </proc/sys/kernel/pid_max; echo $((max - 9)) >/proc/sys/kernel/ns_last_pid; "$0" 9 5 0; true`

@@ -13,6 +13,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"example.io/coredump/test/required"
 )
 
 // Server is a running store. It stops at the end of the test.
@@ -28,19 +30,15 @@ type Server struct {
 	stderr  bytes.Buffer
 }
 
-// program returns the path in the environment variable env. If it is not set, it skips the test, or
-// fails with CI=true. The message contains the name of the tool in hack/build-tools.sh, and the
+// program returns the path in the environment variable env. If it is not set, it skips the test; see
+// required.Missing. The message contains the name of the tool in hack/build-tools.sh, and the
 // path of the program in its directory.
 func program(t testing.TB, env, tool, path string) string {
 	t.Helper()
 	file := os.Getenv(env)
 	if file == "" {
-		why := "there is no " + tool + " to test against; " +
-			"run with " + env + `="$(hack/build-tools.sh ` + tool + `)/` + path + `"`
-		if os.Getenv("CI") == "true" {
-			t.Fatal("NOT TESTED:", why)
-		}
-		t.Skip("NOT TESTED:", why)
+		required.Missing(t, "there is no "+tool+" to test against; "+
+			"run with "+env+`="$(hack/build-tools.sh `+tool+`)/`+path+`"`)
 	}
 	return file
 }

@@ -20,9 +20,7 @@ import (
 func TestHangingProgramIsKilledWithoutCapabilityKill(t *testing.T) {
 	if os.Getenv("COREDUMP_TEST_WITHOUT_KILL") == "" {
 		required.Programs(t, "setpriv")
-		if os.Geteuid() != 0 {
-			required.Missing(t, "needs root")
-		}
+		required.Root(t, "needs root")
 		cmd := exec.Command("setpriv", "--bounding-set=-all,+setuid,+setgid", "--inh-caps=-all", os.Args[0], "-test.run=^"+t.Name()+"$")
 		cmd.Env = append(os.Environ(), "COREDUMP_TEST_WITHOUT_KILL=1")
 		if out, err := cmd.CombinedOutput(); err != nil {

@@ -25,9 +25,7 @@ import (
 // UID and GID. It first runs the shell commands. startProcess returns the PID.
 func startProcess(t *testing.T, dir string, id uint32, commands ...string) int {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to use the credentials of another user")
-	}
+	required.Root(t, "needs root to use the credentials of another user")
 	cmd := exec.Command("/bin/sh", "-ec", strings.Join(append(commands, "echo; exec sleep 1000"), "\n"))
 	cmd.Dir = dir
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: id, Gid: id, Groups: []uint32{id, 12345}}}

@@ -26,9 +26,7 @@ var owner = osthread.Credentials{UID: user, GID: group}
 
 func newCopier(t *testing.T) *Copier {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		required.Missing(t, "changing credentials requires root")
-	}
+	required.Root(t, "changing credentials requires root")
 	c := New(Limits{MaxSize: 1 << 30, Preparing: 4, Writing: 4})
 	c.allowMemory = true // for temporary directories in memory
 	return c

@@ -16,9 +16,7 @@ import (
 )
 
 func TestP10_DebugFilesAreRegularFilesBelowTheRoot(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to change the user")
-	}
+	required.Root(t, "needs root to change the user")
 	outside := t.TempDir()
 	t.Chdir(outside)
 	must(t, os.Mkdir("root", 0o755))

@@ -14,9 +14,7 @@ import (
 )
 
 func TestDumpableIsKnownForAllUsers(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to change the user")
-	}
+	required.Root(t, "needs root to change the user")
 	program, err := os.Open(stacktest.Compile(t, "dumpable.c", `
 #include <stdio.h>
 #include <stdlib.h>

@@ -149,9 +149,7 @@ func TestP1_PidfdOfAnotherProcessIsRefused(t *testing.T) {
 
 // If the PID of the crashed process is reused, nothing may be read from the new process.
 func TestP1_ReusedPIDIsNotTheCrashedProcess(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to choose the PID of a new process")
-	}
+	required.Root(t, "needs root to choose the PID of a new process")
 	for range 20 {
 		victim := sleep()
 		held := start(t, victim)

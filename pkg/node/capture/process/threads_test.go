@@ -44,9 +44,7 @@ func TestNamesOfThreadsHaveTheIDsOfTheirNamespace(t *testing.T) {
 	if os.Getenv(inChild) != "" {
 		startNamedThreads()
 	}
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to create a PID namespace")
-	}
+	required.Root(t, "needs root to create a PID namespace")
 	cmd := exec.Command("/proc/self/exe", "-test.run=^"+t.Name()+"$")
 	cmd.Env = []string{inChild + "=1"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWPID}

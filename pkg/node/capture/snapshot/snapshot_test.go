@@ -48,9 +48,7 @@ type target struct {
 // start starts a program that prints "ready".
 func start(t testing.TB, program string, args ...string) *target {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to trace other processes")
-	}
+	required.Root(t, "needs root to trace other processes")
 	p := &target{Cmd: exec.Command(program, args...)}
 	p.Stderr = os.Stderr
 	p.in, _ = p.StdinPipe()

@@ -14,9 +14,7 @@ import (
 )
 
 func TestCredentialsApplyToOneThread(t *testing.T) {
-	if os.Geteuid() != 0 {
-		required.Missing(t, "needs root to change credentials")
-	}
+	required.Root(t, "needs root to change credentials")
 	read := func(proc string) (Credentials, error) {
 		fd, err := unix.Open(proc, unix.O_PATH|unix.O_CLOEXEC, 0)
 		if err != nil {

@@ -1,0 +1,43 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package required
+
+import (
+	"os"
+	"testing"
+)
+
+// Quick reports whether this is a quick run: plain "go test" or "make test". It needs only Go, and
+// does not change the machine, even as root. All other targets of make set COREDUMP_ALL_TESTS.
+func Quick() bool {
+	return os.Getenv("COREDUMP_ALL_TESTS") == ""
+}
+
+// NotQuick skips a test in a quick run, for the given reason.
+func NotQuick(t testing.TB, why string) {
+	t.Helper()
+	if Quick() {
+		t.Skipf("NOT TESTED: %s; make test-unit runs this test", why)
+	}
+}
+
+// Missing skips a test that cannot run, for the given reason. CI must run all tests, so with
+// CI=true the test fails instead, unless the run is quick.
+func Missing(t testing.TB, why string) {
+	t.Helper()
+	NotQuick(t, why)
+	if os.Getenv("CI") == "true" {
+		t.Fatal("NOT TESTED:", why)
+	}
+	t.Skip("NOT TESTED:", why)
+}
+
+// Root skips a test in a quick run, or without root; see Missing. Each test calls it before it uses
+// a right of root.
+func Root(t testing.TB, why string) {
+	t.Helper()
+	if Quick() || os.Geteuid() != 0 {
+		Missing(t, why)
+	}
+}
