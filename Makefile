@@ -59,12 +59,12 @@ clean: ## Remove _output. The cache of hack/build-tools.sh remains.
 # dependencies again.
 .PHONY: test
 test: ## Run the quick tests. They need only Go, and do not change this machine.
-	COREDUMP_ALL_TESTS= go test -vet=off -p 3 ./...
+	COREDUMP_ALL_TESTS= go test -vet=off ./...
 	@printf '%s\n' '' 'The quick tests have passed. They leave out these layers, which make test-all adds:' \
 		'  unit tests that need root, other programs or much time   make test-unit' \
 		'  the race detector                                        make test-race' \
 		'  a control plane and an S3 server                         make test-integration' \
-		'  a node with crashing pods                                make e2e' \
+		'  a node with crashing pods, a release and the demo        make e2e test-demo' \
 		'  a virtual machine                                        make e2e-vm test-unit-vm' \
 		'  random kills and outages                                 make soak'
 
@@ -74,13 +74,12 @@ test: ## Run the quick tests. They need only Go, and do not change this machine.
 # The integration tests also mostly wait, so the unit tests run beside them.
 .PHONY: test-all
 test-all: install-deps build ## Run all tests. As root, installs packages and temporarily sets core_pattern.
-	@failed=0; $(MAKE) test-e2e || failed=1; $(MAKE) e2e-vm || failed=1; \
+	@failed=0; $(MAKE) test-e2e || failed=1; $(MAKE) test-demo || failed=1; $(MAKE) e2e-vm || failed=1; \
 	$(MAKE) --jobs=2 --keep-going test-unit-vm soak SOAK=1m || failed=1; \
 	$(MAKE) --jobs=2 --keep-going test-integration test-packages && exit $$failed
 
-# Runs the quick tests, and then each unit test: with the race detector if the package starts goroutines.
-.PHONY: test-packages
-test-packages:
+# Runs the quick tests, and then each unit test: with the race detector if the package starts
+goroutines. .PHONY: test-packages test-packages:
 	@failed=0; $(MAKE) test || failed=1; \
 	$(MAKE) test-unit PKG="$$(go list ./... | grep -vxFf <(go list $(CONCURRENT)) | xargs)" || failed=1; $(MAKE) test-race && exit $$failed
 

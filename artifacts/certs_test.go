@@ -15,6 +15,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	apiregistrationv1 "k8s.io/kube-aggregator/pkg/apis/apiregistration/v1"
+
+	"example.io/coredump/test/required"
 )
 
 func TestAPIServiceVerifiesTheServingCertificate(t *testing.T) {
@@ -68,6 +70,7 @@ func TestAPIServiceVerifiesTheServingCertificate(t *testing.T) {
 }
 
 func TestMakeCertsKeepsTheAuthority(t *testing.T) {
+	required.Programs(t, "openssl")
 	t.Parallel()
 	dir := t.TempDir()
 	read := func(name string) string {

@@ -5,6 +5,7 @@
 //
 //	integration  with a Kubernetes control plane and an S3 server, but without pods
 //	e2e          on a node with a kubelet, containerd and crashing pods
+//	demo         runs "make demo", and checks that it leaves nothing behind
 //	snapshots    with running programs, also on emulated processors
 //	policies     with the accounts and policies of artifacts/s3
 //	released     with data and settings of the releases
@@ -18,7 +19,7 @@
 //	scale        models the bucket of a cluster with many crash loops
 //	crash        crashes a process with a given core_pattern
 //	kerneltest   does so in tests, and changes other settings of the kernel
-//	required     skips tests if their programs are not installed, except in CI
+//	required     skips tests in a quick run, or if their programs are not installed
 //	browser      opens the pages of kubectl coredump ui
 //	pty          opens a terminal
 //	transcript   finds the commands in documents
@@ -51,6 +52,7 @@
 //	go test ./pkg/node/capture/snapshot -timeout=0 -run=TestKilledCopier -kills=1000
 //
 // The shell blocks of the documents run in package integration, as the user in the comment <!-- run
-// as: NAME -->. The console blocks of README.md and docs/getting-started.md run in package e2e;
-// "E2E_UPDATE=1 make e2e E2E=TestDocumentedSessionsSucceed" updates their output.
+// as: NAME -->. A session is a console block with prompts and output. The comment <!-- test: NAME
+// --> before it names the test that runs it; see transcript.Owned. "E2E_UPDATE=1 make e2e
+// E2E=TestDocumentedSessionsSucceed" updates the output of the sessions that need a node.
 package test

@@ -134,6 +134,7 @@ func TestDownloadsCompressedOnTheFlyHaveNoRanges(t *testing.T) {
 }
 
 func TestDownloadOfASingleCore(t *testing.T) {
+	required.Programs(t, "zstd")
 	t.Parallel()
 	f := start(t)
 	core := compressible(3 << 20)

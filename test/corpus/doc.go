@@ -18,10 +18,10 @@
 // micromamba, npm and g++, and keeps an image of 1.6 GiB in the cache. CI runs only the small
 // scenarios, in "make e2e".
 //
-// To add a program, add its package to hack/external/corpus, a script to scenarios, and its causes to
-// expected.yaml, and run "E2E_UPDATE=1 make corpus". Redis, Valkey, ripgrep and the programs in Go
-// do not always crash at the same place. CORPUS_RUNS=6 repeats each cause, and _output/corpus.jsonl
-// contains the stacks. Add those that differ to varying.jsonl.
+// To add a program, add its package to hack/external/corpus, a script to scenarios, and its causes
+// to expected.yaml, and run "E2E_UPDATE=1 make corpus". Redis, Valkey, ripgrep and the programs in
+// Go do not always crash at the same place. CORPUS_RUNS=6 repeats each cause, and
+// _output/corpus.jsonl contains the stacks. Add those that differ to varying.jsonl.
 //
 // without-log.jsonl contains the cores of .NET and Ruby before the trace in their log is added.
 // testdata/upgrade contains programs with bugs that release 21d51f4 grouped in another way.

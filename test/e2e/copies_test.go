@@ -88,8 +88,9 @@ func testCopyWithoutNodeHandler(t *testing.T, ns, user string) {
 	f.admin(t, "delete", "pod", "-n", ns, pod.Name, "--wait=false")
 }
 
-// copying returns a pod with a copy of its dumps in a volume, which a second container reads. A copy
-// needs a share of its file system to be free, so the volume is not on the disk of this machine.
+// copying returns a pod with a copy of its dumps in a volume, which a second container reads. A
+// copy needs a share of its file system to be free, so the volume is not on the disk of this
+// machine.
 func copying(t *testing.T, ns, name string, command ...string) *corev1.Pod {
 	t.Helper()
 	const dumps = "/dumps"

@@ -81,7 +81,8 @@ func (f *fixture) apply(t *testing.T, manifest string) {
 	})
 }
 
-// argoDefinitions creates the resource definitions of Argo Rollouts in the version of hack/external/argo.
+// argoDefinitions creates the resource definitions of Argo Rollouts in the version of
+// hack/external/argo.
 func (f *fixture) argoDefinitions(t *testing.T) {
 	t.Helper()
 	dir := os.Getenv("COREDUMP_ARGO")

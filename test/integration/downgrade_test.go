@@ -151,8 +151,8 @@ func (f *fixture) served(t *testing.T, namespace string) served {
 	return s
 }
 
-// releasedPrograms returns the directory with the programs of a release in hack/external/release/commits;
-// see required.Missing.
+// releasedPrograms returns the directory with the programs of a release in
+// hack/external/release/commits; see required.Missing.
 func releasedPrograms(t *testing.T, release string) string {
 	t.Helper()
 	dir := os.Getenv("COREDUMP_RELEASE_BIN")

@@ -25,6 +25,7 @@ import (
 var firstSeed = flag.Uint64("first-seed", 0, "the seed of the first simulated history")
 
 func TestSimulatedHistories(t *testing.T) {
+	required.NotQuick(t, "is slow")
 	const histories = 10000
 	var current *team
 	client, err := kubernetes.NewForConfig(&rest.Config{Host: "127.0.0.1", QPS: -1, Transport: transport(func(w http.ResponseWriter, r *http.Request) {

@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/capture/process"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/test/required"
 )
 
 // fakeNodeHandler implements NodeHandler with a constant second decision.
@@ -62,6 +63,7 @@ type holdingStream struct {
 func (h *holdingStream) Close() error { defer kill(h.cmd); return h.Stream.Close() }
 
 func TestCaptureFollowsTheDecision(t *testing.T) {
+	required.Root(t, "needs root to open the mapped files of a process")
 	for name, c := range map[string]struct {
 		decision Decision
 		answered bool

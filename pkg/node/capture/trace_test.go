@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/capture/process"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/test/required"
 )
 
 // tracedSession returns a session with a live process. Its node handler responds with the second
@@ -39,6 +40,7 @@ var (
 )
 
 func TestTraceGetsMemoryFilesAndHeadOfTheCore(t *testing.T) {
+	required.Root(t, "needs root to open the mapped files of a process")
 	s, w := tracedSession(t, keep)
 	complete := corefiletest.Core(8<<20, 1)
 	s.RunCorestack = func(_ context.Context, source corestack.Source) ([]byte, error) {

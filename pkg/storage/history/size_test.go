@@ -12,11 +12,13 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
 )
 
 // A pod chooses the names of its functions and labels. The history would otherwise never be saved
 // again, and the crashes that it does not contain would be lost with their dumps.
 func TestLargeGroupsDoNotPreventHistory(t *testing.T) {
+	required.NotQuick(t, "is slow")
 	h := History{key: Key{Namespace: "shop", NamespaceUID: "uid"}}
 	var crashes int64
 	for i := range crashgroup.MaxGroups {

@@ -30,8 +30,8 @@ type Server struct {
 	stderr  bytes.Buffer
 }
 
-// program returns the path in the environment variable env. If it is not set, it skips the test; see
-// required.Missing. The message contains the name of the tool in hack/build-tools.sh, and the
+// program returns the path in the environment variable env. If it is not set, it skips the test;
+// see required.Missing. The message contains the name of the tool in hack/build-tools.sh, and the
 // path of the program in its directory.
 func program(t testing.TB, env, tool, path string) string {
 	t.Helper()

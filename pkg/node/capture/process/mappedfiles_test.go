@@ -15,9 +15,11 @@ import (
 
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/test/required"
 )
 
 func TestMappedFilesStayReadableAfterTheProcess(t *testing.T) {
+	required.Root(t, "needs root to open the mapped files of a process")
 	cmd := sleep()
 	exe, err := os.ReadFile(cmd.Path)
 	must(t, err)
@@ -113,6 +115,7 @@ func TestOverlayOfContainerIsItsRoot(t *testing.T) {
 }
 
 func TestP6_OverlaysOfOtherUserNamespacesAreNotTrusted(t *testing.T) {
+	required.Root(t, "needs root to open the mapped files of a process")
 	for _, flags := range []uintptr{0, syscall.CLONE_NEWUSER} {
 		cmd := sleep()
 		cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: flags}

@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/test/required"
 )
 
 // A truncated command would fail or have another effect. The download needs no plugin, so its
@@ -69,6 +70,7 @@ func TestUntrustedStringsAreTruncatedAndPrintable(t *testing.T) {
 
 // Not a fuzz target: building client-go for fuzzing takes many minutes.
 func TestNotesAreShortAndPrintable(t *testing.T) {
+	required.NotQuick(t, "is slow")
 	holds := func(ns, container, pod, exe, function, reason string, size int64, times uint8) bool {
 		for _, s := range []*string{&ns, &container, &pod, &exe, &function, &reason} {
 			*s = strings.Repeat(*s, int(times)) // package quick generates short strings

@@ -28,6 +28,7 @@ func interpreters(t *testing.T) map[string]string {
 	for minor := 8; minor <= 14; minor++ {
 		programs = append(programs, fmt.Sprintf("python3.%d", minor))
 	}
+	required.NotQuick(t, "needs Python")
 	found := map[string]string{}
 	for _, program := range programs {
 		// The program can be a script that starts the interpreter.
