@@ -7,6 +7,8 @@ package checkout
 import (
 	"os/exec"
 	"testing"
+
+	"example.io/coredump/test/required"
 )
 
 // script commits the files of the current directory to the new repository $1, and clones it to $2.
@@ -25,6 +27,7 @@ git clone --quiet "file://$1" "$2"
 // uncommitted changes. It does not change dir.
 func Clone(t testing.TB, dir string) string {
 	t.Helper()
+	required.Programs(t, "git")
 	clone := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, "sh", t.TempDir(), clone)
 	cmd.Dir = dir
