@@ -79,7 +79,9 @@ test-all: install-deps build ## Run all tests. As root, installs packages and te
 	$(MAKE) --jobs=2 --keep-going test-integration test-packages && exit $$failed
 
 # Runs the quick tests, and then each unit test: with the race detector if the package starts
-goroutines. .PHONY: test-packages test-packages:
+# goroutines.
+.PHONY: test-packages
+test-packages:
 	@failed=0; $(MAKE) test || failed=1; \
 	$(MAKE) test-unit PKG="$$(go list ./... | grep -vxFf <(go list $(CONCURRENT)) | xargs)" || failed=1; $(MAKE) test-race && exit $$failed
 
