@@ -20,6 +20,7 @@
 //	crash        crashes a process with a given core_pattern
 //	kerneltest   does so in tests, and changes other settings of the kernel
 //	required     skips tests in a quick run, or if their programs are not installed
+//	checkout     clones the work tree, for tests of make targets
 //	browser      opens the pages of kubectl coredump ui
 //	pty          opens a terminal
 //	transcript   finds the commands in documents
