@@ -83,6 +83,7 @@ func TestHelmChart(t *testing.T) {
 	if dumps, _ := filepath.Glob(filepath.Join(data, "coredumps", ns, "*", "*", "*.json")); len(dumps) != len(crashed)+1 {
 		t.Errorf("%d records are left in the volume, want %d", len(dumps), len(crashed)+1)
 	}
+	t.Run("mode none", f.testModeNone)
 }
 
 // removeDeployment removes the installation of kustomize with its namespace.

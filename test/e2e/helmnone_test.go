@@ -20,23 +20,19 @@ import (
 	"example.io/coredump/test/cluster"
 )
 
-// TestModeNone runs the trial of docs/install.md, uninstalls it, and changes it to mode pipe.
-func TestModeNone(t *testing.T) {
-	f := &shared
-	f.removeDeployment(t)
-	f.quickStartVolume(t, filepath.Join(dir, "trial"), "trial")
+// testModeNone installs the trial of docs/install.md, uninstalls it, and changes it to mode pipe.
+// It uses the namespace and the volume that TestHelmChart has left, as after a change of the mode.
+func (f *fixture) testModeNone(t *testing.T) {
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
 	install := []string{"upgrade", "--install", "coredump", chart, "--timeout=2m",
 		"--set=quickStart.enabled=true,capture.mode=none,recommended=true",
-		"--set=quickStart.storageClassName=trial,apiserver.replicas=1",
+		"--set=clusterName=test,apiserver.replicas=1",
 		"--set=image.registry=" + image.Registry + ",nodehandler.extraArgs={" + minFree + "}"}
-	t.Cleanup(func() {
-		_, _ = f.cluster.Helm(context.WithoutCancel(t.Context()), f.helm, "uninstall", "coredump", "--ignore-not-found")
-	})
 	step := stopwatch(t)
-	f.admin(t, "create", "namespace", cluster.SystemNamespace)
 	f.mustHelm(t, append(install, "--wait")...)
 	f.admin(t, "wait", "--for=condition=Available", "apiservice/v1alpha1.coredump.example.io", "--timeout=2m")
+	// Helm tolerates one unavailable node handler, and exits before its first start get no record.
+	f.admin(t, "rollout", "status", "-n", cluster.SystemNamespace, "daemonset/coredump-nodehandler", "--timeout=2m")
 	step("install")
 
 	ns := f.namespace(t, "trial")
@@ -98,9 +94,8 @@ func (f *fixture) checkExitsOfModeNone(t *testing.T, ns string) {
 	}
 	for _, d := range all {
 		out, err := f.pluginCommand(t.Context(), f.cluster.Admin, "info", d.name, "-n", ns).CombinedOutput()
-		t.Logf("\n%s", out)
 		if err != nil || !strings.Contains(string(out), d.cause) || !strings.Contains(string(out), more[d.name]) {
-			t.Errorf("info %s does not print %q and %q: %v", d.name, d.cause, more[d.name], err)
+			t.Errorf("info %s does not print %q and %q: %v\n%s", d.name, d.cause, more[d.name], err, out)
 		}
 	}
 	f.awaitPod(t, ns, "running", podRunning)
