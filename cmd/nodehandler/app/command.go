@@ -37,11 +37,12 @@ Capture modes:
   pipe    The kernel passes dumps to corepipe, a small program on the host, even while nodehandler is not running.
   socket  The kernel sends dumps to nodehandler. This requires Linux 6.17.
   file    Pods write core files to DIRECTORY. The kernel settings stay unchanged.
+  none    nodehandler captures no cores, and records only exits. The kernel settings stay unchanged.
 
 The modes pipe and socket change the host's core_pattern; "nodehandler uninstall" restores it. To capture dumps
 before nodehandler first runs on a node, use "nodehandler install".
 
-In all modes, nodehandler uploads core files that other programs write to DIRECTORY. The path of a core file is
+Except in mode none, nodehandler uploads core files that other programs write to DIRECTORY. The path of a core file is
 <namespace>/<pod>/<container>/.../<name>, and the name matches --core-name-template. The flags --default-namespace,
 --default-pod and --default-container replace missing parts. Files compressed with gzip or zstd are uploaded unchanged.
 A file is uploaded when no process has it open for writing, and it either has the complete size of the core or has not

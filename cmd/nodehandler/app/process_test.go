@@ -73,6 +73,7 @@ func startProcess(t *testing.T, env []string, args ...string) *process {
 	h.cmd.Stdout = log
 	h.cmd.Stderr = log
 	if slices.Contains(env, withoutInotify) {
+		required.NotQuick(t, "needs a user namespace, which Ubuntu restricts")
 		h.cmd.SysProcAttr = &syscall.SysProcAttr{
 			Cloneflags:  syscall.CLONE_NEWUSER,
 			UidMappings: []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}},
@@ -236,5 +237,19 @@ func TestRecordsOfTheLastUploadsAreStoredAtShutdown(t *testing.T) {
 	h.eventually(t, "the crash is recorded", func() bool { return records("*.json") > 0 })
 	if err := h.terminate(t); err != nil || records("*.core.json") != 1 {
 		t.Errorf("%v, %d records of cores\n%s", err, records("*.core.json"), h.output())
+	}
+}
+
+func TestModeNoneLeavesCoreFilesAlone(t *testing.T) {
+	t.Parallel()
+	d := &dumps{dir: t.TempDir()}
+	d.add(t, 0, 1<<20)
+	check := filepath.Join(t.TempDir(), "check")
+	h := startProcess(t, nil, "--capture=none", "--store=file://"+t.TempDir(), "--check-file="+check,
+		"--cri-endpoint=unix://"+check+".sock", d.dir)
+	h.eventually(t, "the node handler is ready", func() bool { return readCheck(check) == "alive" })
+	must(t, h.terminate(t)) // lets running uploads finish
+	if _, err := os.Stat(filepath.Join(d.dir, "team/pod-0/app/core.1")); err != nil {
+		t.Errorf("mode none has taken the core file of another program, want it to stay: %v\n%s", err, h.output())
 	}
 }

@@ -110,8 +110,12 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 	loops.Go(func() error { return pool.Run(ctx) })
 	o.files.Identify = pods.Identify
 	o.files.Rules.NodeName = pods.Node.NodeName
-	files := dumpdir.New(root, o.files)
-	loops.Go(func() error { return files.Run(ctx, pool.Offer) })
+	var sources []health.Scanner
+	if o.kernel.Mode != setup.ModeNone {
+		files := dumpdir.New(root, o.files)
+		loops.Go(func() error { return files.Run(ctx, pool.Offer) })
+		sources = append(sources, files)
+	}
 
 	// The spool, with the dumps from the kernel. If it cannot be opened, core files are uploaded
 	// meanwhile. The finalizers of Go close the spool after the last upload.
@@ -119,7 +123,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 	dumps, recorder, watcher, err := o.openRecorder(bucket, pods)
 	if err != nil {
 		setup.Capturing.Set(0)
-		probes.Observe(pool, files)
+		probes.Observe(pool, sources...)
 		loops.Go(func() error {
 			return components.RetryUntilReplaced(ctx, health.ComponentSpool, func(context.Context, func()) error {
 				s, _, _, err := o.openRecorder(bucket, pods)
@@ -157,7 +161,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		Exits: watcher, Memory: sampler, FatalTrace: o.context.Logs.FatalTrace, LogEnd: o.context.Logs.End,
 		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize, OnlyExits: o.kernel.Mode == setup.ModeNone,
 	})
-	probes.Observe(pool, files, crashes)
+	probes.Observe(pool, append(sources, crashes)...)
 	loops.Go(func() error {
 		return components.RetryUntilReplaced(ctx, health.ComponentSpool, func(ctx context.Context, works func()) error {
 			works()

@@ -15,8 +15,8 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// scanner reports the state of a source of dumps.
-type scanner interface {
+// Scanner reports the state of a source of dumps.
+type Scanner interface {
 	// Scanned reports whether the source has found all dumps from before the start.
 	Scanned() bool
 	Alive() error
@@ -56,7 +56,7 @@ type Health struct {
 
 	mu        sync.Mutex
 	observing bool // Observe was called
-	sources   []scanner
+	sources   []Scanner
 	pool      uploads
 	pinged    bool
 	storeErr  error     // of the last ping
@@ -66,7 +66,7 @@ type Health struct {
 // Observe sets the uploads and the sources of dumps that the probes check. pool is nil while
 // another node handler uses the directory. That counts as started, so that an update with maxSurge
 // can continue: the old pod releases the directory only after the new pod is ready.
-func (h *Health) Observe(pool uploads, sources ...scanner) {
+func (h *Health) Observe(pool uploads, sources ...Scanner) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.observing = true
@@ -77,7 +77,7 @@ func (h *Health) Observe(pool uploads, sources ...scanner) {
 func (h *Health) started() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.observing || slices.ContainsFunc(h.sources, func(s scanner) bool { return !s.Scanned() }) {
+	if !h.observing || slices.ContainsFunc(h.sources, func(s Scanner) bool { return !s.Scanned() }) {
 		return errors.New("the dump directory has not been scanned yet")
 	}
 	return nil
