@@ -97,7 +97,7 @@ func startNode(ctx context.Context) (*cluster.Node, error) {
 	}
 	_, err = cluster.Deploy(ctx, node, store, os.Getenv("COREDUMP_BIN"), ".", cluster.Overlay{
 		Args:       []string{minFree},
-		Components: []string{"exits", "exit-logs", "store-modules", "thin-records"},
+		Components: []string{"recommended"},
 	})
 	return node, err
 }

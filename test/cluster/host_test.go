@@ -5,9 +5,14 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/fstest"
+
+	"example.io/coredump/test/required"
 )
 
 func TestStateOfRunRemainsUntilItsOtherFilesAreRemoved(t *testing.T) {
@@ -48,5 +53,25 @@ func TestCorePatternOfTheMachineIsRestored(t *testing.T) {
 		if got := leftByRun(pattern); got != want {
 			t.Errorf("the pattern %q counts as left by a killed run: %t, want %t", pattern, got, want)
 		}
+	}
+}
+
+func TestCleanUpKeepsFilesOfOtherPrograms(t *testing.T) {
+	host := t.TempDir()
+	required.NoError(t, os.CopyFS(host, fstest.MapFS{"used/file": {}, "empty/too": {Mode: fs.ModeDir}}))
+	removeEmpty(host)
+	if isDir(host + "/empty") {
+		t.Error("removeEmpty has left a tree without files, want it removed")
+	}
+
+	run := t.TempDir()
+	saved := fmt.Appendf(nil, `{"BootID": "earlier", "Absent": [%q]}`, host)
+	required.NoError(t, os.WriteFile(stateFile(run), saved, 0o600))
+	required.NoError(t, cleanUp(run))
+	if _, err := os.Stat(host + "/used/file"); err != nil {
+		t.Errorf("a file from after the restart of the machine is gone, want it kept: %v", err)
+	}
+	if isDir(run) {
+		t.Error("cleanUp has left the directory of the run, want it removed")
 	}
 }
