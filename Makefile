@@ -30,8 +30,8 @@ help: ## Print this help.
 
 .PHONY: build
 build: ## Build static programs in _output/bin.
-	@mkdir -p $(BIN)
-	go build -ldflags '$(LDFLAGS)' -o $(BIN)/ $(PROGRAMS:%=./cmd/%)
+	@mkdir -p '$(BIN)'
+	go build -ldflags '$(LDFLAGS)' -o '$(BIN)/' $(PROGRAMS:%=./cmd/%)
 
 .PHONY: install
 install: ## Install the kubectl plugin and its completion in the PATH. BINDIR=DIR selects the directory.
@@ -146,7 +146,7 @@ VM_TESTS := InVM|TestUnidentifiedDumps|TestNodeHandlerVerifies
 e2e-vm: build ## Test the programs on a virtual machine with systemd and cgroup v2. Needs root. E2E=NAME selects tests, VM=linux-5.10|selinux|arm64 another machine.
 	@. hack/vm/variants.sh; hack/install-deps.sh test vm $(ARM64)
 	@$(REQUIRE_VM); \
-	$(if $(ARM64),GOARCH=arm64 go build -ldflags '$(LDFLAGS)' -o $(BIN)/arm64/ ./cmd/nodehandler ./cmd/corepipe ./cmd/corestack;) \
+	$(if $(ARM64),GOARCH=arm64 go build -ldflags '$(LDFLAGS)' -o '$(BIN)/arm64/' ./cmd/nodehandler ./cmd/corepipe ./cmd/corestack;) \
 	. hack/test-env.sh kubelet$(ARM64:%=-%); go test -tags grpcnotrace,e2e,vm -vet=off -c -o _output/e2e.test ./test/e2e; \
 	cd test/e2e; exec ../../hack/vm/run.sh ../../_output/e2e.test -test.timeout=$(if $(ARM64),3h,30m) -test.v -test.run='$(or $(E2E),$(VM_TESTS))'
 

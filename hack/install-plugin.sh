@@ -20,7 +20,7 @@ default_dir() {
 
 dir=${BINDIR:-${PREFIX:+$PREFIX/bin}}
 dir=${dir:-$(default_dir)}
-dir=${dir/#\~\//$HOME/} # sh and zsh do not expand it in BINDIR=~/bin
+[[ $dir/ != \~/* ]] || dir=$HOME${dir:1} # sh and zsh do not expand it in BINDIR=~/bin
 if ! writable "$dir"; then
   echo "Cannot write to $dir. Select another directory with make install BINDIR=DIRECTORY." >&2
   exit 1

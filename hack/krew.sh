@@ -20,6 +20,13 @@ if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]]; then
   echo "krew.sh: invalid version $version; krew requires the form v1.2.3 or v1.2.3-rc.1" >&2
   exit 2
 fi
+known=$(sed -n 's|.*/kubectl-coredump-\(.*\)\.tar\.gz$|\1|p' artifacts/krew/coredump.yaml | xargs)
+for platform in ${PLATFORMS:-}; do
+  if [[ " $known " != *" $platform "* ]]; then
+    echo "krew.sh: unknown platform $platform; PLATFORMS can contain $known" >&2
+    exit 2
+  fi
+done
 mkdir -p "$out"
 out=$(cd "$out" && pwd)
 work=$(mktemp -d)
@@ -27,8 +34,8 @@ trap 'rm -rf "$work"' EXIT
 manifest=$(<artifacts/krew/coredump.yaml)
 manifest=${manifest//"https://coredump.invalid/v0.0.0"/"$address"}
 manifest=${manifest//v0.0.0/"$version"}
-while read -r archive; do
-  platform=${archive#kubectl-coredump-} platform=${platform%.tar.gz}
+for platform in $known; do
+  archive=kubectl-coredump-$platform.tar.gz
   if [[ " ${PLATFORMS:-$platform} " != *" $platform "* ]]; then
     manifest=$(sed "/os: ${platform%-*}, arch: ${platform#*-}}/,/bin:/d" <<<"$manifest")
     continue
@@ -44,7 +51,7 @@ while read -r archive; do
   tar --sort=name --mode=u=rwX,go=rX --owner=0 --group=0 --numeric-owner --mtime=@0 -C "$dir" -cf - . | gzip -n >"$out/$archive"
   sum=$(sha256sum "$out/$archive" | cut -d' ' -f1)
   manifest=$(awk -v archive="/$archive" -v sum="$sum" 'index($0, archive) {hit = 1} hit && /sha256:/ {sub(/"[0-9a-f]+"/, "\"" sum "\""); hit = 0} {print}' <<<"$manifest")
-done < <(sed -n 's|.*/\(kubectl-coredump-.*\.tar\.gz\)$|\1|p' artifacts/krew/coredump.yaml)
+done
 if [[ $manifest != *" uri: "* ]]; then
   echo "krew.sh: artifacts/krew/coredump.yaml has none of the platforms $PLATFORMS" >&2
   exit 2

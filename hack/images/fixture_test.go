@@ -29,7 +29,7 @@ func prepare(t *testing.T, intercept fault) release.Config {
 	const chart = "artifacts/helm/coredump/"
 	files := fstest.MapFS{
 		".gitignore":   {Data: []byte("_output\n")},
-		"CHANGELOG.md": {Data: []byte("# Changelog\n\n## " + image.Version[1:] + "\n\n### New\n\n## 0.0.1\n\nOld\n")},
+		"CHANGELOG.md": {Data: []byte("# Changelog\n\n## " + image.Version[1:] + "\n\n### [New](docs/new.md)\n\n## 0.0.1\n\nOld\n")},
 		"hack/krew.sh": {Data: []byte("#!/bin/sh\nmkdir -p \"$3\"\n"), Mode: 0o755},
 	}
 	for _, file := range []string{"Chart.yaml", "values.yaml"} {

@@ -122,7 +122,7 @@ func describeUse(w io.Writer, names []name.Tag) {
 
 // references returns the names of the images, by program.
 func references(tags []string, push bool) (map[string][]name.Tag, error) {
-	registry := os.Getenv("REGISTRY")
+	registry := strings.TrimSuffix(os.Getenv("REGISTRY"), "/")
 	if push && registry == "" {
 		return nil, errors.New("REGISTRY is not set; run, for example, make push REGISTRY=registry.example.com/coredump")
 	}

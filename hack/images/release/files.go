@@ -43,10 +43,12 @@ func (r *Release) Write(ctx context.Context, images map[string][]image.Image) er
 		r.writeFile("coredump-"+r.chartTag.TagStr()+".tgz", r.chart.archive),
 		r.writeFile("digests.txt", digests),
 		r.writeFile("NOTES.md", []byte(r.notes)),
-		r.writeChecksums(),
 		checkCommit(ctx, r.Version), // again, because the build takes minutes
 	)
 	if err != nil {
+		return err
+	}
+	if err := r.writeChecksums(); err != nil {
 		return err
 	}
 	sums := filepath.Join(r.Dir, "SHA256SUMS")

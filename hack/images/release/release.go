@@ -113,8 +113,11 @@ func readNotes(number string) (string, error) {
 	if section = strings.TrimSpace(section); section == "" {
 		return "", fmt.Errorf("CHANGELOG.md has no notes below the heading \"## %s\"", number)
 	}
-	return section + "\n", nil
+	return relativeLink.ReplaceAllString(section, "$1") + "\n", nil
 }
+
+// relativeLink matches a link of Markdown that works only inside the repository.
+var relativeLink = regexp.MustCompile(`\[([^]]+)\]\([^):]+\)`)
 
 // output runs a program, which can use the terminal for a password, and returns its output.
 func output(ctx context.Context, program string, args ...string) (string, error) {
