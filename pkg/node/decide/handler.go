@@ -82,7 +82,8 @@ type Options struct {
 	Memory *memoryusage.Sampler
 	// FatalTrace returns the last fatal trace in the log of a container, or nil.
 	FatalTrace func(ctx context.Context, id cgroup.ID, c identity.Container, end time.Time) (*logtrace.Trace, error)
-	// LogEnd returns the last lastwords.Window bytes of the log of a container.
+	// LogEnd returns the last lastwords.Window bytes of the log of a container, or
+	// podcontext.ErrLogRemoved.
 	LogEnd func(id cgroup.ID, c identity.Container) ([]byte, error)
 	Copier *podcopy.Copier
 	// Trace finds the stack traces of a core if corepipe has not; see Tracer.

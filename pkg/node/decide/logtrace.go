@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/linux/cgroup"
+	"example.io/coredump/pkg/node/pod/podcontext"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 )
@@ -53,6 +54,7 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 	} else {
 		log, logErr := h.opts.LogEnd(id, c)
 		j.SetLog(log)
+		j.logRemoved = errors.Is(logErr, podcontext.ErrLogRemoved)
 		err = cmp.Or(err, logErr)
 	}
 	neverRan := j.Exit != nil && j.Exit.Ending == v1alpha1.EndingStartFailed
@@ -61,6 +63,20 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 			"namespace", c.Namespace, "pod", c.Pod, "container", c.Container, "err", err)
 	}
 	return nil
+}
+
+// skipReplaced ends the steps if the kubelet has removed the log of a run, and the next run has
+// failed in the same way. That run has the record. Without its log, this one would begin a second
+// group for the same fault.
+func (h *Handler) skipReplaced(ctx context.Context, j *job) error {
+	if !j.logRemoved {
+		return nil
+	}
+	again, err := h.opts.Exits.FailedAgain(ctx, j.Exit)
+	if again {
+		return errNoCrash
+	}
+	return err
 }
 
 // awaitLogTurn waits until no other session reads a log of a namespace, or until ctx ends. So many

@@ -56,6 +56,7 @@ var steps = []struct {
 	{(*Handler).identifyCluster, traced | scanned | exited},
 	{(*Handler).loadStacks, traced | repeated | scanned},       // context/stacks.json
 	{(*Handler).readLog, traced | repeated | scanned | exited}, // logtrace.json
+	{(*Handler).skipReplaced, exited},
 	{(*Handler).classify, exited},
 	{(*Handler).linkSnapshot, traced | repeated | scanned | exited},
 	{(*Handler).addMemory, exited},
@@ -85,6 +86,8 @@ type job struct {
 	again bool
 	// logRead is true if LogTrace is the result of the search in the log.
 	logRead bool
+	// logRemoved is true if the kubelet had already removed the log of an exit.
+	logRemoved bool
 }
 
 // runSteps runs the steps of a moment for an entry, until one fails.

@@ -77,3 +77,22 @@ func (w *Watcher) OthersKilled(ctx context.Context, e *Exit, since time.Time) bo
 		return ran && killed
 	})
 }
+
+// FailedAgain reports whether only its log could explain an exit, and a later run of the container
+// has failed with the same code. It returns an error while it waits for that, for some seconds.
+func (w *Watcher) FailedAgain(ctx context.Context, e *Exit) (bool, error) {
+	if e.Ending != "" || e.Reason != Error || e.ActualReason == OOMKilled {
+		return false, nil
+	}
+	again := slices.ContainsFunc(w.others(e), func(c Container) bool {
+		if c.Name != e.Name || !c.Created.After(e.Created) {
+			return false
+		}
+		s, err := w.runtime.Status(ctx, c.ContainerID)
+		return err == nil && s.Reason == Error && s.ExitCode == e.Code
+	})
+	if !again && time.Since(e.found) < watchTime {
+		return false, errTooEarly
+	}
+	return again, nil
+}

@@ -5,6 +5,7 @@ package podcontext
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -16,14 +17,17 @@ import (
 // minPart is the smallest end of a long line that Shorten keeps, in bytes.
 const minPart = 1 << 10
 
+// ErrLogRemoved means that the log of a run is missing, while those of other runs exist.
+var ErrLogRemoved = errors.New("the kubelet has removed the log")
+
 // End is like Tail, but returns up to lastwords.Window bytes in any number of lines. It also
-// returns nothing if Lines is 0.
+// returns nothing if Lines is 0. Unlike Tail, it can return ErrLogRemoved.
 func (l Logs) End(id cgroup.ID, c identity.Container) ([]byte, error) {
 	l.Bytes = min(l.Bytes, lastwords.Window)
 	if l.Lines > 0 {
 		l.Lines = l.Bytes
 	}
-	return l.Tail(id, c)
+	return l.tail(id, c)
 }
 
 // Shorten returns a copy of the last lines of a result of End, at most v1alpha1.MaxLogBytes. If the

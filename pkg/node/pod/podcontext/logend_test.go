@@ -4,6 +4,7 @@
 package podcontext
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -36,6 +37,22 @@ func TestEndIgnoresTheLimitOnLinesUnlessItIsZero(t *testing.T) {
 		l.Lines = lines
 		if got, err := l.End(cgroup.ID{}, c); err != nil || string(got) != want {
 			t.Errorf("with %d lines, End returns %d bytes, %v; want the last %d", lines, len(got), err, len(want))
+		}
+	}
+}
+
+func TestEndDistinguishesARemovedLog(t *testing.T) {
+	for name, test := range map[string]struct {
+		files map[string]string
+		want  error
+	}{
+		"only the next run": {map[string]string{"1.log": ""}, ErrLogRemoved},
+		"no output":         {map[string]string{"0.log": "", "1.log": ""}, nil},
+		"no logs":           {nil, nil},
+	} {
+		l, c := newLogs(t, test.files)
+		if _, err := l.End(cid, c); !errors.Is(err, test.want) {
+			t.Errorf("%s: End returned the error %v, want %v", name, err, test.want)
 		}
 	}
 }

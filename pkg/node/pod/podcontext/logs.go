@@ -38,6 +38,15 @@ type Logs struct {
 // Tail returns nothing if there is no log. It does not follow links, so it does not find the logs
 // of Docker.
 func (l Logs) Tail(id cgroup.ID, c identity.Container) ([]byte, error) {
+	log, err := l.tail(id, c)
+	if errors.Is(err, ErrLogRemoved) {
+		return nil, nil
+	}
+	return log, err
+}
+
+// tail is like Tail, but can return ErrLogRemoved.
+func (l Logs) tail(id cgroup.ID, c identity.Container) ([]byte, error) {
 	root, err := l.openRoot(c)
 	if root == nil {
 		return nil, err
@@ -49,6 +58,9 @@ func (l Logs) Tail(id cgroup.ID, c identity.Container) ([]byte, error) {
 	}
 	last, err := l.readEnd(root, path.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
+		if len(list(root, dir)) > 0 {
+			return nil, ErrLogRemoved
+		}
 		return nil, nil
 	}
 	if err != nil {
