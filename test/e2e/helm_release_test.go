@@ -57,9 +57,12 @@ func TestRelease(t *testing.T) {
 	}
 
 	r.sh(t, "tar -xzf kubectl-coredump-linux-"+runtime.GOARCH+".tar.gz")
-	if got := r.sh(t, "kubectl coredump version"); strings.Count(got, image.Version) < 2 {
-		t.Errorf("the plugin and the server do not both have the version %s:\n%s", image.Version, got)
-	}
+	await(t, func(context.Context) error { // kube-apiserver publishes the version some time after the API
+		if got := r.sh(t, "kubectl coredump version || true"); strings.Count(got, image.Version) < 2 {
+			return fmt.Errorf("the plugin and the server do not both have the version %s:\n%s", image.Version, got)
+		}
+		return nil
+	})
 	ns := f.namespace(t, "release")
 	f.create(t, pipe, crashing(ns, "first", "/crash"))
 	await(t, func(context.Context) error {
@@ -121,7 +124,7 @@ func (r rehearsal) documented(t *testing.T, page, text string) string {
 	return strings.ReplaceAll(string(block[1]), "registry.example.com/coredump", r.registry)
 }
 
-// sh runs a script beside the files of the release, as the administrator of the cluster.
+// sh runs a script in the directory of the release, as the administrator of the cluster.
 func (r rehearsal) sh(t *testing.T, script string) string {
 	t.Helper()
 	f := &shared

@@ -96,6 +96,11 @@ func TestFactsAreThoseOfTheText(t *testing.T) {
 func TestVersion(t *testing.T) {
 	c := clustertest.New(t, Command)
 	client := "Client Version: " + version.Get() + "\n"
+	c.Expect(1, []string{client, "does not publish its version yet"}, "version")
+	c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
+		http.NotFound(w, r)
+		return true
+	}
 	c.Expect(1, []string{client, "the cluster does not have the coredump API"}, "version")
 	c.Serve = func(w http.ResponseWriter, _ *http.Request) bool {
 		clustertest.Reply(w, map[string]any{"info": map[string]string{"version": "v1.2.3"}})

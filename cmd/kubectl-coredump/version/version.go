@@ -69,8 +69,16 @@ func serverVersion(ctx context.Context, a *cli.App) (string, error) {
 		return "", err
 	}
 	var document struct{ Info struct{ Version string } }
-	data, err := s.Dumps.CoredumpV1alpha1().RESTClient().Get().AbsPath("/openapi/v3/apis", v1alpha1.SchemeGroupVersion.String()).
-		SetHeader("Accept", "application/json").DoRaw(ctx)
+	get := func(prefix string) ([]byte, error) {
+		return s.Dumps.CoredumpV1alpha1().RESTClient().Get().AbsPath(prefix, v1alpha1.SchemeGroupVersion.String()).
+			SetHeader("Accept", "application/json").DoRaw(ctx)
+	}
+	data, err := get("/openapi/v3/apis")
+	if cli.APIMissing(err) { // after an installation, kube-apiserver serves the API before its document
+		if _, err = get("/apis"); err == nil {
+			err = cli.Errorf(cli.ExitOther, "the cluster has the coredump API, but does not publish its version yet; try again in a minute")
+		}
+	}
 	if err == nil {
 		err = json.Unmarshal(data, &document)
 	}
