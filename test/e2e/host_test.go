@@ -143,7 +143,8 @@ func (f *fixture) upgrade(t *testing.T) {
 	f.admin(t, "rollout", "status", "-n", cluster.SystemNamespace, "daemonset/coredump-nodehandler", "--timeout=2m")
 }
 
-const nextVersion = "v0.2.0"
+// nextVersion differs from the tag of the manifests, so that an upgrade replaces the pods.
+const nextVersion = image.Version + "-next"
 
 // loadNextVersion loads images with the tag nextVersion, which have another corepipe.
 func (f *fixture) loadNextVersion(t *testing.T) {
