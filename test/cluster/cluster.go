@@ -183,6 +183,7 @@ func (c *Cluster) Client(kubeconfig string) (*kubernetes.Clientset, error) {
 	if err != nil {
 		return nil, err
 	}
+	config.WarningHandler = rest.NoWarnings{} // unusual pods get hundreds, which would hide a failure
 	return kubernetes.NewForConfig(config)
 }
 

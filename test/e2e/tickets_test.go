@@ -75,18 +75,7 @@ func TestTicketsAreExplainedAfterTheirPodsAreDeleted(t *testing.T) {
 			run(ticket.name, func(t *testing.T) { f.testTicket(t, user, ns, ticket) })
 		}
 	}
-	run("opted-out", func(t *testing.T) {
-		const failOnce = "[ -e /dev/shm/ran ] && exec sleep 1000; : >/dev/shm/ran; nginx -e stderr -c /none"
-		pod := crashing(ns, "opted-out", "/bin/sh", "-c", failOnce)
-		pod.Annotations = map[string]string{"coredump.example.io/capture": "disabled"}
-		pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
-		pod.Spec.TerminationGracePeriodSeconds = new(int64(1))
-		pod.Spec.Containers[0].Image = "registry.example.com/reports-base:1"
-		f.create(t, pipe, pod)
-		f.admin(t, "wait", "-n", ns, "pod/"+pod.Name, "--timeout="+waitTimeout.String(),
-			"--for=jsonpath={.status.containerStatuses[0].restartCount}=1")
-		f.awaitFirstLines(t, f.cluster.Admin, ns, pod.Name, "exit code 1", `open() "/none" failed`)
-	})
+	run("opted-out", func(t *testing.T) { f.testOptedOutTicket(t, ns) })
 	if all { // its worker ends itself, so it has no record
 		run("sync-timeout", func(t *testing.T) {
 			f.admin(t, "create", "-n", ns, "-f", ticketFiles+"sync-timeout.yaml")
@@ -94,6 +83,20 @@ func TestTicketsAreExplainedAfterTheirPodsAreDeleted(t *testing.T) {
 		})
 	}
 	required.NoError(t, tests.Wait())
+}
+
+// testOptedOutTicket checks that info explains a crash without a record, from its pod and its log.
+func (f *fixture) testOptedOutTicket(t *testing.T, ns string) {
+	const failOnce = "[ -e /dev/shm/ran ] && exec sleep 1000; : >/dev/shm/ran; nginx -e stderr -c /none"
+	pod := crashing(ns, "opted-out", "/bin/sh", "-c", failOnce)
+	pod.Annotations = map[string]string{"coredump.example.io/capture": "disabled"}
+	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
+	pod.Spec.TerminationGracePeriodSeconds = new(int64(1))
+	pod.Spec.Containers[0].Image = "registry.example.com/reports-base:1"
+	f.create(t, pipe, pod)
+	f.admin(t, "wait", "-n", ns, "pod/"+pod.Name, "--timeout="+waitTimeout.String(),
+		"--for=jsonpath={.status.containerStatuses[0].restartCount}=1")
+	f.awaitFirstLines(t, f.cluster.Admin, ns, pod.Name, "exit code 1", `open() "/none" failed`)
 }
 
 // awaitFirstLines waits until info has a title in its second line, and texts in its first five. On
