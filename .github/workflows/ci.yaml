@@ -17,8 +17,6 @@ jobs:
       with: {go-version: "1.26", check-latest: true}
     - run: make verify
     - run: make test
-      env:
-        CI: "false" # skips the tests with programs that this runner lacks
 
   # These tests need root on Debian, micromamba, and no Docker, so the runners of GitHub do not suit
   # them. The variable TEST_RUNNER is the label of your own runner.
