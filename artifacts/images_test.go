@@ -51,6 +51,19 @@ func TestOverlaysOfReleasesSelectImages(t *testing.T) {
 	}
 }
 
+func TestOverlaysSelectImagesWithTheFormerTag(t *testing.T) {
+	t.Parallel()
+	all := buildWith(t, `images:
+- {name: "coredump.invalid/apiserver:v0.1.0", newName: example.com/apiserver}
+- {name: "registry.example.io/coredump/nodehandler:v0.1.0", newName: example.com/nodehandler, newTag: v2}
+- {name: coredump.invalid/gc, newTag: v0.1.0}
+`, "overlays/cert-manager")
+	want := []string{"coredump.invalid/gc:v0.1.0", "example.com/apiserver:v0.1.0", "example.com/nodehandler:v2"}
+	if got := images(all); !slices.Equal(got, want) {
+		t.Errorf("the images are %q, want %q", got, want)
+	}
+}
+
 // Anybody can register that domain.
 func TestOverlayNeverUsesTheEarlierDefaultRegistry(t *testing.T) {
 	t.Parallel()

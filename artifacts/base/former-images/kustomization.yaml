@@ -5,7 +5,11 @@
 #
 # 1. An image that no overlay has changed gets the name of its FormerImage, which overlays for these
 #    releases change.
-# 2. If no overlay has changed that name either, UnchangedImage restores the name of the image.
+# 2. If no overlay has changed that name either, FormerNameAndTag and FormerTag repeat this for
+#    overlays that select one of the two names together with the former tag v0.1.0.
+# 3. If no overlay has changed any of them, UnchangedImage restores the name of the image.
+#
+# kustomize runs these steps in the alphabetical order of their kinds.
 #
 # Anybody can register the former domain, so FormerImage has one below .example instead (RFC 6761).
 # The overlays match it, because kustomize reads their names as regular expressions.
@@ -28,6 +32,18 @@ patches:
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.2.0"}]'
 - target: {kind: FormerImage, name: ".*/nodehandler:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.2.0"}]'
+- target: {kind: FormerNameAndTag, name: ".*/apiserver:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.1.0"}]'
+- target: {kind: FormerNameAndTag, name: ".*/gc:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.1.0"}]'
+- target: {kind: FormerNameAndTag, name: ".*/nodehandler:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.1.0"}]'
+- target: {kind: FormerTag, name: ".*/apiserver:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.1.0"}]'
+- target: {kind: FormerTag, name: ".*/gc:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.1.0"}]'
+- target: {kind: FormerTag, name: ".*/nodehandler:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.1.0"}]'
 - target: {kind: UnchangedImage, name: ".*/apiserver:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.2.0"}]'
 - target: {kind: UnchangedImage, name: ".*/gc:.*"}

@@ -18,19 +18,55 @@ metadata:
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerNameAndTag
 metadata:
   name: registry.example/io/coredump/apiserver:v0.2.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerNameAndTag
 metadata:
   name: registry.example/io/coredump/gc:v0.2.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerNameAndTag
 metadata:
   name: registry.example/io/coredump/nodehandler:v0.2.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: FormerTag
+metadata:
+  name: registry.example/io/coredump/apiserver:v0.1.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: FormerTag
+metadata:
+  name: registry.example/io/coredump/gc:v0.1.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: FormerTag
+metadata:
+  name: registry.example/io/coredump/nodehandler:v0.1.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/apiserver:v0.1.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/gc:v0.1.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/nodehandler:v0.1.0
   annotations: {config.kubernetes.io/local-config: "true"}

@@ -1,11 +1,18 @@
 # kustomization.yaml explains these settings.
 images:
 - {kind: FormerImage, path: metadata/name}
+- {kind: FormerNameAndTag, path: metadata/name}
+- {kind: FormerTag, path: metadata/name}
+- {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
   fieldSpecs: &images
   - {path: spec/template/spec/containers/image}
   - {path: spec/template/spec/initContainers/image}
   - {path: spec/jobTemplate/spec/template/spec/containers/image}
+- kind: FormerNameAndTag
+  fieldSpecs: *images
+- kind: FormerTag
+  fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images
