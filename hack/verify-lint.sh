@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 failed=0
+CGO_ENABLED=1 go list ./... >/dev/null || failed=1 # plain "go test" has cgo, and rejects stray C files
 go run ./hack/imports || failed=1
 tags=grpcnotrace,integration,e2e,vm
 imports=$(go list -test -tags="$tags" -f '{{join .Imports "\n"}}' ./... | sort -u | tr '\n' ' ')

@@ -104,7 +104,7 @@ func (n *node) start(ctx context.Context) (err error) {
 // compileProcess compiles process.c into a directory, and returns the path of the program.
 func compileProcess(ctx context.Context, dir string) (string, error) {
 	program := filepath.Join(dir, "process")
-	if out, err := exec.CommandContext(ctx, "gcc", "-O2", "-pthread", "-o", program, "test/bench/process.c").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, "gcc", "-O2", "-pthread", "-o", program, "test/bench/testdata/process.c").CombinedOutput(); err != nil {
 		return "", fmt.Errorf("gcc: %w: %s", err, out)
 	}
 	return program, nil
