@@ -63,6 +63,7 @@ func TestRelease(t *testing.T) {
 		}
 		return nil
 	})
+	r.sh(t, "kubectl coredump version") // must exit with 0
 	ns := f.namespace(t, "release")
 	f.create(t, pipe, crashing(ns, "first", "/crash"))
 	await(t, func(context.Context) error {
