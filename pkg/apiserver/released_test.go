@@ -66,10 +66,42 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 	t.Run("5eb836a2", func(t *testing.T) { // also has exits, an echo, a Job with generateName and a journal
 		checkCrashesOfRelease(t, "5eb836a2", time.Date(2026, 12, 27, 13, 10, 0, 0, time.UTC))
 	})
+	t.Run("6252763b", func(t *testing.T) { // also has logs, and groups that gc has thinned out
+		f := checkCrashesOfRelease(t, "6252763b", time.Date(2026, 12, 29, 4, 30, 0, 0, time.UTC))
+		f.checkLogs("promises-shop", map[string]string{
+			"f4d214f16a": "DATABASE_URL is not set",
+			"7837b34c5c": "DATABASE_URL is not set",
+			"836668eb31": "error: dial tcp 10.0.0.7:5432: connect: connection refused",
+			"55f1aae7a1": "stat /srv/app/missing: no such file or directory",
+			"891049ad22": "Liveness probe failed: index is stale",
+			"2e7f9b9309": "KeyError: 'price'",
+			"a7a3ac239e": "error: mkdir /data: permission denied",
+		})
+	})
+}
+
+// checkLogs compares all stored logs with the ends of their first lines, by the end of the ID.
+func (f *fixture) checkLogs(namespace string, want map[string]string) {
+	f.t.Helper()
+	path := api + "/namespaces/" + namespace + "/podcrashes"
+	var crashes v1alpha1.PodCrashList
+	f.get("admin", path, &crashes)
+	stored := slices.DeleteFunc(crashes.Items, func(c v1alpha1.PodCrash) bool { return c.Status.Log != v1alpha1.LogStored })
+	if len(stored) != len(want) {
+		f.t.Errorf("%d crashes have a stored log, want %d", len(stored), len(want))
+	}
+	for _, c := range stored {
+		var log v1alpha1.PodCrashLog
+		f.get("admin", path+"/"+c.Name+"/log", &log)
+		line, known := want[c.Name[strings.LastIndex(c.Name, "-")+1:]]
+		if !known || log.Text == "" || len(log.Lines) == 0 || !strings.HasSuffix(log.Lines[0], line) {
+			f.t.Errorf("the log of %s is %+v, want a text and the line %q", c.Name, log, line)
+		}
+	}
 }
 
 // checkCrashesOfRelease compares crashes.json with what the server returns at a time.
-func checkCrashesOfRelease(t *testing.T, release string, at time.Time) {
+func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture {
 	t.Helper()
 	var dumps struct {
 		Items []struct {
@@ -114,6 +146,7 @@ func checkCrashesOfRelease(t *testing.T, release string, at time.Time) {
 			}
 		}
 	}
+	return f
 }
 
 // changes lists the fields of an object that differ from those of a release. Additional fields are

@@ -116,6 +116,7 @@ func TestGroupSignatureOfReleasedVersionsNeverChanges(t *testing.T) {
 		"3dd5ff1":  {"2c943c97a8b0a441", "bf174c3c402a4c0f", "c576fd5011adf7e2", "eeaf22f560896f2c", "fddf18d1979a9d49"},
 		"21d51f4":  {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
 		"5eb836a2": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
+		"6252763b": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
 	}
 	for _, release := range released.Releases(t) {
 		var dumps v1alpha1.CoreDumpList
