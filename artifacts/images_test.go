@@ -51,16 +51,18 @@ func TestOverlaysOfReleasesSelectImages(t *testing.T) {
 	}
 }
 
-func TestOverlaysSelectImagesWithTheFormerTag(t *testing.T) {
+func TestOverlaysSelectImagesWithFormerTags(t *testing.T) {
 	t.Parallel()
-	all := buildWith(t, `images:
-- {name: "coredump.invalid/apiserver:v0.1.0", newName: example.com/apiserver}
-- {name: "registry.example.io/coredump/nodehandler:v0.1.0", newName: example.com/nodehandler, newTag: v2}
-- {name: coredump.invalid/gc, newTag: v0.1.0}
-`, "overlays/cert-manager")
-	want := []string{"coredump.invalid/gc:v0.1.0", "example.com/apiserver:v0.1.0", "example.com/nodehandler:v2"}
-	if got := images(all); !slices.Equal(got, want) {
-		t.Errorf("the images are %q, want %q", got, want)
+	for tag, nodehandler := range map[string]string{"v0.1.0": "registry.example.io/coredump", "v0.2.0": "coredump.invalid"} {
+		all := buildWith(t, fmt.Sprintf(`images:
+- {name: "coredump.invalid/apiserver:%[1]s", newName: example.com/apiserver}
+- {name: "%[2]s/nodehandler:%[1]s", newName: example.com/nodehandler, newTag: v2}
+- {name: coredump.invalid/gc, newTag: %[1]s}
+`, tag, nodehandler), "overlays/cert-manager")
+		want := []string{"coredump.invalid/gc:" + tag, "example.com/apiserver:" + tag, "example.com/nodehandler:v2"}
+		if got := images(all); !slices.Equal(got, want) {
+			t.Errorf("the images are %q, want %q", got, want)
+		}
 	}
 }
 

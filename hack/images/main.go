@@ -30,6 +30,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -43,8 +44,8 @@ import (
 // output is the directory for archives, and for the programs of each architecture.
 const output = "_output/images"
 
-// formerTag was the default tag up to release 5eb836a2, so overlays and values contain it.
-const formerTag = "v0.1.0"
+// formerTags were the default tags of earlier releases, so overlays and values contain them.
+var formerTags = []string{"v0.1.0", "v0.2.0"}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -104,9 +105,9 @@ func versions(ctx context.Context) (version string, tags []string, err error) {
 	}
 	version = strings.TrimSpace(string(out))
 	if version == image.Version {
-		return version, []string{formerTag, version}, nil
+		return version, slices.Concat(formerTags, []string{version}), nil
 	}
-	return version, []string{formerTag, image.Version, version}, nil
+	return version, slices.Concat(formerTags, []string{image.Version, version}), nil
 }
 
 // describeUse prints the values that select the images in the Helm chart and in kustomize.

@@ -3,6 +3,7 @@ images:
 - {kind: FormerImage, path: metadata/name}
 - {kind: FormerNameAndTag, path: metadata/name}
 - {kind: FormerTag, path: metadata/name}
+- {kind: FormerTag2, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -13,6 +14,8 @@ nameReference:
 - kind: FormerNameAndTag
   fieldSpecs: *images
 - kind: FormerTag
+  fieldSpecs: *images
+- kind: FormerTag2
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images

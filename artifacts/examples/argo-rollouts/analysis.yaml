@@ -49,7 +49,7 @@ spec:
               restartPolicy: Never
               containers:
               - name: gate
-                image: registry.example.com/coredump/kubectl-coredump:v0.2.0
+                image: registry.example.com/coredump/kubectl-coredump:v0.3.0
                 args: [gate, "{{args.workload}}"]
                 resources:
                   requests: {cpu: 10m, memory: 64Mi}
