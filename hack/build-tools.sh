@@ -25,6 +25,7 @@
 #   hack/build-tools.sh corpus         the files of the image for test/corpus; needs apt and micromamba
 #   hack/build-tools.sh smallcorpus    those of them that make e2e needs; needs apt
 #   hack/build-tools.sh release        apiserver gc kubectl-coredump in a directory for each release; needs git
+#   hack/build-tools.sh allreleases    the same, also for the older releases that CI does not run
 #   hack/build-tools.sh vm             the kernel and the disk for hack/vm/run.sh; needs root
 #   hack/build-tools.sh vm-VARIANT     the same for a variant of hack/vm/variants.sh
 #   hack/build-tools.sh kernels        Linux for emulated machines: amd64 arm64; needs Debian
@@ -277,8 +278,10 @@ build_release() {
     git -C "$here/.." archive "$commit" | tar -xC "$1/source"
     (cd "$1/source" && compile "$1/$release/" -gcflags=work=-dwarf=false ./cmd/{apiserver,gc,kubectl-coredump})
     rm -rf "$1/source"
-  done <commits
+  done < <(cat commits "${@:2}")
 }
+
+build_allreleases() { build_release "$1" older-commits; }
 
 build_vm-linux-5.10() { build_vm "$1" linux-5.10; }
 build_vm-selinux() { build_vm "$1" selinux; }
@@ -295,6 +298,7 @@ for name in "$@"; do
   node | node-arm64 | demonode) build "$name" kubernetes ;;
   aptruntime) build "$name" containerd ;;
   vm | vm-*) build "$name" ../vm/image ;;
+  allreleases) build "$name" release ;;
   smallcorpus) build "$name" corpus ;;
   rust) build "$name" runtimes ;;
   *) build "$name" ;;

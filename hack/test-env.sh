@@ -60,7 +60,8 @@ for programs in "$@"; do
     fi
     ;;
   release)
-    COREDUMP_RELEASE_BIN=${COREDUMP_RELEASE_BIN:-$(hack/build-tools.sh release || true)}
+    if [ "${RELEASES:-}" = all ]; then programs=allreleases; fi
+    COREDUMP_RELEASE_BIN=${COREDUMP_RELEASE_BIN:-$(hack/build-tools.sh "$programs" || true)}
     export COREDUMP_RELEASE_BIN
     ;;
   corpus | smallcorpus)

@@ -25,7 +25,8 @@ import (
 )
 
 func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
-	release := releasedPrograms(t, "21d51f4")
+	releases := runnableReleases()
+	oldest := releasedPrograms(t, releases[len(releases)-1])
 	f := newFixture(t, cluster.Options{})
 	ns := f.namespace(t, "downgrade")
 	stacks, err := corpus.ReadStacks("../corpus/testdata/5eb836a2.jsonl")
@@ -45,7 +46,7 @@ func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
 	}
 
 	counted := f.served(t, ns)
-	for _, name := range []string{"5eb836a2", "21d51f4"} {
+	for _, name := range releases {
 		f.updateHistory(t)
 		f.switchPrograms(t, releasedPrograms(t, name))
 		check(name+" with a new history", counted, true)
@@ -58,7 +59,7 @@ func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
 	f.storeStacks(t, ns, stacks, time.Now().Add(-time.Hour))
 	all := f.served(t, ns)
 	t.Logf("%d records count %d crashes in %d groups", len(all.names), all.total, len(all.groups))
-	f.switchPrograms(t, release)
+	f.switchPrograms(t, oldest)
 	check("with new records", all, false)
 	f.updateHistory(t)
 	f.switchPrograms(t, f.bin)
@@ -71,7 +72,7 @@ func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
 	stacks[1].Spec.Process.Stopped = true
 	f.storeStacks(t, ns, stacks[:2], time.Now().Add(-30*time.Minute))
 	all = f.served(t, ns)
-	f.switchPrograms(t, release)
+	f.switchPrograms(t, oldest)
 	f.updateHistory(t)
 	f.switchPrograms(t, f.bin)
 	got := f.served(t, ns)
@@ -151,10 +152,21 @@ func (f *fixture) served(t *testing.T, namespace string) served {
 	return s
 }
 
-// releasedPrograms returns the directory with the programs of a release in
-// hack/external/release/commits; see required.Missing.
+// runnableReleases returns the releases whose programs the tests run, the newest first. They are
+// those in hack/external/release.
+func runnableReleases() []string {
+	if os.Getenv("RELEASES") == "all" {
+		return []string{"6252763b", "5eb836a2", "21d51f4"}
+	}
+	return []string{"6252763b", "5eb836a2"}
+}
+
+// releasedPrograms returns the directory with the programs of a release; see required.Missing.
 func releasedPrograms(t *testing.T, release string) string {
 	t.Helper()
+	if !slices.Contains(runnableReleases(), release) {
+		t.Skipf("NOT TESTED: the programs of %s run only with make test-integration RELEASES=all", release)
+	}
 	dir := os.Getenv("COREDUMP_RELEASE_BIN")
 	if dir == "" {
 		required.Missing(t, "COREDUMP_RELEASE_BIN is not set: hack/build-tools.sh release")

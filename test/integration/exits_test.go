@@ -6,6 +6,7 @@
 package integration
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,7 +62,10 @@ func TestExitsHaveGroupsWithTheirOwnHistory(t *testing.T) {
 }
 
 func TestProgramsOfReleaseWorkWithExits(t *testing.T) {
-	all := []string{releasedPrograms(t, "21d51f4"), releasedPrograms(t, "5eb836a2")}
+	var all []string
+	for _, release := range slices.Backward(runnableReleases()) {
+		all = append(all, releasedPrograms(t, release))
+	}
 	f := newFixture(t, cluster.Options{})
 	ns := f.namespace(t, "exits")
 	alice := f.user(t, "exits-alice", ns, "coredump-downloader")

@@ -24,7 +24,14 @@ import (
 )
 
 func TestGateOfReleasePassesWhatItPassed(t *testing.T) {
-	plugin := filepath.Join(releasedPrograms(t, "5eb836a2"), "kubectl-coredump")
+	for _, release := range []string{"5eb836a2", "6252763b"} {
+		t.Run(release, func(t *testing.T) { checkGate(t, filepath.Join(releasedPrograms(t, release), "kubectl-coredump")) })
+	}
+}
+
+// checkGate checks the exit codes of gate, and the text of lists, for each kind of exit.
+func checkGate(t *testing.T, plugin string) {
+	t.Helper()
 	type exit = v1alpha1.ContainerExit
 	uncaught := clustertest.KeyError.Trace
 	logged := &logtrace.Trace{Error: uncaught.Error, Frames: uncaught.Frames, Logged: true, Missed: true}
