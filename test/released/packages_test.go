@@ -19,23 +19,59 @@ import (
 // TestGoPackagesOfReleasesCompile compares the exported declarations of the packages that other
 // projects import with those of the releases.
 func TestGoPackagesOfReleasesCompile(t *testing.T) {
+	var declarations []string
+	for _, o := range exported(t) {
+		declarations = append(declarations, declare(o)...)
+	}
+	released.CheckList(t, "packages.txt", declarations)
+}
+
+// Other projects implement these interfaces, for example in mocks. Put a new method into a new
+// interface or function.
+func TestInterfacesOfReleasesGainNoMethods(t *testing.T) {
+	known := map[string]bool{}
+	for _, release := range released.Releases(t) {
+		for line := range strings.SplitSeq(string(released.Read(t, release, "packages.txt")), "\n") {
+			known[line] = true
+		}
+	}
+	checked := 0
+	for _, o := range exported(t) {
+		lines := declare(o) // the type, and then its methods
+		if !types.IsInterface(o.Type()) || !known[lines[0]] {
+			continue
+		}
+		checked++
+		for _, method := range lines[1:] {
+			if !known[method] {
+				t.Errorf("a released interface has gained a method, which its other implementations lack: %s", method)
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error("no interface of a release was found")
+	}
+}
+
+// exported returns the exported objects of the packages that other projects import.
+func exported(t *testing.T) (objects []types.Object) {
+	t.Helper()
 	const mode = packages.NeedName | packages.NeedTypes | packages.NeedImports | packages.NeedSyntax | packages.NeedFiles
 	all, err := packages.Load(&packages.Config{Mode: mode, Context: t.Context()}, "example.io/coredump/pkg/apis/...", "example.io/coredump/pkg/generated/...")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var declarations []string
 	for _, p := range all {
 		if len(p.Errors) > 0 {
 			t.Fatalf("load %s: %v", p.PkgPath, p.Errors)
 		}
 		for _, name := range p.Types.Scope().Names() {
 			if token.IsExported(name) {
-				declarations = append(declarations, declare(p.Types.Scope().Lookup(name))...)
+				objects = append(objects, p.Types.Scope().Lookup(name))
 			}
 		}
 	}
-	released.CheckList(t, "packages.txt", declarations)
+	return objects
 }
 
 // declare returns the declaration of an object, and those of its exported fields and methods.
