@@ -17,6 +17,13 @@ const (
 	minBudget = 32 << 20
 )
 
+// wastesMemory reports whether a heap limit leaves much of the memory limit unused. Releases up to
+// 5eb836a2 set GOMEMLIMIT by default, and upgrades can keep that.
+func (o *options) wastesMemory(heap int64) bool {
+	container, _ := bytesize.ParseOptionalLimit(o.memoryLimit) // memory reports the error
+	return heap < container/10*6
+}
+
 // memory returns the heap limit for the garbage collector of Go, and the size of the budget. heap
 // is the current limit, which is math.MaxInt64 without GOMEMLIMIT. The container also needs memory
 // for the program, and the heap for downloads, connections and garbage.

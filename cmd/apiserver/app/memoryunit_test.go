@@ -15,3 +15,14 @@ func TestMemoryLimitWithAWrongUnitIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAHeapLimitFarBelowTheMemoryLimitWastesMemory(t *testing.T) {
+	for limit, want := range map[string]bool{"0": false, "256Mi": false, "512Mi": false, "768Mi": true, "2Gi": true} {
+		o := &options{memoryLimit: limit}
+		heap, _, err := o.memory(400 << 20)
+		if got := o.wastesMemory(heap); err != nil || got != want || heap > 400<<20 {
+			t.Errorf("with GOMEMLIMIT=400MiB and the limit %s, the heap is %d, the warning %t and the error %v; want the warning %t",
+				limit, heap, got, err, want)
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/apiserver"
 	"example.io/coredump/pkg/storage/drivers"
 	"example.io/coredump/pkg/util/budget"
+	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/tlsbatch"
 	"example.io/coredump/pkg/util/version"
 )
@@ -45,6 +46,10 @@ func (o *options) config(ctx context.Context) (*apiserver.Config, error) {
 		return nil, err
 	}
 	debug.SetMemoryLimit(heap)
+	if o.wastesMemory(heap) {
+		klog.FromContext(ctx).Info("GOMEMLIMIT is far below the memory limit, and reduces the size of the requests that the server accepts; remove it",
+			"GOMEMLIMIT", bytesize.Format(heap), "memoryLimit", o.memoryLimit)
+	}
 	bucket, err := drivers.Open(ctx, o.store)
 	if err != nil {
 		return nil, fmt.Errorf("--store: %w", err)

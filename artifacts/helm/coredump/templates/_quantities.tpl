@@ -62,11 +62,16 @@ must be a size such as 500G or 500Gi
 {{- with include "coredump.sizeSyntaxProblem" . }}
 {{- . }}
 {{- else }}
-{{- $units := dict "n" 1e-9 "u" 1e-6 "m" 1e-3 "" 1 "k" 1e3 "Ki" 1024 "M" 1e6 "Mi" 0x1p20 "G" 1e9 "Gi" 0x1p30 "T" 1e12 "Ti" 0x1p40 "P" 1e15 "Pi" 0x1p50 "E" 1e18 "Ei" 0x1p60 }}
-{{- $unit := regexFind "[A-Za-z]*$" . }}
-{{- $bytes := mulf (trimSuffix $unit .) (get $units $unit) | ceil }}
+{{- $bytes := include "coredump.bytes" . | float64 }}
 {{- if and $bytes (lt $bytes 1048576.0) -}}
 must be at least 1Mi, or 0 for no limit
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The number of bytes of a size such as 1.5Gi. It is 0 for other texts. */}}
+{{- define "coredump.bytes" -}}
+{{- $units := dict "n" 1e-9 "u" 1e-6 "m" 1e-3 "" 1 "k" 1e3 "Ki" 1024 "M" 1e6 "Mi" 0x1p20 "G" 1e9 "Gi" 0x1p30 "T" 1e12 "Ti" 0x1p40 "P" 1e15 "Pi" 0x1p50 "E" 1e18 "Ei" 0x1p60 }}
+{{- $unit := regexFind "[A-Za-z]*$" . }}
+{{- mulf (trimSuffix $unit .) (get $units $unit) | ceil }}
 {{- end }}
