@@ -4,6 +4,7 @@
 package artifacts
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -38,6 +39,26 @@ func TestNotesWarnOfAHeapLimitFarBelowTheMemoryLimit(t *testing.T) {
 		}
 		if advice != "" && strings.Contains(notes(t, values+","+advice), "Warning:") {
 			t.Errorf("with %s, the warning stays after its advice %s", values, advice)
+		}
+	}
+}
+
+func TestNotesListWhatIsStored(t *testing.T) {
+	t.Parallel()
+	all := []string{"- cores", "(capture.storeModules)", "(capture.exits)", "(capture.exitLogs)", "has turned on", "newest 20 records"}
+	for values, want := range map[string][]string{
+		"recommended=false":                       all[:1],
+		"recommended=true":                        all,
+		"recommended=true,capture.exitLogs=false": all,
+		"recommended=true,capture.mode=none":      all[2:],
+		"recommended=true,capture.mode=file":      all[:1],
+		// The upgrade steps name these values for an installation without logs.
+		"capture.storeModules=true,capture.exits=true,retention.maxRecordsPerGroup=20": {all[0], all[1], all[2], all[5]},
+	} {
+		text := notes(t, values)
+		got := slices.DeleteFunc(slices.Clone(all), func(item string) bool { return !strings.Contains(text, item) })
+		if !slices.Equal(got, want) {
+			t.Errorf("with %s, the notes list %q, want %q", values, got, want)
 		}
 	}
 }
