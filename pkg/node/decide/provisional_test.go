@@ -97,3 +97,17 @@ func TestSettingsApplyToAPodThatOnlyExistedDuringAnOutage(t *testing.T) {
 		})
 	}
 }
+
+func TestDecisionIsProvisionalIfItsMarkCannotBeWritten(t *testing.T) {
+	f := newOutage(t)
+	w, crash := f.begin(t)
+	obstacle := filepath.Join(f.spool.Path(), "incoming", crash.Entry, provisionalFile)
+	must(t, os.MkdirAll(filepath.Join(obstacle, "not empty"), 0o700))
+	d := f.Decide(t.Context(), crash)
+	must(t, os.RemoveAll(obstacle))
+	f.end(t, w, crash, spool.Outcome{Answered: !d.Provisional}) // as corepipe does
+	f.identity.labels = disabled
+	if n := len(f.published(t)); n != 0 || f.ready(t) != 0 {
+		t.Errorf("%d cores of a namespace that has opted out are uploaded and %d remain, want none", n, f.ready(t))
+	}
+}
