@@ -55,8 +55,9 @@ func (p *ProgramFiles) Warn(out io.Writer) {
 		case code == http.StatusBadRequest: // earlier versions of the server do not have these files
 		case code == http.StatusNotFound && downloaded: // the cluster stores files, but does not have this one
 		case code == http.StatusNotFound:
-			fmt.Fprintln(out, "The cluster does not store these files. An administrator can enable this for later crashes with the "+
-				"label coredump.example.io/store-modules=enabled of the namespace, or the Helm value capture.storeModules.")
+			fmt.Fprintln(out, "The cluster has not stored these files. It stores them only with the "+
+				"label coredump.example.io/store-modules=enabled of the namespace, or the Helm value capture.storeModules or recommended. "+
+				"If one of these was set before the crash, an administrator can find the reason in the log of the node handler.")
 			return
 		default:
 			fmt.Fprintf(out, "warning: failed to download %s: %s\n", cli.Line(m.Path), cli.Message(m.err))

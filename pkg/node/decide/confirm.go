@@ -12,7 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/spool"
 )
@@ -94,8 +93,12 @@ func (h *Handler) dropExcess(ctx context.Context, j *job, cause error) error {
 	return cmp.Or(h.opts.Spool.Remove(j.Entry), fs.ErrNotExist)
 }
 
-// confirmedPod returns the pod of a session. With an error, it has the newest known settings.
-func (h *Handler) confirmedPod(s *session) (admission.Pod, error) {
-	c, err := h.opts.Confirm(s.ctx, s.container, time.Unix(0, s.crash.Meta.CrashTime))
-	return c.AdmissionPod(), err
+// confirmedContainer returns the container of a session with its confirmed settings. It waits for
+// retryIdentity. With an error, the container has the newest known settings.
+func (h *Handler) confirmedContainer(s *session) (identity.Container, error) {
+	c, err := s.identity()
+	if err != nil {
+		return s.container, err
+	}
+	return h.opts.Confirm(s.ctx, c, time.Unix(0, s.crash.Meta.CrashTime))
 }

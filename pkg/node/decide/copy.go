@@ -11,6 +11,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/node/capture/podcopy"
+	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/spool"
 )
 
@@ -25,10 +26,19 @@ const (
 // errNoRoot is returned if a pod requests a copy and its file system is not accessible.
 var errNoRoot = errors.New("the process exited before its file system could be opened")
 
+// errIdentifiedLate is returned if the request for a copy was unknown while the process was held.
+var errIdentifiedLate = errors.New("the node identified the pod too late to open its file system")
+
+// copyPattern returns the path of the copy that the pod of a container requests.
+func copyPattern(c identity.Container) (pattern string, requested bool) {
+	pattern, requested = c.Annotations[podcopy.Annotation]
+	return pattern, requested && c.Verified
+}
+
 // prepareCopy opens the directory for the copy that the pod requests.
 func (h *Handler) prepareCopy(s *session) {
-	pattern, requested := s.container.Annotations[podcopy.Annotation]
-	if !requested || !s.container.Verified {
+	pattern, requested := copyPattern(s.container)
+	if !requested {
 		return
 	}
 	err := errNoRoot
@@ -50,6 +60,7 @@ func (h *Handler) prepareCopy(s *session) {
 // during the copy, there is no result, and the next start reports the copy as interrupted.
 func (h *Handler) copy(s *session, o *spool.Outcome) {
 	if s.target == nil {
+		h.noteMissedCopy(s, o)
 		return
 	}
 	defer s.target.Close()
@@ -57,7 +68,7 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 		return // there is no dump, or it is incomplete
 	}
 	// The volume of the pod cannot wait for an unavailable API server.
-	if pod, _ := h.confirmedPod(s); !h.opts.Admitter.CaptureEnabled(pod) {
+	if c, _ := h.confirmedContainer(s); !h.opts.Admitter.CaptureEnabled(c.AdmissionPod()) {
 		return
 	}
 	path := s.target.Path()
@@ -76,6 +87,18 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 		return
 	}
 	h.saveCopyResult(s, podcopy.ResultOf(path, err))
+}
+
+// noteMissedCopy saves why a core has no copy, if only retryIdentity has found the request for it.
+// The volumes of the container may be gone by then, so the copy could land outside of them.
+func (h *Handler) noteMissedCopy(s *session, o *spool.Outcome) {
+	if _, known := copyPattern(s.container); known || o == nil || o.Suppressed != "" {
+		return
+	}
+	c, _ := s.identity() // the scan handles the error
+	if _, requested := copyPattern(c); requested {
+		h.saveCopyResult(s, podcopy.ResultOf("", errIdentifiedLate))
+	}
 }
 
 // saveCopyResult saves the result of the copy in the entry of the dump. The result is reported

@@ -4,10 +4,12 @@
 package decide
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -75,6 +77,21 @@ func TestFailedCopyIsRecorded(t *testing.T) {
 	must(t, err)
 	if r, err := podcopy.DecodeResult(data); err != nil || r.Reason != podcopy.ReasonFailed || r.Problem == "" {
 		t.Errorf("result of the copy = %+v, %v; want ReasonFailed with a problem", r, err)
+	}
+}
+
+func TestCopyOfAPodThatIsIdentifiedLateFailsWithThatReason(t *testing.T) {
+	f := newFixture(t)
+	f.identity.result.Annotations = map[string]string{podcopy.Annotation: "/data/core"}
+	f.identity.wait = make(chan struct{})
+	w, crash := f.begin(t)
+	hold, release := context.WithCancel(t.Context())
+	release()
+	f.Decide(hold, crash)
+	close(f.identity.wait)
+	data, err := f.end(t, w, crash, spool.Outcome{Answered: true}).ReadFile(spool.CopyFile, podcopy.MaxResult)
+	if err != nil || !strings.Contains(string(data), "identified the pod too late") {
+		t.Errorf("result of the copy = %s, %v; want a failure because of the late identity", data, err)
 	}
 }
 

@@ -4,9 +4,14 @@
 package decide
 
 import (
+	"context"
+	"errors"
+	"io/fs"
 	"os"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -26,7 +31,8 @@ func TestP20_ModulesAreStoredOnlyForIdentifiedPods(t *testing.T) {
 		"no namespace UID":   {container: func(c *identity.Container) { c.NamespaceUID = "" }},
 		"unverified process": {meta: func(m *spool.Meta) { m.Verified = false }},
 		"setuid program":     {meta: func(m *spool.Meta) { m.Dumpable = 2 }},
-		"identified later":   {errs: []error{identity.ErrUnavailable}},
+		"identified later":   {errs: []error{identity.ErrUnavailable}, stored: true},
+		"unknown later":      {errs: []error{identity.ErrUnavailable, identity.ReasonNoContainer}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
@@ -61,4 +67,27 @@ func TestFirstMappedFilesOfAllMessagesAreKept(t *testing.T) {
 		}
 	}
 	f.end(t, w, crash, spool.Outcome{Answered: true}).Close()
+}
+
+// On a busy node, the pod of a program that crashes at its start is unknown at the decision.
+func TestModulesWaitForALateIdentityButNotForAnOutage(t *testing.T) {
+	for late, want := range map[time.Duration]int{retryTimeout / 2: 1, 2 * retryTimeout: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t)
+			f.identity.result.NamespaceLabels = map[string]string{admission.KeyStoreModules: admission.Enabled}
+			f.identity.wait = make(chan struct{})
+			time.AfterFunc(late, func() { close(f.identity.wait) })
+			w, crash := f.begin(t)
+			hold, cancel := context.WithTimeout(t.Context(), 400*time.Millisecond)
+			defer cancel()
+			f.Decide(hold, crash)
+			mapped := f.open(t, crash)
+			time.Sleep(late + time.Second)
+			f.end(t, w, crash, spool.Outcome{Answered: true})
+			if _, err := mapped.Stat(); len(f.stored) != want || !errors.Is(err, fs.ErrClosed) {
+				t.Errorf("with an identity after %v, %d programs are stored and Stat returns %v; want %d and a closed file",
+					late, len(f.stored), err, want)
+			}
+		})
+	}
 }
