@@ -94,6 +94,21 @@ func TestLoopShowsTheNearestLogOfItsGroup(t *testing.T) {
 	expectLog(c, "starting\nsecond\n", "has expired", first)
 }
 
+func TestLogOfAnotherErrorReplacesNoLog(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Exit("pay-0", 90*time.Minute, "repaired").Status.NewError = true
+	before := c.Exit("pay-0", 32*time.Minute, "").Name
+	changed := c.Exit("pay-0", 30*time.Minute, "new")
+	changed.Status.NewError = true
+	after := c.Exit("pay-0", 10*time.Minute, "").Name
+	expectLog(c, "starting\nrepaired\n", "58 minutes earlier.", before)
+	expectLog(c, "starting\nnew\n", "20 minutes earlier.", after)
+	changed.Status.Log = v1alpha1.LogRefused
+	for _, name := range []string{changed.Name, after} {
+		c.Expect(4, []string{"the pod has been deleted"}, "logs", name)
+	}
+}
+
 func TestPodGivesOnlyTheLogOfTheRightRun(t *testing.T) {
 	c := clustertest.New(t, Command)
 	crash := c.Exit("pay-0", time.Hour, "")

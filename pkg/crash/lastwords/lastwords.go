@@ -13,6 +13,7 @@
 package lastwords
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +38,14 @@ type Words struct {
 	// Class is the kind of the error. It is empty for a dump, and if it is uncertain.
 	Class Class
 }
+
+// incidental matches what differs between two reports of one error: words with a digit, such as
+// numbers and most IDs, other hexadecimal IDs, and the characters that separate their parts.
+var incidental = regexp.MustCompile(`[[:alnum:]]*\d[[:alnum:]]*|\b[[:xdigit:]]{4,}\b|[-+.,:\s]`)
+
+// Gist returns the lines without numbers and IDs. Two runs with the same error have the same gist.
+// It can contain secrets, like the lines.
+func (w Words) Gist() string { return incidental.ReplaceAllString(strings.Join(w.Lines, "\x00"), "") }
 
 // Find returns the last words before a crash. They contain no line twice, and none of an earlier
 // crash that the log shows.

@@ -90,3 +90,27 @@ func FuzzFind(f *testing.F) {
 		}
 	})
 }
+
+func TestGistIgnoresOnlyNumbersAndIDs(t *testing.T) {
+	for _, c := range []struct {
+		a, b string
+		same bool
+	}{
+		{"2026/12/29 09:00:01 [emerg] 1#1: bind() failed", "2026/12/30 10:11:12 [emerg] 7#7: bind() failed", true},
+		{"dial tcp 10.0.0.7:5432 after 1.5s", "dial tcp 10.0.13.200:5432 after 2s", true},
+		{"order 8f0e2a3c-0d5c-4b3a-9f0e-2a3c0d5c4b3a is invalid", "order 11eff015-abcd-47d8-bcde-d94ff4cd7f2b is invalid", true},
+		{"open /tmp/tmpx7k2p9: disk full", "open /tmp/tmp0aq1zz: disk full", true},
+		{`duplicate location "/" in nginx.conf:3`, "invalid URL prefix in nginx.conf:3", false},
+		{`unexpected "}" in nginx.conf:3`, `unexpected ";" in nginx.conf:3`, false},
+		{"S3_BUCKET is not set", "S3_REGION is not set", false},
+		{"第3行的金额无效", "第3行的货币未知", false},
+		{"Error:\nno such table", "Error:\nno such column", false},
+		{"no database", "", false},
+	} {
+		a := Words{Lines: strings.Split(c.a, "\n")}.Gist()
+		b := Words{Lines: strings.Split(c.b, "\n")}.Gist()
+		if (a == b) != c.same {
+			t.Errorf("the gists of %q and %q are %q and %q, want equal ones: %t", c.a, c.b, a, b, c.same)
+		}
+	}
+}

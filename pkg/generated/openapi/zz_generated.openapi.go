@@ -2443,6 +2443,13 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallba
 							Enum:        []interface{}{"Empty", "Refused", "Skipped", "Stored"},
 						},
 					},
+					"newError": {
+						SchemaProps: spec.SchemaProps{
+							Description: "newError is true if the log reports an error that no earlier log of the crash loop has, apart from numbers and IDs. It is also true for the first log of a loop. gc prefers these records when it thins out a group.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
 					"summary": {
 						SchemaProps: spec.SchemaProps{
 							Description: "summary is a summary of the crash with the stack traces.",

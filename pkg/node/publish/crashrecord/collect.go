@@ -35,7 +35,13 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 	}
 	known.crashed = now
 	r.continueLoops(key.container, now)
-	if !known.open && !now.Before(r.due(known)) && len(r.waiting) < maxWaiting {
+	isDue := !known.open && !now.Before(r.due(known))
+	if ownRecord := isDue || r.needsOwnLog(f, c, &known.loop, now); ownRecord && len(r.waiting) < maxWaiting {
+		if known.open {
+			if err := r.flush(key, now); err != nil {
+				return err
+			}
+		}
 		f.Entries = []string{c.Entry}
 		next := known.after(f, now)
 		if err := r.addLog(f, c, &next.loop, now); err != nil {

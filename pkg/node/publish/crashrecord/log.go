@@ -6,6 +6,7 @@ package crashrecord
 import (
 	"bytes"
 	"context"
+	"hash/maphash"
 	"strings"
 	"time"
 
@@ -15,17 +16,37 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
+// errorSeed is random, so that a tenant cannot choose two errors with the same hash.
+var errorSeed = maphash.MakeSeed()
+
+// errorOf identifies the error that the log of an exit reports.
+func errorOf(c *publish.Crash) pace.Error {
+	return pace.Error(maphash.String(errorSeed, c.Words.Gist()))
+}
+
+// storesLogOf reports whether a crash is of the kind whose log is stored.
+func (r *Recorder) storesLogOf(f *file) bool {
+	return r.LogLines > 0 && f.Crash.Spec.Process.Exit != nil && f.Key.Namespace != storage.UnknownNamespace
+}
+
+// needsOwnLog reports whether a crash gets a record at once, because the last log of its loop would
+// show another error.
+func (r *Recorder) needsOwnLog(f *file, c *publish.Crash, loop *pace.Loop, now time.Time) bool {
+	return r.storesLogOf(f) && len(c.Log) > 0 && loop.ErrorDue(errorOf(c), now)
+}
+
 // addLog adds the log of an exit to the record that begins with it, if the pace of its loop allows
 // that. Otherwise the record says why there is no log.
 func (r *Recorder) addLog(f *file, c *publish.Crash, loop *pace.Loop, now time.Time) (err error) {
-	switch {
-	case r.LogLines <= 0 || c.Exit == nil || f.Key.Namespace == storage.UnknownNamespace:
+	switch e := errorOf(c); {
+	case !r.storesLogOf(f):
 	case len(c.Log) == 0:
 		f.Crash.Status.Log = v1alpha1.LogEmpty
-	case !loop.LogDue(now):
+	case !loop.LogDue(now) && !loop.ErrorDue(e, now):
 		f.Crash.Status.Log = v1alpha1.LogSkipped
 	default:
-		loop.Logged(now)
+		f.Crash.Status.NewError = loop.IsNew(e)
+		loop.Logged(e, now)
 		f.Log, err = storage.EncodeLog(&v1alpha1.PodCrashLog{
 			Text:                   string(lastLines(c.Log, r.LogLines)),
 			Lines:                  c.Words.Lines,

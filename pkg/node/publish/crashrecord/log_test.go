@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/publish/pace"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/required"
@@ -141,4 +142,132 @@ func TestKilledRecorderPromisesOnlyWrittenLogs(t *testing.T) {
 	if files, _ := os.ReadDir(r.dir); kills != 4 || len(files) != 0 {
 		t.Errorf("%d kills were simulated, and %v remain on the node; want 4 and nothing", kills, files)
 	}
+}
+
+// errorLoop is a crash loop whose runs log the given errors.
+type errorLoop struct {
+	*Recorder
+	t      *testing.T
+	bucket storagetest.Memory
+	exits  int64
+}
+
+func newErrorLoop(t *testing.T) *errorLoop {
+	l := &errorLoop{t: t}
+	l.Recorder = logRecorder(t, required.MemoryDir(t), &l.bucket, 1)
+	return l
+}
+
+// fail lets runs fail with a line, each after a pause. The line also contains the time.
+func (l *errorLoop) fail(runs int, pause time.Duration, line string) {
+	for range runs {
+		time.Sleep(pause)
+		must(l.t, l.endCollections(false))
+		c := exitNow()
+		c.Words.Lines = []string{fmt.Sprint(time.Now().Unix(), " ", line)}
+		must(l.t, l.Add(l.t.Context(), nil, c))
+		must(l.t, l.storeAll(l.t.Context()))
+		l.exits++
+	}
+}
+
+// stored returns the lines of all logs, those of the records with NewError, and the sum of counts.
+func (l *errorLoop) stored() (lines, marked []string, count int64) {
+	for obj, err := range l.bucket.List(l.t.Context(), storage.CrashesPrefix, "") {
+		must(l.t, err)
+		k, _, _ := storage.ParseCrashKey(obj.Key)
+		c, err := storage.DecodeCrash(k, storagetest.Read(l.t, &l.bucket, obj.Key), obj.LastModified)
+		must(l.t, err)
+		count += c.Count()
+		log, err := storage.NewCrashes(&l.bucket).Log(l.t.Context(), c)
+		if err != nil {
+			continue
+		}
+		_, line, _ := strings.Cut(log.Lines[0], " ")
+		lines = append(lines, line)
+		if c.Status.NewError {
+			marked = append(marked, line)
+		}
+	}
+	return lines, marked, count
+}
+
+func (l *errorLoop) wantNewestLog(want string) {
+	l.t.Helper()
+	if lines, _, _ := l.stored(); lines[len(lines)-1] != want {
+		l.t.Errorf("the stored logs have the lines %q, want %q last", lines, want)
+	}
+}
+
+func (l *errorLoop) wantAllCounted() {
+	l.t.Helper()
+	must(l.t, l.Finish(l.t.Context()))
+	if _, _, count := l.stored(); count != l.exits {
+		l.t.Errorf("the records count %d exits, want %d", count, l.exits)
+	}
+}
+
+func TestAnotherErrorGetsARecordWithALogAtOnce(t *testing.T) {
+	for name, pause := range map[string]time.Duration{"young loop": 5 * time.Second, "old loop": 5 * time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newErrorLoop(t)
+				l.fail(50, pause, "duplicate location")
+				for _, line := range []string{"invalid URL prefix", "duplicate location", "unknown directive"} {
+					l.fail(1, pause, line)
+					l.wantNewestLog(line)
+					l.fail(2, pause, line)
+				}
+				want := []string{"duplicate location", "invalid URL prefix", "unknown directive"}
+				if _, marked, _ := l.stored(); !slices.Equal(marked, want) {
+					t.Errorf("the records with newError have the lines %q, want %q", marked, want)
+				}
+				l.wantAllCounted()
+			})
+		})
+	}
+}
+
+func TestRandomWordsStoreFewLogs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const hours = 12
+		l := newErrorLoop(t)
+		for i := range hours * 60 {
+			l.fail(1, time.Minute, fmt.Sprintf("no such user %c%c", 'g'+i%20, 'g'+i/20%20))
+		}
+		l.wantAllCounted()
+		if lines, _, _ := l.stored(); len(lines) > 11+2*hours {
+			t.Errorf("%d exits have stored %d logs, want at most 11 and two an hour", l.exits, len(lines))
+		}
+	})
+}
+
+func TestAlternatingErrorsDoNotHideANewOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newErrorLoop(t)
+		for range 60 {
+			l.fail(1, time.Minute, "no leader")
+			l.fail(1, time.Minute, "no quorum")
+		}
+		if lines, marked, _ := l.stored(); len(lines) > 10 || len(marked) != 2 {
+			t.Errorf("two hours have stored %d logs, %d with newError; want at most 10, and 2", len(lines), len(marked))
+		}
+		l.fail(1, time.Minute, "disk is gone")
+		l.wantNewestLog("disk is gone")
+	})
+}
+
+func TestChangesOfTheErrorDoNotDelayLaterRepeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newErrorLoop(t)
+		for _, line := range strings.Fields("one two three four five six seven eight") {
+			l.fail(3, time.Second, line)
+		}
+		time.Sleep(pace.MinDelay)
+		must(t, l.endCollections(false))
+		must(t, l.storeAll(t.Context()))
+		if _, _, count := l.stored(); count != l.exits {
+			t.Errorf("after %v, the records count %d exits, want all %d", pace.MinDelay, count, l.exits)
+		}
+	})
 }

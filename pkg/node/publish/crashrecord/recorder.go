@@ -12,9 +12,12 @@
 //
 // A container that crashes in a loop must not fill the store. Of crashes without a core that have
 // the same stack and version, the first ones have their own records. Those that exceed the pace
-// (package pace) are collected, and share one. Files with the suffix .json never change. To end a
-// collection, its file is renamed to that of a record. If the program is killed at any point, each
-// crash is therefore counted exactly once. The age of a loop is not saved, so it begins again.
+// (package pace) are collected, and share one. An exit whose log reports another error ends the
+// collection, and has its own record.
+//
+// Files with the suffix .json never change. To end a collection, its file gets the name of a
+// record. If the program is killed at any point, each crash is therefore counted exactly once. The
+// age and the errors of a loop are not saved, so the loop begins again.
 package crashrecord
 
 import (
