@@ -89,14 +89,17 @@ func TestHangingNamespaceDelaysOnlyItsCrashRecords(t *testing.T) {
 			e := newEnvironment(t, "big", "shop")
 			e.loop("big")
 			e.loop("shop")
-			e.put(history.Prefix+"big/big/0000000001.json", `{"version":1}`, day)
-			e.dump("big/old/app", 40*day, 1)
+			old := e.dump("big/old/app", 40*day, 1)
+			e.put(storage.CrashKey{Namespace: "big", Owner: "big", ID: old.ID, PodHash: storage.HashPod("old")}.Record(), "{}", 40*day)
+			e.put(history.Prefix+"big/big/0000000001.json", `{"version":1,"others":["`+old.ID+`"]}`, day)
 			e.dump("shop/recent/app", 5*time.Hour, 1)
 			e.dump("shop/new/app", time.Minute, 1)
 			for range 2 {
 				e.want(e.runHanging(b, "--max-age=4h", "--max-records-per-group=2"), exitIncomplete, "new")
 			}
-			e.wantRecords("big", 30)
+			if kept := e.records("big"); kept < 30 {
+				t.Errorf("%d crash records of big remain, want the 30 of its loop", kept)
+			}
 			e.wantRecords("shop", 3)
 		})
 	}

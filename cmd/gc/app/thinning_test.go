@@ -22,15 +22,18 @@ func (e *environment) loop(namespace string) {
 	}
 }
 
-func (e *environment) wantRecords(namespace string, want int) {
-	e.t.Helper()
-	got := 0
+func (e *environment) records(namespace string) (n int) {
 	for key := range e.files() {
 		if strings.HasPrefix(key, storage.CrashesPrefix+namespace+"/") {
-			got++
+			n++
 		}
 	}
-	if got != want {
+	return n
+}
+
+func (e *environment) wantRecords(namespace string, want int) {
+	e.t.Helper()
+	if got := e.records(namespace); got != want {
 		e.t.Errorf("%d crash records of %s remain, want %d\n%s", got, namespace, want, e.log)
 	}
 }
