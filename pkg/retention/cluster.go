@@ -136,7 +136,7 @@ func (c *Cluster) readCrashOrigins(ctx context.Context, from *storage.Dumps, inv
 		}
 		slow, err := within(ctx, timeLeft(ctx)/30, func(ctx context.Context) (err error) {
 			listed := *crashes
-			if inv.Large {
+			if inv.lacksRecords {
 				err = listed.list(ctx, from.Bucket(), sample)
 			}
 			if err == nil {

@@ -29,7 +29,7 @@ type Crashes struct {
 	unlisted string
 	// logs contains the logs of exits, sorted like Records. Each has no other object.
 	logs []CrashRecord
-	// hasLogs is true if a Large inventory has found the directory of the logs.
+	// hasLogs is true if scanOwners has found the directory of the logs.
 	hasLogs bool
 	// History contains the objects with the history of the namespace, the current one last.
 	History []storage.Object

@@ -166,18 +166,23 @@ func TestRemovalOfMostCrashRecordsIsPostponed(t *testing.T) {
 		{20, 20, 20, 0}, {21, 21, 0, 21}, {22, 11, 11, 0}, {22, 12, 0, 12},
 	} {
 		inv := aged(30, 10) // the dumps are counted separately
-		inv.Crashes = agedCrashes(c.crashes, c.old)
-		plan := p.Plan(inv, nil, now)
-		state := plan.Postpone(inv, 50, nil)
-		if removed, postponed := CountCrashes(plan.Crashes.Actions).N, CountCrashes(plan.Crashes.Postponed).N; removed != c.removed || postponed != c.postponed {
+		plan := func(at time.Time) *Plan {
+			inv.Crashes = agedCrashes(c.crashes, c.old)
+			plan := planRecords(t, p, inv, at)
+			plan.Actions = p.Plan(inv, nil, at).Actions
+			return plan
+		}
+		first := plan(now)
+		state := first.Postpone(inv, 50, nil)
+		if removed, postponed := CountCrashes(first.Crashes.Actions).N, CountCrashes(first.Crashes.Postponed).N; removed != c.removed || postponed != c.postponed {
 			t.Errorf("%+v: %d are removed, %d postponed", c, removed, postponed)
 		}
-		if len(plan.Actions) != 10 || len(plan.Postponed) != 0 {
-			t.Errorf("%+v: %d dumps are removed, %d postponed", c, len(plan.Actions), len(plan.Postponed))
+		if len(first.Actions) != 10 || len(first.Postponed) != 0 {
+			t.Errorf("%+v: %d dumps are removed, %d postponed", c, len(first.Actions), len(first.Postponed))
 		}
-		plan = p.Plan(inv, nil, now.Add(RemovalDelay))
-		plan.Postpone(inv, 50, state)
-		if removed := CountCrashes(plan.Crashes.Actions).N; removed != c.old {
+		later := plan(now.Add(RemovalDelay))
+		later.Postpone(inv, 50, state)
+		if removed := CountCrashes(later.Crashes.Actions).N; removed != c.old {
 			t.Errorf("%+v: after three days %d are removed", c, removed)
 		}
 	}
@@ -191,7 +196,7 @@ func TestRemovalOfMostCrashRecordsIsPostponed(t *testing.T) {
 
 func TestRemoveSomeRemovesPartOfCrashRecords(t *testing.T) {
 	inv := &Inventory{Crashes: append(agedCrashes(30, 30), agedCrashes(10, 10)...)}
-	plan := Policy{MaxCrashAge: 30 * day}.Plan(inv, nil, now)
+	plan := planRecords(t, Policy{MaxCrashAge: 30 * day}, inv, now)
 	plan.Postpone(inv, 50, nil)
 	plan.RemoveSome(inv, 50)
 	if removed, postponed := CountCrashes(plan.Crashes.Actions).N, CountCrashes(plan.Crashes.Postponed).N; removed != 20 || postponed != 20 {

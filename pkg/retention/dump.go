@@ -43,7 +43,7 @@ type Dump struct {
 	// Origin is nil if the record has not been read. Dumps with the same origin share it.
 	Origin *Origin
 
-	// keep prevents the removal in this run; see Histories.Update.
+	// keep prevents the removal in this run; see Sweep.keepDumps.
 	keep bool
 	// removed is true if this run has tried to remove the dump.
 	removed bool

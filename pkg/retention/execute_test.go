@@ -29,7 +29,8 @@ func gc(t *testing.T, b storage.Bucket, p Policy, cluster *Cluster, at time.Time
 		}
 		cluster.UpdateMissing(inv, cluster.Missing, at)
 	}
-	return p.Plan(inv, cluster, at).Execute(t.Context(), b)
+	// A dry run leaves the histories unchanged. The plans are executed nevertheless.
+	return (&Sweep{Bucket: b, Cluster: cluster, Policy: p, DryRun: true}).execute(t.Context(), inv, at)
 }
 
 func TestUnrelatedObjectsAreNotRemoved(t *testing.T) {

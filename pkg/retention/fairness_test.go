@@ -4,7 +4,6 @@
 package retention
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -76,17 +75,16 @@ func TestFullHistoryCountsEachCrashOnce(t *testing.T) {
 			time.Sleep(day)
 			inv, err := Scan(t.Context(), b)
 			required.NoError(t, err)
-			h := Histories{Bucket: b, Cluster: cluster, Limits: history.Limits{Now: time.Now(), MaxCrashes: most}}
-			failed, err := h.Update(t.Context(), inv)
-			_, removeErr := policy.Plan(inv, cluster, time.Now()).Execute(t.Context(), b)
-			required.NoError(t, errors.Join(err, removeErr))
+			s := Sweep{Bucket: b, Cluster: cluster, Policy: policy, Limits: history.Limits{Now: time.Now(), MaxCrashes: most}}
+			_, err = s.execute(t.Context(), inv, time.Now())
+			required.NoError(t, err)
 
 			saved, err := history.Load(t.Context(), b, "shop", "s-1")
 			required.NoError(t, err)
 			remembered := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !saved.Contains(id) })
-			if n := counted(t, b, "shop", "s-1"); failed > 0 || n != int64(len(ids)) || len(remembered) > most+1 {
+			if n := counted(t, b, "shop", "s-1"); s.Failed > 0 || n != int64(len(ids)) || len(remembered) > most+1 {
 				t.Fatalf("day %d: %d failures, %d crashes, %d IDs; want no failure, %d crashes, and at most %d IDs and that of a dump",
-					today, failed, n, len(remembered), len(ids), most)
+					today, s.Failed, n, len(remembered), len(ids), most)
 			}
 		}
 		for o := range b.List(t.Context(), storage.CrashesPrefix, "") {

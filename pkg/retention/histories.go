@@ -10,127 +10,48 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
 )
 
-// historyInterval is the time between updates of the history of a namespace. It is also the time
-// for which gc waits until it is known what became of the core of a crash.
-const historyInterval = 24 * time.Hour
+const (
+	// historyInterval is the time after which a history is saved even without new crashes. It is
+	// also the time for which gc waits until it is known what became of the core of a crash.
+	historyInterval = 24 * time.Hour
+	// manyRecords is the number of crash records from which gc lets the readers of a namespace omit
+	// the counted ones. Each record can have two objects.
+	manyRecords = history.ManyRecords / 2
+	// maxAdded limits the memory for the crash records that one update adds to a history.
+	maxAdded = 250_000
+)
 
-// manyRecords is the number of crash records from which gc lets the readers of a namespace omit the
-// counted ones. pageRecords fill one page of a list. Each record can have two objects.
-const manyRecords, pageRecords = history.ManyRecords / 2, storage.ManyRecords / 2
-
-// Histories adds the crashes of the namespaces of a cluster to their histories; see package
-// history.
-type Histories struct {
-	Bucket  storage.Bucket
-	Cluster *Cluster
-	// Policy determines which namespaces are thinned out, and which logs a Sweep removes.
-	Policy Policy
-	// Limits contains the time, the maximum age of a group, and the maximum number of IDs. The time
-	// must precede Scan.
-	Limits history.Limits
-	// DryRun prevents all changes of the bucket.
-	DryRun bool
-	// Unreached is the number of namespaces for which Update or Sweep had no time.
-	Unreached int
-	// denied is true if the store does not allow gc to write any history.
-	denied bool
-}
-
-// Update updates the history of each existing namespace once or twice a day, and after a new
-// dump without a crash record, because only the history remembers such a crash after the dump. It
-// also does so after a late record, which readers could miss. If there are many namespaces or
-// crashes, it leaves some of the daily updates to the next runs. Each run updates the namespaces
-// with more records than Limits.MaxRecordsPerGroup.
-//
-// In inv, Update marks the crash records that an earlier run has added to the history. Plan removes
-// only those. It also marks the dumps that could not be added because of a temporary error. Plan
-// keeps them.
-//
-// Update takes at most a third of the time of ctx, and one namespace a twelfth. If inv is Large, it
-// only records since when crashes are counted.
-//
-// Update returns an error if the store denies access or does not respond. It logs other errors, and
-// returns the number of namespaces that they concern.
-func (h *Histories) Update(ctx context.Context, inv *Inventory) (failed int, err error) {
-	all, records := h.namespaces(inv)
-	limit := timeLeft(ctx) / 12
-	beginning, cancel := context.WithTimeout(ctx, limit)
+// beginHistories records since when crashes are counted, and sets s.since. It returns an error only
+// if the store does not allow gc to write any history.
+func (s *Sweep) beginHistories(ctx context.Context) error {
+	if s.DryRun {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeLeft(ctx)/12)
 	defer cancel()
-	late := countdown(3 * limit)
-	if !h.DryRun {
-		// Without the permission to write, this fails before anything is read.
-		if err := history.Begin(beginning, h.Bucket, h.Cluster.UID, firstCrash(all), h.Limits); errors.Is(err, storage.ErrDenied) {
-			h.denied = true
-			return 0, err
-		} else if err != nil {
-			klog.FromContext(ctx).Error(err, "[coredump] Failed to save since when crashes are counted; the next run tries again")
-		}
+	err := history.Begin(ctx, s.Bucket, s.Cluster.UID, s.firstCrash(), s.Limits)
+	if errors.Is(err, storage.ErrDenied) && !errors.Is(err, storage.ErrCredentials) {
+		return err
 	}
-	if inv.Large {
-		return 0, nil
+	if err == nil {
+		s.since, err = history.NewReader(storage.NewDumps(s.Bucket)).Since(ctx, s.Cluster.UID, s.Limits.Now)
 	}
-	writable := h.writable(beginning, all)
-	turns := newTurns(len(all), records)
-	var denied error
-	for i, ns := range all {
-		due := ns.due(h.Limits.Now) && turns.left() || ns.hasLateRecord()
-		thins := h.thins(ns)
-		if !due && !thins && len(ns.withoutRecord()) == 0 {
-			continue
-		}
-		if late() {
-			h.Unreached++
-			if writable {
-				ns.keepDumps(nil, h.Limits.Now)
-			}
-			continue
-		}
-		var n int
-		slow, err := within(ctx, limit, func(ctx context.Context) (err error) {
-			n, err = h.update(ctx, ns, due)
-			return err
-		})
-		if slow {
-			shuffle(all[i+1:])
-		}
-		if err == nil {
-			if !thins {
-				turns.succeeded(ns, n)
-			}
-			continue
-		}
-		turns.failed(n, all[i+1:])
-		if h.endsRun(ctx, err) {
-			return failed, err
-		}
-		if errors.Is(err, storage.ErrDenied) { // perhaps only for one object
-			denied = err
-			continue
-		}
-		klog.FromContext(ctx).Error(err, "[coredump] Failed to update the history of crashes; the next run tries again", "namespace", ns.Namespace)
-		failed++
-		if writable && !errors.Is(err, storage.ErrRefused) && (errors.Is(err, storage.ErrChanged) || errors.Is(err, storage.ErrUnavailable)) {
-			ns.keepDumps(nil, h.Limits.Now)
-		}
+	if err != nil {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to save or read since when crashes are counted; the next run tries again")
 	}
-	return failed, denied
-}
-
-// endsRun reports whether an error concerns all namespaces.
-func (h *Histories) endsRun(ctx context.Context, err error) bool {
-	down := errors.Is(err, storage.ErrUnavailable) && h.Bucket.Ping(ctx) != nil
-	return down || ctx.Err() != nil || errors.Is(err, storage.ErrCredentials)
+	return nil
 }
 
 // firstCrash returns the time of the oldest crash record, or the zero time. Nodes have recorded all
 // crashes since then, because gc removes only records that a history counts. Older dumps prove
 // nothing, because most crashes have none.
-func firstCrash(all []*namespace) (first time.Time) {
-	for _, ns := range all {
+func (s *Sweep) firstCrash() (first time.Time) {
+	for _, ns := range s.existing {
 		for i := range ns.Records {
 			if t := ns.Records[i].Created(); first.IsZero() || t.Before(first) {
 				first = t
@@ -140,17 +61,73 @@ func firstCrash(all []*namespace) (first time.Time) {
 	return first
 }
 
-// writable reports whether the store has accepted a write within RemovalDelay. If it accepts none
-// for days, it may be full. The limits of dumps must then apply. all is the result of namespaces.
-func (h *Histories) writable(ctx context.Context, all []*namespace) bool {
-	// After an update from a release without histories, only this object shows when the store last
-	// accepted a write.
-	written, err := history.NewReader(storage.NewDumps(h.Bucket)).Since(ctx, h.Cluster.UID, h.Limits.Now)
+// updateHistory adds the new crashes of a namespace to its history. Before that, it marks the
+// records that an earlier run has added, because only those may be removed early. After half of the
+// time of ctx, it saves what it has read, and leaves the rest to the next run.
+func (s *Sweep) updateHistory(ctx context.Context, ns *namespace) error {
+	counted, err := history.Read(ctx, s.Bucket, ns.Namespace, ns.Owner, ns.last())
 	if err != nil {
-		klog.FromContext(ctx).Error(err, "[coredump] Failed to read since when crashes are counted")
+		return err
 	}
-	if n := len(all); n > 0 && all[n-1].last().LastModified.After(written) {
-		written = all[n-1].last().LastModified
+	if s.thins(ns) {
+		counted.ForgetUnknownSeries()
+		ns.markSurplus(counted, s.Policy.maxRecords(ns.Namespace))
 	}
-	return h.Limits.Now.Sub(written) < RemovalDelay
+	for i := range ns.Records {
+		r := &ns.Records[i]
+		r.counted = counted.Contains(r.ID())
+	}
+	if s.DryRun {
+		return nil
+	}
+	late := countdown(timeLeft(ctx) / 2)
+	objects := ns.objects(min(maxAdded, s.freeIDs(ctx, ns, counted)))
+	inTime := func(yield func(storage.Object) bool) {
+		objects(func(obj storage.Object) bool { return !late() && yield(obj) })
+	}
+	added, err := counted.Add(ctx, storage.NewCrashes(s.Bucket), inTime, s.known)
+	if late() {
+		s.keepDumps(ns, counted)
+	}
+	if unchanged := added == 0 && !ns.due(s.Limits.Now); err != nil || unchanged {
+		return err
+	}
+	limits := s.Limits
+	// A history that another run has saved during the list can contain records that the list lacks.
+	limits.Thinned = s.Policy.maxRecords(ns.Namespace) > 0 && !ns.last().LastModified.After(s.Limits.Now)
+	limits.Stored = ns.stored()
+	limits.Complete = ns.complete(counted, s.Limits.Now)
+	return counted.Save(ctx, s.Bucket, s.Cluster.UID, limits)
+}
+
+// thins reports whether RuleMaxRecordsPerGroup can select records of a namespace.
+func (s *Sweep) thins(ns *namespace) bool {
+	most := s.Policy.maxRecords(ns.Namespace)
+	return most > 0 && len(ns.Records) > most && !s.Policy.AgesUnknown
+}
+
+// freeIDs returns the number of crash records that can be added to the history of a namespace. The
+// history must contain the IDs of all stored crashes that it counts. Readers count the other
+// records themselves, and later runs add them when older ones have been removed.
+func (s *Sweep) freeIDs(ctx context.Context, ns *namespace, counted *history.History) int {
+	free := s.Limits.MaxCrashes - len(ns.dumps)
+	if ns.unlisted != "" {
+		free -= counted.CountFrom(ns.unlisted)
+	}
+	if s.Limits.MaxCrashes == 0 || len(ns.Records) <= free {
+		return len(ns.Records)
+	}
+	klog.FromContext(ctx).Info("[coredump] The namespace has more crash records than fit into its history; the newest ones are added when older ones have been removed",
+		"namespace", ns.Namespace, "records", len(ns.Records))
+	for i := range ns.Records {
+		if ns.Records[i].counted {
+			free--
+		}
+	}
+	return free
+}
+
+// known reports whether it is known what became of the core, or no longer expected.
+func (s *Sweep) known(l storage.ListedCrash) bool {
+	return l.Record.Status.Core.State != v1alpha1.CorePending || s.Limits.Now.Sub(l.Object.LastModified) > historyInterval
 }

@@ -4,6 +4,7 @@
 package retention
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
 )
 
 // collect does the same as the program gc at the current time.
@@ -31,11 +33,34 @@ func collect(ctx context.Context, b storage.Bucket, p Policy, cluster *Cluster) 
 		return Result{}, err
 	}
 	cluster.UpdateMissing(inv, cluster.Missing, time.Now())
-	h := Histories{Bucket: b, Cluster: cluster, Policy: p, Limits: history.Limits{Now: time.Now(), MaxAge: p.MaxCrashAge}}
-	if _, err := h.Update(ctx, inv); err != nil {
-		return Result{}, err
+	s := &Sweep{Bucket: b, Cluster: cluster, Policy: p, Limits: history.Limits{Now: time.Now(), MaxAge: p.MaxCrashAge}}
+	return s.execute(ctx, inv, time.Now())
+}
+
+// execute plans and executes all removals at a time, and postpones none.
+func (s *Sweep) execute(ctx context.Context, inv *Inventory, at time.Time) (r Result, err error) {
+	s.Result = &r
+	if err := r.Execute(ctx, s.Bucket, s.Begin(ctx, inv, s.Policy.Plan(inv, s.Cluster, at))); err != nil {
+		return r, err
 	}
-	return p.Plan(inv, cluster, time.Now()).Execute(ctx, b)
+	dumps, records, err := s.Run(ctx)
+	if err == nil {
+		err = r.Execute(ctx, s.Bucket, dumps)
+	}
+	if err == nil {
+		err = r.Execute(ctx, s.Bucket, records)
+	}
+	return r, cmp.Or(err, s.Denied)
+}
+
+// planRecords returns the plan for the records of an inventory that needs no bucket.
+func planRecords(t *testing.T, p Policy, inv *Inventory, at time.Time) *Plan {
+	t.Helper()
+	s := &Sweep{Policy: p}
+	s.Begin(t.Context(), inv, &Plan{Policy: p, Now: at})
+	_, plan, err := s.Run(t.Context())
+	required.NoError(t, err)
+	return plan
 }
 
 // inDecember calls the function in a synctest bubble that begins at the given time.
@@ -154,8 +179,8 @@ func TestDumpStaysUntilHistoryCountsItsCrash(t *testing.T) {
 				crashNow(t, b, "shop", "s-1", "here", true)
 				time.Sleep(time.Hour)
 				fails = true
-				if result := run(); (result.Removed[RuleMaxAge].N == 0) != tc.stays {
-					t.Errorf("removed %+v", result.Removed)
+				if result := run(); (result.Removed[RuleMaxAge].N == 1) != tc.stays {
+					t.Errorf("removed %+v, want only the counted dump: %t", result.Removed, tc.stays)
 				}
 				fails = false
 				run()

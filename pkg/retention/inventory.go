@@ -18,9 +18,9 @@ type Inventory struct {
 	// Crashes contains the crash records, the logs and the histories.
 	Crashes []*Crashes
 	byOwner map[storage.CrashKey]*Crashes // without an ID
-	// Large is true if Crashes lacks the records, because they are too many or their list is too
-	// slow. Sweep handles them, and Policy.Plan does not.
-	Large bool
+	// lacksRecords is true if the records are too many or their list is too slow. Crashes then has
+	// no logs, and at most the first record of each directory. Sweep lists each directory itself.
+	lacksRecords bool
 	// logsUnknown is true if directories without hasLogs can have logs too.
 	logsUnknown bool
 	// listed is the number of objects with crash records or logs that Scan has added.

@@ -69,8 +69,10 @@ func TestInventoryNeedsLittleMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 		plan := policy.Plan(inv, nil, now)
-		used := (heap() - before) / n
-		if got := plan.Kept.N + len(plan.Actions) + CountCrashes(plan.Crashes.Actions).N; got != n {
+		listed := heap()
+		records := planRecords(t, policy, inv, now)
+		used := (max(listed, heap()) - before) / n
+		if got := plan.Kept.N + len(plan.Actions) + CountCrashes(records.Crashes.Actions).N; got != n {
 			t.Errorf("%d of each %s, want %d", got, name, n)
 		}
 		if used > c.limit {

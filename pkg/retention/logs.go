@@ -15,7 +15,7 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// maxLogs is the number of logs that a run lists in one directory of a Large inventory.
+// maxLogs is the number of logs that a run lists in one directory.
 const maxLogs = 250_000
 
 // addLog adds a log. Keys must come in sorted order, and after those of the records.

@@ -4,7 +4,6 @@
 package retention
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -28,33 +27,23 @@ func (ns *namespace) last() (last storage.Object) {
 	return last
 }
 
-// namespaces returns the existing namespaces with crashes or a history, those with the oldest
-// history first, and the number of all crash records.
-func (h *Histories) namespaces(inv *Inventory) (all []*namespace, records int) {
-	byName := map[string]*namespace{}
-	for name, ns := range h.Cluster.Namespaces {
-		byName[name] = &namespace{Crashes: &Crashes{CrashKey: storage.CrashKey{Namespace: name, Owner: ns.UID}}}
-	}
-	for _, c := range inv.Crashes {
-		records += len(c.Records)
-		if ns := byName[c.Namespace]; ns != nil && ns.Owner == c.Owner {
-			ns.Crashes = c
-		}
-	}
+// existing returns the namespaces of the cluster that have crashes, dumps or a history, by their
+// directory of crash records. It adds the missing directories to inv.
+func (c *Cluster) existing(inv *Inventory) map[storage.CrashKey]*namespace {
+	dumps := map[string][]*Dump{}
 	for _, d := range inv.Dumps {
-		if ns := byName[d.Namespace]; ns != nil && d.objects[record] && !d.Module {
-			ns.dumps = append(ns.dumps, d)
+		if d.objects[record] && !d.Module {
+			dumps[d.Namespace] = append(dumps[d.Namespace], d)
 		}
 	}
-	for _, ns := range byName {
-		if hasDir := inv.byOwner[ns.CrashKey] != nil; hasDir || len(ns.dumps) > 0 {
-			all = append(all, ns)
+	all := map[storage.CrashKey]*namespace{}
+	for name, ns := range c.Namespaces {
+		k := storage.CrashKey{Namespace: name, Owner: ns.UID}
+		if inv.byOwner[k] != nil || len(dumps[name]) > 0 {
+			all[k] = &namespace{Crashes: inv.crashes(name, ns.UID), dumps: dumps[name]}
 		}
 	}
-	slices.SortFunc(all, func(a, b *namespace) int {
-		return cmp.Or(a.last().LastModified.Compare(b.last().LastModified), cmp.Compare(a.Namespace, b.Namespace))
-	})
-	return all, records
+	return all
 }
 
 // withoutRecord returns the dumps without a crash record, except those that are known to belong to
@@ -68,39 +57,9 @@ func (ns *namespace) withoutRecord() (dumps []*Dump) {
 	return dumps
 }
 
-// keepDumps keeps the dumps without a record in this run, unless the history has been stuck for
-// days. counted is nil if it is unknown which of them the history contains.
-func (ns *namespace) keepDumps(counted *history.History, now time.Time) {
-	if len(ns.History) > 0 && now.Sub(ns.last().LastModified) >= RemovalDelay {
-		return
-	}
-	for _, d := range ns.withoutRecord() {
-		d.keep = counted == nil || !counted.Contains(d.ID)
-	}
-}
-
-// interval returns the time between updates of the history. With many records it is shorter, so
-// that those of the fastest crash loop since the last update fit into one page of a list.
-func (ns *namespace) interval() time.Duration {
-	if len(ns.Records) >= pageRecords {
-		return historyInterval / 2
-	}
-	return historyInterval
-}
-
-// due reports whether the interval has passed.
+// due reports whether historyInterval has passed.
 func (ns *namespace) due(now time.Time) bool {
-	return now.Sub(ns.last().LastModified).Abs() >= ns.interval()
-}
-
-// hasLateRecord reports whether a crash record has been stored since the history, so long after its
-// crash that readers of that history may not list it. The history can be an hour younger than the
-// list of its run.
-func (ns *namespace) hasLateRecord() bool {
-	saved := ns.last().LastModified
-	return len(ns.Records) >= manyRecords && !saved.IsZero() && slices.ContainsFunc(ns.Records, func(r CrashRecord) bool {
-		return saved.Sub(r.Stored()) < time.Hour && saved.Sub(storage.Key{ID: r.ID()}.Time()) > history.Overlap
-	})
+	return now.Sub(ns.last().LastModified).Abs() >= historyInterval
 }
 
 // complete returns history.Limits.Complete for an inventory that was listed at the given time.

@@ -70,7 +70,8 @@ type Plan struct {
 	KeptBytes map[string]int64
 	// Incomplete counts the incomplete dumps and modules that remain.
 	Incomplete Count
-	// Crashes contains the removals of crash records. The other fields do not count them.
+	// Crashes contains the removals of crash records, in a plan of Sweep.Run. The other fields do
+	// not count them.
 	Crashes CrashPlan
 	// Logs is the same for the logs of exits. It omits those that are removed with their record.
 	Logs CrashPlan
@@ -91,9 +92,10 @@ func add(to map[Rule]Count, a Action) {
 	to[a.Rule] = c
 }
 
-// Plan applies the policy to an inventory. If cluster is nil, it skips RuleGoneNamespace. The
-// result does not depend on the order of the inventory. After a plan has been executed, the next
-// plan is empty. Only complete dumps, modules and logs count against the size limits.
+// Plan applies the policy to the dumps, modules and uploads of an inventory; Sweep handles the
+// rest. If cluster is nil, it skips RuleGoneNamespace. The result does not depend on the order of
+// the inventory. After a plan has been executed, the next plan is empty. Only complete dumps and
+// modules count against the size limits.
 func (p Policy) Plan(inv *Inventory, cluster *Cluster, now time.Time) *Plan {
 	pl := &planner{Policy: p, cluster: cluster, plan: &Plan{Policy: p, Now: now, KeptBytes: map[string]int64{}}}
 	var complete, incomplete []*Dump
@@ -106,14 +108,6 @@ func (p Policy) Plan(inv *Inventory, cluster *Cluster, now time.Time) *Plan {
 	}
 	pl.leftovers(incomplete, inv.Uploads)
 	pl.dumps(complete)
-	if !inv.Large {
-		ids := inv.dumpIDs()
-		logs := newLogPlanner(p, pl.plan)
-		for _, c := range inv.Crashes {
-			logs.directory(c, pl.crashes(c, ids))
-		}
-		logs.finish()
-	}
 	slices.SortFunc(pl.plan.Actions, byKey)
 	return pl.plan
 }

@@ -17,10 +17,10 @@
 // storage.ModuleRefresh longer than dumps. The limit for the dumps of a container is a fixed one
 // for the modules of a namespace.
 //
-// Crash records are small and outlive the dumps. thinning.go limits their number in each group.
-// crashes.go lists them, crashplan.go selects them, and crashremoval.go removes them. Before that,
-// histories.go adds them to the history of their namespace, which remembers them much longer. If
-// there are too many for the memory, sweep.go does all that for one namespace at a time.
+// Crash records are small and outlive the dumps. Sweep handles them after the dumps, one namespace
+// at a time. histories.go adds them to the history of their namespace, which remembers them much
+// longer. thinning.go limits their number in each group, crashplan.go selects them, and
+// crashremoval.go removes them.
 //
 // The log of an exit is removed after its record. logplan.go selects it earlier by the limits of
 // dumps on age and size, and if it has no record. logs.go lists and removes it.
@@ -29,8 +29,8 @@
 //
 // Execute checks again that a module is unchanged, because nodes replace modules, and that the
 // history contains a crash whose record it removes. A dump without a crash record is added to the
-// history before it is removed. Of the two objects of a crash, the core record is removed last: the
-// first one alone claims that the core is still expected.
+// history before it is removed; see uncounted.go. Of the two objects of a crash, the core record is
+// removed last: the first one alone claims that the core is still expected.
 package retention
 
 import (

@@ -44,7 +44,7 @@ func (p *planner) recentlyStored(namespace string, t time.Time) bool {
 // remove adds the selected dumps to the plan and returns the others. It reuses the memory of dumps.
 func (p *planner) remove(rule Rule, dumps []*Dump, selected func(*Dump) bool) (kept []*Dump) {
 	return slices.DeleteFunc(dumps, func(d *Dump) bool {
-		if !selected(d) || d.keep {
+		if !selected(d) {
 			return false
 		}
 		p.plan.Actions = append(p.plan.Actions, Action{Rule: rule, Dump: d})

@@ -57,9 +57,8 @@ func (s SavedLimits) Save(ctx context.Context, limits map[string]Limits) error {
 }
 
 // Distrust marks the removals of dumps and modules that a trusted plan for the same inventory does
-// not contain. Postpone delays them, however few they are. Logs follow the trusted plan.
+// not contain. Postpone delays them, however few they are.
 func (p *Plan) Distrust(trusted *Plan) {
-	p.Logs = trusted.Logs
 	removed := map[*Dump]bool{}
 	for _, a := range trusted.Actions {
 		removed[a.Dump] = true

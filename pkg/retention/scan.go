@@ -15,7 +15,7 @@ import (
 	"example.io/coredump/pkg/util/readahead"
 )
 
-// maxListed is the number of objects with crash records or logs above which an inventory is Large.
+// maxListed is the number of objects with crash records or logs that Scan keeps in memory.
 const maxListed = 100_000
 
 const (
@@ -39,16 +39,17 @@ var withoutRecords = []keyRange{
 	{after: "`"},
 }
 
-// Scan lists the dumps, modules and crash records of a bucket. It does not read them. Its time and
-// memory for crash records are limited; see Inventory.Large.
+// Scan lists the dumps, modules and crash records of a bucket. It does not read them. One list of
+// the whole bucket saves several requests for each namespace. If that takes too much time or
+// memory, Scan leaves the lists of records and logs to Sweep.
 func Scan(ctx context.Context, b storage.Bucket) (*Inventory, error) {
 	inv := &Inventory{byOwner: map[storage.CrashKey]*Crashes{}}
 	slow, err := within(ctx, timeLeft(ctx)/6, func(ctx context.Context) error { return inv.scan(ctx, b, keyRange{}) })
 	// Drivers report that a request hangs with ErrUnavailable.
 	stuck := errors.Is(err, storage.ErrUnavailable) && b.Ping(ctx) == nil
 	if slow || stuck || errors.Is(err, errManyRecords) {
-		klog.FromContext(ctx).Info("[coredump] The bucket is large or slow; removing dumps first, and then crash records by namespace", "reason", err)
-		err = inv.scanLarge(ctx, b)
+		klog.FromContext(ctx).Info("[coredump] The bucket is large or slow; listing the crash records of each namespace separately", "reason", err)
+		err = inv.scanWithoutRecords(ctx, b)
 	}
 	if err != nil {
 		return nil, err
@@ -68,9 +69,9 @@ func (inv *Inventory) scan(ctx context.Context, b storage.Bucket, keys keyRange)
 	return ctx.Err()
 }
 
-// scanLarge replaces the result of an incomplete scan by a Large inventory.
-func (inv *Inventory) scanLarge(ctx context.Context, b storage.Bucket) error {
-	*inv = Inventory{Large: true, Crashes: inv.Crashes, byOwner: inv.byOwner}
+// scanWithoutRecords replaces the result of an incomplete scan; see Inventory.lacksRecords.
+func (inv *Inventory) scanWithoutRecords(ctx context.Context, b storage.Bucket) error {
+	*inv = Inventory{lacksRecords: true, Crashes: inv.Crashes, byOwner: inv.byOwner}
 	for _, c := range inv.Crashes {
 		c.Records = slices.Clone(c.Records[:min(1, len(c.Records))]) // for firstCrash
 		c.History = nil

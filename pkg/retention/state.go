@@ -59,6 +59,9 @@ func LoadState(ctx context.Context, b storage.Bucket, clusterUID string) (*State
 		s.Postponed = nil
 		s.PostponedSweep = nil
 	}
+	if s.PostponedSweep == nil { // in a small bucket, release 6252763b saved both in Postponed
+		s.PostponedSweep = s.Postponed
+	}
 	return s, nil
 }
 

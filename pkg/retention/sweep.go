@@ -9,6 +9,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/klog/v2"
 
@@ -19,91 +20,132 @@ import (
 // maxSelected is the number of records that the plan of a Sweep keeps in memory.
 const maxSelected = 500_000
 
-// Sweep handles the crash records of a Large inventory, one directory at a time: it lists them,
-// updates the history, and thins them out. It only plans the removals by other rules, because
-// Plan.Postpone needs the numbers of all directories.
+// Sweep handles the crash records and logs of an inventory, one directory at a time: it lists them
+// unless Scan has done that, updates the history, and thins them out. It only plans the removals by
+// other rules, because Plan.Postpone needs the numbers of all directories.
+//
+// Call Begin, execute its plan, call Run, and execute its plans. Most dumps are thus removed before
+// any record is handled, so that no number of records can prevent their removal.
 type Sweep struct {
-	// Histories has no Cluster if that is unknown. Otherwise, call its Update first.
-	*Histories
-	// Plan has a policy, a time and KeptBytes. Run sets its Crashes and Logs.
-	Plan *Plan
+	Bucket storage.Bucket
+	// Cluster is nil if it is unknown. No history is then updated.
+	Cluster *Cluster
+	// Policy determines which namespaces are thinned out, and which logs are removed.
+	Policy Policy
+	// Limits contains the time, the maximum age of a group, and the maximum number of IDs. The time
+	// must precede Scan.
+	Limits history.Limits
+	// DryRun prevents all changes of the bucket.
+	DryRun bool
 	// Result counts the removals.
 	Result *Result
 	// Next is the directory with which Run begins. Run sets it to the first one for which it had no
 	// time, or to "".
 	Next string
 
-	existing map[storage.CrashKey]*namespace
+	// Unreached is the number of directories for which Run had no time, and Failed the number of
+	// those with an error, which Run has logged.
+	Unreached, Failed int
+	// Denied is the last request that the store has not allowed, or nil. It is not logged.
+	Denied error
+
+	inv      *Inventory
+	existing map[storage.CrashKey]*namespace // the namespaces whose histories are updated
+	since    time.Time                       // see history.Reader.Since
+	dumps    *Plan                           // the argument of Begin
+	waiting  []Action                        // see split
+	plan     *Plan                           // for the records and logs
 	dumpIDs  map[string]bool
 	selected int
 	logs     *logPlanner
 }
 
+// Begin returns the part of the plan for the dumps of inv that does not have to wait for Run.
+func (s *Sweep) Begin(ctx context.Context, inv *Inventory, dumps *Plan) *Plan {
+	s.inv = inv
+	s.dumps = dumps
+	if s.Cluster != nil {
+		s.existing = s.Cluster.existing(inv)
+		if s.Denied = s.beginHistories(ctx); s.Denied != nil {
+			s.existing = nil
+		}
+	}
+	return &Plan{Policy: dumps.Policy, Now: dumps.Now, Actions: s.split(ctx, dumps.Actions)}
+}
+
 // Run handles one directory after another, each for at most a quarter of the time of ctx. After two
-// thirds of that time, it begins no further one. Its results are like those of Histories.Update.
-func (s *Sweep) Run(ctx context.Context, inv *Inventory) (failed int, denied error) {
-	all := s.prepare(inv)
-	s.logs = newLogPlanner(s.Policy, s.Plan)
-	defer s.logs.finish()
+// thirds of that time, it begins no further one. It returns a plan for the dumps that have waited,
+// and one for the records and logs. It returns an error if the store does not respond, or rejects
+// the credentials.
+func (s *Sweep) Run(ctx context.Context) (dumps, records *Plan, _ error) {
+	s.plan = &Plan{Policy: s.dumps.Policy, Now: s.dumps.Now, KeptBytes: s.dumps.KeptBytes}
+	s.dumpIDs = s.inv.dumpIDs()
+	s.logs = newLogPlanner(s.Policy, s.plan)
+	all := s.directories()
 	late := countdown(timeLeft(ctx) / 3 * 2)
 	limit := timeLeft(ctx) / 4
-	for i, c := range all {
-		if late() {
-			s.Next = c.Dir()
-			s.Unreached = len(all) - i
-			return failed, denied
-		}
-		c.hasLogs = c.hasLogs || inv.logsUnknown
+	for ; len(all) > 0 && !late(); all = all[1:] {
+		c := all[0]
 		switch _, err := within(ctx, limit, func(ctx context.Context) error { return s.directory(ctx, c) }); {
 		case err == nil:
 		case s.endsRun(ctx, err):
-			return failed, err
-		case errors.Is(err, storage.ErrDenied):
-			denied = err
+			return nil, nil, err
+		case errors.Is(err, storage.ErrDenied): // perhaps only for one object
+			s.Denied = err
 		default:
 			klog.FromContext(ctx).Error(err, "[coredump] Failed to count or remove crash records; the next run continues", "key", c.Dir())
-			failed++
+			s.Failed++
 		}
 	}
-	s.Next = ""
-	return failed, denied
+	s.leave(all)
+	s.logs.finish()
+	return &Plan{Policy: s.plan.Policy, Now: s.plan.Now, Actions: s.release()}, s.plan, nil
 }
 
-// prepare returns the directories in the order of this run.
-func (s *Sweep) prepare(inv *Inventory) []*Crashes {
-	s.dumpIDs = inv.dumpIDs()
-	s.existing = map[storage.CrashKey]*namespace{}
-	if s.Cluster != nil && !s.denied {
-		all, _ := s.namespaces(inv)
-		for _, ns := range all {
-			ns.Crashes = inv.crashes(ns.Namespace, ns.Owner)
-			s.existing[ns.CrashKey] = ns
-		}
-	}
-	all := slices.SortedFunc(slices.Values(inv.Crashes), func(a, b *Crashes) int { return strings.Compare(a.Dir(), b.Dir()) })
+// directories returns the directories in the order of this run.
+func (s *Sweep) directories() []*Crashes {
+	all := slices.SortedFunc(slices.Values(s.inv.Crashes), func(a, b *Crashes) int { return strings.Compare(a.Dir(), b.Dir()) })
 	first := max(0, slices.IndexFunc(all, func(c *Crashes) bool { return c.Dir() >= s.Next }))
 	return slices.Concat(all[first:], all[:first])
 }
 
+// leave leaves directories to the next run.
+func (s *Sweep) leave(unreached []*Crashes) {
+	s.Unreached = len(unreached)
+	s.Next = ""
+	if len(unreached) > 0 {
+		s.Next = unreached[0].Dir()
+	}
+	for _, c := range unreached {
+		s.keepDumps(s.existing[c.CrashKey], nil)
+	}
+}
+
+// endsRun reports whether an error concerns all namespaces.
+func (s *Sweep) endsRun(ctx context.Context, err error) bool {
+	down := errors.Is(err, storage.ErrUnavailable) && s.Bucket.Ping(ctx) != nil
+	return down || ctx.Err() != nil || errors.Is(err, storage.ErrCredentials)
+}
+
 // directory handles the oldest records of a directory, as many as fit into a history.
-func (s *Sweep) directory(ctx context.Context, c *Crashes) (err error) {
+func (s *Sweep) directory(ctx context.Context, c *Crashes) error {
 	defer func() {
 		c.Records = nil
 		c.logs = nil
 	}()
-	if err := c.list(ctx, s.Bucket, cmp.Or(s.Limits.MaxCrashes, history.MaxCrashes)); err != nil {
+	ns := s.existing[c.CrashKey]
+	err := s.list(ctx, c)
+	listed := err == nil
+	if listed && ns != nil {
+		err = s.updateHistory(ctx, ns)
+	}
+	if isTemporary(err) {
+		s.keepDumps(ns, nil)
+	}
+	if !listed { // without the list of logs, thinning could remove the only record with one
 		return err
 	}
-	if c.hasLogs {
-		if err := c.listLogs(ctx, s.Bucket); err != nil {
-			return err // thinning could remove the only record with a log
-		}
-	}
-	if ns := s.existing[c.CrashKey]; ns != nil {
-		_, err = s.update(ctx, ns, ns.due(s.Limits.Now) || ns.hasLateRecord())
-	}
-	plan := &s.Plan.Crashes
-	actions := (&planner{Policy: s.Plan.Policy, cluster: s.Cluster, plan: s.Plan}).crashes(c, s.dumpIDs)
+	actions := (&planner{Policy: s.plan.Policy, cluster: s.Cluster, plan: s.plan}).crashes(c, s.dumpIDs)
 	s.logs.directory(c, actions)
 	c.Records = nil // frees memory for the next read of the history
 	for i := range actions {
@@ -113,14 +155,26 @@ func (s *Sweep) directory(ctx context.Context, c *Crashes) (err error) {
 			s.limit(a)
 		}
 	}
-	plan.Actions = slices.DeleteFunc(plan.Actions, CrashAction.empty)
+	s.plan.Crashes.Actions = slices.DeleteFunc(s.plan.Crashes.Actions, CrashAction.empty)
 	return err
+}
+
+// list lists the records and the logs of a directory, unless Scan has done that.
+func (s *Sweep) list(ctx context.Context, c *Crashes) error {
+	if !s.inv.lacksRecords {
+		return nil
+	}
+	err := c.list(ctx, s.Bucket, cmp.Or(s.Limits.MaxCrashes, history.MaxCrashes))
+	if mayHaveLogs := c.hasLogs || s.inv.logsUnknown; err != nil || !mayHaveLogs {
+		return err
+	}
+	return c.listLogs(ctx, s.Bucket)
 }
 
 // thin executes an action, and leaves only the number of its records in the plan.
 func (s *Sweep) thin(ctx context.Context, a *CrashAction) (err error) {
 	if !s.DryRun {
-		err = (&executor{bucket: s.Bucket, policy: s.Plan.Policy, result: s.Result}).removeCrashes(ctx, *a)
+		err = (&executor{bucket: s.Bucket, policy: s.plan.Policy, result: s.Result}).removeCrashes(ctx, *a)
 	}
 	a.omitted = CountCrashes([]CrashAction{*a})
 	a.Records = nil
@@ -131,22 +185,9 @@ func (s *Sweep) thin(ctx context.Context, a *CrashAction) (err error) {
 func (s *Sweep) limit(a *CrashAction) {
 	n := min(len(a.Records), maxSelected-s.selected)
 	for _, r := range a.Records[n:] {
-		s.Plan.Crashes.Kept.add(int64(r.bytes))
-		s.Plan.Crashes.excess.add(int64(r.bytes))
+		s.plan.Crashes.Kept.add(int64(r.bytes))
+		s.plan.Crashes.excess.add(int64(r.bytes))
 	}
 	s.selected += n
 	a.Records = slices.Clone(a.Records[:n])
-}
-
-// SplitAtSweep returns the actions to execute before and after a Sweep. Recent dumps wait, because
-// they may have no crash record, and the history may not count them yet.
-func (p *Plan) SplitAtSweep() (first, last []Action) {
-	for _, a := range p.Actions {
-		if a.Dump != nil && p.Now.Sub(a.Dump.Stored) < historyInterval {
-			last = append(last, a)
-		} else {
-			first = append(first, a)
-		}
-	}
-	return first, last
 }

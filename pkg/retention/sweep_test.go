@@ -18,17 +18,16 @@ import (
 func largeInventory(t *testing.T, b storage.Bucket) *Inventory {
 	t.Helper()
 	inv := &Inventory{byOwner: map[storage.CrashKey]*Crashes{}}
-	required.NoError(t, inv.scanLarge(t.Context(), b))
+	required.NoError(t, inv.scanWithoutRecords(t.Context(), b))
 	return inv
 }
 
 // sweepShop thins out a bucket in which a history holds the given number of IDs.
 func sweepShop(t *testing.T, b storage.Bucket, p Policy, ids int) {
 	t.Helper()
-	h := &Histories{Bucket: b, Cluster: shopCluster(), Policy: p, Limits: history.Limits{Now: time.Now(), MaxCrashes: ids}}
-	s := Sweep{Histories: h, Plan: &Plan{Policy: p, Now: time.Now()}, Result: &Result{}}
-	if failed, err := s.Run(t.Context(), largeInventory(t, b)); failed > 0 || err != nil {
-		t.Fatalf("the sweep failed for %d namespaces: %v", failed, err)
+	s := &Sweep{Bucket: b, Cluster: shopCluster(), Policy: p, Limits: history.Limits{Now: time.Now(), MaxCrashes: ids}}
+	if _, err := s.execute(t.Context(), largeInventory(t, b), time.Now()); s.Failed > 0 || err != nil {
+		t.Fatalf("the sweep failed for %d namespaces: %v", s.Failed, err)
 	}
 }
 
@@ -96,8 +95,8 @@ func TestSlowNamespaceSavesItsProgress(t *testing.T) {
 }
 
 func TestRecordsBeyondMemoryOfSweepCountForPostponing(t *testing.T) {
-	s := Sweep{Plan: &Plan{}, selected: maxSelected - 10}
-	p := &s.Plan.Crashes
+	s := Sweep{plan: &Plan{}, selected: maxSelected - 10}
+	p := &s.plan.Crashes
 	p.Actions = []CrashAction{{Rule: RuleMaxCrashAge, Crashes: Crashes{Records: make([]CrashRecord, 100)}}}
 	s.limit(&p.Actions[0])
 	p.postpone(50, &delays{now: now}, storage.CrashKey.Record)

@@ -138,13 +138,13 @@ func (s *store) addToHistory(t *testing.T) error {
 	if err != nil {
 		t.Fatalf("gc: %v", err)
 	}
-	h := retention.Histories{Bucket: b, Limits: history.Limits{Now: time.Now().Add(100 * time.Hour)},
+	sweep := retention.Sweep{Bucket: b, Limits: history.Limits{Now: time.Now().Add(100 * time.Hour)},
 		Cluster: &retention.Cluster{UID: "here", Namespaces: map[string]retention.Namespace{"shop": {UID: "1"}}}}
-	failed, err := h.Update(t.Context(), inv)
-	if failed > 0 {
-		t.Errorf("gc could not add the crash to the history")
+	sweep.Begin(t.Context(), inv, &retention.Plan{})
+	if _, _, err := sweep.Run(t.Context()); err != nil || sweep.Failed > 0 {
+		t.Errorf("gc could not add the crash to the history: %v", err)
 	}
-	return err
+	return sweep.Denied
 }
 
 // readHistory checks that the API server can read the history, and that nodes cannot change it.
@@ -178,7 +178,13 @@ func (s *store) collect(t *testing.T, p retention.Policy, removed int) {
 		t.Fatalf("gc: %v", err)
 	}
 	cluster.UpdateMissing(inv, nil, time.Now())
-	result, err := p.Plan(inv, cluster, time.Now().Add(100*time.Hour)).Execute(t.Context(), b)
+	sweep := retention.Sweep{Bucket: b, Cluster: cluster, Policy: p}
+	sweep.Begin(t.Context(), inv, p.Plan(inv, cluster, time.Now().Add(100*time.Hour)))
+	_, plan, err := sweep.Run(t.Context())
+	if err != nil {
+		t.Fatalf("gc: %v", err)
+	}
+	result, err := plan.Execute(t.Context(), b)
 	if err != nil || result.RemovedCrashes.N != removed || result.FailedCrashes.N != 0 {
 		t.Errorf("gc: %+v, %v", result, err)
 	}

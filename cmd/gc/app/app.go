@@ -71,13 +71,13 @@ The logs of failed containers are below _crashlogs/<namespace>/. gc removes a lo
 record, or earlier after --max-age. It removes a log without a record after --orphan-grace. Logs get
 the space that dumps leave below the size limits, and the oldest ones are removed first.
 
-gc adds crashes to the history once or twice a day, and in each run if the namespace has more
-records than --max-records-per-group. That needs the permissions to list namespaces, to read records
-and to write below _gc/. A history has space for the IDs of a million crashes. Newer records then
-wait until gc has removed older ones.
+Each run adds the new crashes to the history. That needs the permissions to list namespaces, to read
+records and to write below _gc/. A history has space for the IDs of a million crashes. Newer records
+then wait until gc has removed older ones.
 
-Each namespace gets only a part of --timeout. If the bucket has more than 100,000 objects with crash
-records or logs, gc removes dumps first, and then handles the records of one namespace at a time.
+gc removes dumps first, and then handles the records of one namespace at a time, each in a part of
+--timeout. A dump without a crash record stays until the history counts its crash, but not if the
+history has been failing for 3 days.
 
 gc compares its clock with that of the store. If they differ by more than an hour, or if the store
 does not report its time, gc skips all rules that compare times. A file system has a separate clock

@@ -56,7 +56,7 @@ func inBothSizes(t *testing.T, test func(e *environment)) {
 			}
 			test(e)
 			if size == "large" {
-				e.contains(e.log, "removing dumps first")
+				e.contains(e.log, "of each namespace separately")
 			}
 		})
 	}
@@ -190,4 +190,19 @@ func TestKilledRunLeavesNoLogForever(t *testing.T) {
 		e.want(e.run(flag), exitDone)
 		e.wantLogs(2)
 	}
+}
+
+// In a small bucket, release 6252763b saved the delays of records and logs with those of dumps.
+func TestDelayOfReleaseContinues(t *testing.T) {
+	e := newEnvironment(t, "shop")
+	for age := range time.Duration(21) {
+		e.exits("shop", 1, age+2)
+	}
+	e.want(e.run("--max-age=1d"), exitIncomplete)
+	const state = "_gc/no-cluster.json"
+	e.contains(e.files()[state], "heldRecordRemovals")
+	e.put(state, strings.Replace(e.files()[state], "heldRecordRemovals", "heldRemovals", 1), 0)
+	e.now = now.Add(retention.RemovalDelay)
+	e.want(e.run("--max-age=1d"), exitDone)
+	e.wantLogs()
 }

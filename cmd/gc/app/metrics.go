@@ -96,7 +96,7 @@ func (r *run) register(registry metrics.KubeRegistry) {
 	gauge("held_crash_records", float64(retention.CountCrashes(r.plan.Crashes.Postponed).N),
 		"Number of crash records that the last run selected, but kept for now because they exceed --max-delete-percent.")
 	gauge("kept_log_bytes", float64(r.plan.Logs.Kept.Bytes), "Size of the logs of exits that the last run kept, as stored.")
-	gauge("unreached_namespaces", float64(r.histories.Unreached),
+	gauge("unreached_namespaces", float64(r.sweep.Unreached),
 		"Number of namespaces with crash records that the last run left to the next one because of --timeout.")
 	gauge("foreign_bytes", float64(r.inventory.Unrelated.Bytes),
 		"Bytes of objects in the bucket that do not belong to dumps, stored programs or crash records. gc does not remove them.")

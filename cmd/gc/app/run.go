@@ -49,7 +49,7 @@ type run struct {
 	started   time.Time
 	inventory *retention.Inventory
 	plan      *retention.Plan
-	histories retention.Histories
+	sweep     retention.Sweep
 	result    retention.Result
 	skipped   []retention.Rule
 	code      int
@@ -75,42 +75,25 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	before, lost := r.lostPolicy(ctx, bucket)
-	thinning := r.policy
-	if lost {
-		thinning = before
-	}
-	if err := r.updateHistories(ctx, bucket, thinning, cluster, now); err != nil {
-		return err
-	}
 	plan, err := r.newPlan(ctx, bucket, r.policy, cluster, now)
 	if err != nil {
 		return err
 	}
-	if lost {
-		trusted, err := r.newPlan(ctx, bucket, before, cluster, now)
+	trusted := r.policy
+	if before, lost := r.lostPolicy(ctx, bucket); lost {
+		trustedPlan, err := r.newPlan(ctx, bucket, before, cluster, now)
 		if err != nil {
 			return err
 		}
-		plan.Distrust(trusted)
+		plan.Distrust(trustedPlan)
+		trusted = before
 	}
 	r.plan = plan
+	r.sweep = r.newSweep(bucket, trusted, cluster)
 	if state == nil {
 		state = loadState(ctx, bucket)
 	}
-	return r.finish(ctx, bucket, state)
-}
-
-// finish postpones a part of the plan if necessary, and executes or prints the rest.
-func (r *run) finish(ctx context.Context, bucket storage.Bucket, state *retention.State) (err error) {
-	r.postpone(ctx, r.plan, state, &state.Postponed)
-	if r.inventory.Large {
-		err = r.sweep(ctx, bucket, state)
-	} else {
-		r.postpone(ctx, &retention.Plan{}, state, &state.PostponedSweep) // ends the delays of the last sweep
-		err = r.execute(ctx, bucket, r.plan)
-	}
-	if err != nil {
+	if err := r.remove(ctx, bucket, state); err != nil {
 		return err
 	}
 	if r.dryRun {

@@ -10,7 +10,47 @@ import (
 
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/history"
 )
+
+// newSweep returns the sweep for the crash records and logs. Its policy differs from r.policy after
+// a loss of limits; see lostPolicy.
+func (r *run) newSweep(bucket storage.Bucket, policy retention.Policy, cluster *retention.Cluster) retention.Sweep {
+	limits := history.Limits{MaxCrashes: history.MaxCrashes}
+	if !r.policy.AgesUnknown {
+		limits.Now = r.plan.Now
+		limits.MaxAge = r.policy.MaxCrashAge
+	}
+	return retention.Sweep{Bucket: bucket, Cluster: cluster, Policy: policy, Limits: limits, DryRun: r.dryRun, Result: &r.result}
+}
+
+// remove executes the plan for the dumps, and then handles the crash records and logs. It postpones
+// a part of each if necessary.
+func (r *run) remove(ctx context.Context, bucket storage.Bucket, state *retention.State) error {
+	r.postpone(ctx, r.plan, state, &state.Postponed)
+	if err := r.execute(ctx, bucket, r.sweep.Begin(ctx, r.inventory, r.plan)); err != nil {
+		return err
+	}
+	r.sweep.Next = state.NextSweep
+	dumps, records, err := r.sweep.Run(ctx)
+	if err != nil {
+		return err
+	}
+	r.reportSweep(ctx)
+	if r.sweep.Next != state.NextSweep {
+		state.NextSweep = r.sweep.Next
+		if err := r.save(ctx, state); err != nil {
+			klog.FromContext(ctx).Error(err, "[coredump] Failed to save the state for later runs; the next run begins with the same crash records")
+		}
+	}
+	if err := r.execute(ctx, bucket, dumps); err != nil {
+		return err
+	}
+	r.postpone(ctx, records, state, &state.PostponedSweep)
+	r.plan.Crashes = records.Crashes
+	r.plan.Logs = records.Logs
+	return r.execute(ctx, bucket, records)
+}
 
 // execute executes a plan, except in a dry run.
 func (r *run) execute(ctx context.Context, bucket storage.Bucket, p *retention.Plan) error {
@@ -20,27 +60,17 @@ func (r *run) execute(ctx context.Context, bucket storage.Bucket, p *retention.P
 	return r.result.Execute(ctx, bucket, p)
 }
 
-// sweep executes the plan for a large inventory, and then handles the crash records.
-func (r *run) sweep(ctx context.Context, bucket storage.Bucket, state *retention.State) error {
-	first, last := r.plan.SplitAtSweep()
-	if err := r.execute(ctx, bucket, &retention.Plan{Policy: r.policy, Actions: first}); err != nil {
-		return err
+// reportSweep logs what the sweep has left undone. Without the permission to update the histories,
+// gc keeps the crash records until --max-crash-age.
+func (r *run) reportSweep(ctx context.Context) {
+	if n := r.sweep.Unreached; n > 0 {
+		klog.FromContext(ctx).Info("[coredump] Left the crash records of some namespaces to the next run, because of --timeout", "namespaces", n)
 	}
-	rest := &retention.Plan{Policy: r.policy, Now: r.plan.Now, KeptBytes: r.plan.KeptBytes}
-	s := retention.Sweep{Histories: &r.histories, Plan: rest, Result: &r.result, Next: state.NextSweep}
-	failed, err := s.Run(ctx, r.inventory)
-	if err := r.reportHistories(ctx, failed, err); err != nil {
-		return err
+	if r.sweep.Failed > 0 {
+		r.skipped = append(r.skipped, retention.RuleInHistory)
 	}
-	if s.Next != state.NextSweep {
-		state.NextSweep = s.Next
-		if err := r.save(ctx, state); err != nil {
-			klog.FromContext(ctx).Error(err, "[coredump] Failed to save the state for later runs; the next run begins with the same crash records")
-		}
+	if r.sweep.Denied != nil {
+		klog.FromContext(ctx).Info("[coredump] Some crashes are not added to the history, because gc has no permission to read records or to write objects below _gc/ in the store; on Amazon S3, allow s3:GetObject and s3:PutObject",
+			"err", r.sweep.Denied)
 	}
-	r.postpone(ctx, rest, state, &state.PostponedSweep)
-	r.plan.Crashes = rest.Crashes
-	r.plan.Logs = rest.Logs
-	rest.Actions = last
-	return r.execute(ctx, bucket, rest)
 }

@@ -24,6 +24,7 @@ import (
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
+	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/required"
 )
 
@@ -105,6 +106,82 @@ func TestHangingNamespaceDelaysOnlyItsCrashRecords(t *testing.T) {
 	}
 }
 
+// Only the history remembers a crash without a record. The limits apply after three days anyway.
+func TestUncountedDumpWaitsForItsHistory(t *testing.T) {
+	for name, b := range map[string]hanging{
+		"history": {read: history.Prefix + "big/"}, "record": {read: "_crashes/big/"}, "list": {list: "_crashes/big/"},
+		"list with timeout": {list: "_crashes/big/", listErr: storage.ErrUnavailable},
+		"no time":           {list: "_crashes/a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			namespaces := []string{"a-1", "a-2", "a-3", "a-4", "big"}
+			e := newEnvironment(t, namespaces...)
+			for _, name := range namespaces {
+				e.loop(name)
+			}
+			e.put(history.Prefix+"big/big/0000000001.json", `{"version":1}`, day)
+			e.dump("big/old/app", 40*day, 1)
+			e.want(e.runHanging(b, "--max-age=30d"), exitIncomplete, "old")
+			e.contains(e.log, " kept=1 ")
+			e.now = e.now.Add(retention.RemovalDelay)
+			e.want(e.runHanging(b, "--max-age=30d"), exitIncomplete)
+		})
+	}
+}
+
+func TestDumpsDoNotWaitForEverForAFirstHistory(t *testing.T) {
+	e := newEnvironment(t, "big")
+	e.loop("big")
+	e.dump("big/old/app", 40*day, 1)
+	b := hanging{list: "_crashes/big/"}
+	e.want(e.runHanging(b, "--max-age=30d"), exitIncomplete, "old")
+	e.now = e.now.Add(retention.RemovalDelay)
+	e.want(e.runHanging(b, "--max-age=30d"), exitIncomplete)
+}
+
+func TestUncountedDumpStaysIfItsHistoryCannotBeSaved(t *testing.T) {
+	inBothSizes(t, func(e *environment) {
+		e.dump("shop/old/app", 40*day, 1)
+		e.put(history.Prefix+"shop/shop/0000000001.json", `{"version":1}`, time.Hour)
+		e.fault = func(op storagetest.Op, key string) error {
+			if op == storagetest.OpPut && strings.HasPrefix(key, history.Prefix+"shop/") {
+				return storage.ErrUnavailable
+			}
+			return nil
+		}
+		e.want(e.run("--max-age=30d"), exitIncomplete, "old")
+		e.fault = nil
+		e.want(e.run("--max-age=30d"), exitDone)
+	})
+}
+
+// A quiet namespace costs one read of its history, and no list.
+func TestRequestsForManySmallNamespaces(t *testing.T) {
+	var namespaces []string
+	for i := range 100 {
+		namespaces = append(namespaces, fmt.Sprint("team-", i))
+	}
+	e := newEnvironment(t, namespaces...)
+	for _, name := range namespaces {
+		e.exits(name, 1, 2)
+	}
+	e.want(e.run(), exitDone)
+	for key := range e.files() {
+		if strings.HasPrefix(key, history.Prefix) {
+			e.objects.SetTime(key, now)
+		}
+	}
+	counter := &storagetest.Faulty{}
+	e.bucket = func(b storage.Bucket) storage.Bucket {
+		counter.Bucket = b
+		return counter
+	}
+	e.want(e.run(), exitDone)
+	if reads, all := counter.Count(storagetest.OpOpen), len(counter.Calls()); all-reads > 10 || reads > len(namespaces)+10 {
+		t.Errorf("gc has sent %d reads and %d other requests, want one read for each namespace, and at most 10 more of each", reads, all-reads)
+	}
+}
+
 func TestNextRunContinuesWithUnreachedNamespaces(t *testing.T) {
 	namespaces := []string{"big-1", "big-2", "big-3", "big-4", "shop"}
 	e := newEnvironment(t, namespaces...)
@@ -162,6 +239,6 @@ func TestBucketWithManyRecordsIsHandledByNamespace(t *testing.T) {
 	}
 	e.dump("shop/old/app", 40*day, 1)
 	e.want(e.run("--max-age=30d"), exitDone)
-	e.contains(e.log, "removing dumps first")
+	e.contains(e.log, "of each namespace separately")
 	e.contains(e.log, "keptCrashRecords=100001")
 }

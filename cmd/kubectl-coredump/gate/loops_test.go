@@ -139,10 +139,12 @@ func (l *loops) gc(t *testing.T, b storage.Bucket, maxRecords int) {
 	cluster := &retention.Cluster{UID: "here", Namespaces: map[string]retention.Namespace{"shop": {UID: "shop-1", Created: l.created}}}
 	inv, err := retention.Scan(t.Context(), b)
 	required.NoError(t, err)
-	h := retention.Histories{Bucket: b, Cluster: cluster, Policy: p, Limits: storedhistory.Limits{Now: time.Now(), MaxAge: p.MaxCrashAge}}
-	_, err = h.Update(t.Context(), inv)
+	limits := storedhistory.Limits{Now: time.Now(), MaxAge: p.MaxCrashAge}
+	sweep := retention.Sweep{Bucket: b, Cluster: cluster, Policy: p, Limits: limits, Result: &retention.Result{}}
+	sweep.Begin(t.Context(), inv, p.Plan(inv, cluster, time.Now())) // there are no dumps
+	_, records, err := sweep.Run(t.Context())
 	required.NoError(t, err)
-	_, err = p.Plan(inv, cluster, time.Now()).Execute(t.Context(), b)
+	_, err = records.Execute(t.Context(), b)
 	required.NoError(t, err)
 }
 

@@ -21,8 +21,8 @@
 //
 // Reader then lists all records, until gc has written a complete history again. It also does so
 // while nodes or gc are from release 21d51f4, and it lists all records after a damaged one. If a
-// node has not reported a late record, it is counted after the next run of gc, or within a day if
-// the namespace is no longer large. The object has one byte, and gc never removes it.
+// node has not reported a late record, it is counted after the next run of gc. The object has one
+// byte, and gc never removes it.
 //
 // Keys do not show the workload of a record, but the history does for those that it counts, and so
 // for their pods. Readers of one workload use that to skip the records of others; see Neighbors.
