@@ -86,3 +86,13 @@ func TestRecordedCrashesBeforeALongSinceAreNotWorse(t *testing.T) {
 	h.crash("v2", hour)
 	h.cluster(t).Expect(0, []string{"no new crash"}, "gate", "deployment/web", "--fail-if-worse", "--since=4h")
 }
+
+// The rollout began ten hours ago, and its crashes ended before the last three hours.
+func TestRateCoversTheWholeRollout(t *testing.T) {
+	for crashes, code := range map[time.Duration]int{4: 0, 5: 8} {
+		h := newHistory(deployment).version("v1", 60*day, 1).version("v2", 10*hour, 2).runs("v2", 3, 10*hour).installed(41 * day)
+		h.crash("v1", every(day, 40*day, day)...)
+		h.crash("v2", every(minute, 5*hour+(crashes-1)*minute, 5*hour)...)
+		h.cluster(t).Expect(code, []string{"no new crash"}, "gate", "deployment/web", "--fail-if-worse")
+	}
+}
