@@ -16,43 +16,101 @@ import (
 const (
 	// repeatTime is the time after an upload in which a repetition must not count again.
 	repeatTime = 8 * 24 * time.Hour
-	// maxPods is the number of pods of a series that keep their newest record.
-	maxPods = 1000
+	// keptPods is the number of pods of a series that keep their first and their newest record.
+	// Different errors share the group of an exit code, so one pod cannot stand for another.
+	keptPods = 100
+	// rolloutPods is the number of pods that keep their newest record if crashgroup.Series.ByPod is
+	// true.
+	rolloutPods = 1000
+	// keptErrors is the number of records with status.newError that each of keptPods keeps.
+	keptErrors = 10
 )
 
-// markSurplus marks the records that others of their series can replace. These are all except the
-// first one, the given number of newest ones, and if necessary the newest one of each pod. Most
-// records of a loop have no log, so the newest ones with a log stay too. saved must be a history as
+// member is a record of a series.
+type member struct {
+	*CrashRecord
+	created  int64 // Unix time
+	newError bool
+}
+
+// markSurplus marks the records that others of their series can replace. saved must be a history as
 // it is stored.
 func (c *Crashes) markSurplus(saved *history.History, newest int) {
-	type member struct {
-		*CrashRecord
-		created int64
-	}
-	all := map[crashgroup.Series][]member{}
+	all := map[string][]member{}
 	for i := range c.Records {
 		r := &c.Records[i]
-		if s := saved.SeriesOf(r.ID()); s.Name != "" {
-			all[s] = append(all[s], member{r, r.Created().Unix()})
+		id := r.ID()
+		if name := saved.SeriesOf(id); name != "" {
+			r.surplus = true
+			all[name] = append(all[name], member{r, r.Created().Unix(), saved.HasNewError(id)})
 		}
 	}
-	for s, members := range all {
+	for name, members := range all {
 		// IDs have another order if the clock of a node was wrong.
 		slices.SortStableFunc(members, func(a, b member) int { return cmp.Compare(a.created, b.created) })
-		pods := map[[4]byte]bool{}
-		logged := map[[4]byte]bool{} // the pods that keep a log
-		for i, m := range slices.Backward(members) {
-			standsForPod := s.ByPod && len(pods) < maxPods && !pods[m.id.pod]
-			if standsForPod {
-				pods[m.id.pod] = true
+		series := saved.Series(name)
+		keepForSeries(members, series, newest)
+		keepForPods(members, series)
+	}
+}
+
+// keepForSeries keeps the first record of a series and of each of its versions, the given number of
+// newest records, and the newest one with a log. members are sorted by time.
+func keepForSeries(members []member, series crashgroup.Series, newest int) {
+	began := map[int64]bool{}
+	for _, t := range series.VersionsBegan {
+		began[t.Unix()] = true
+	}
+	hasLog := false
+	for i, m := range slices.Backward(members) {
+		isFirst := i == 0 || began[m.created]
+		isNewest := i >= len(members)-newest || m.ID() == series.Newest
+		isNewestLog := m.log && !hasLog
+		if isFirst || isNewest || isNewestLog {
+			m.surplus = false
+		}
+		hasLog = hasLog || m.log
+	}
+}
+
+// keepForPods keeps the newest record and the newest log of each pod that has crashed recently,
+// because most records of a loop have no log. The last keptPods also keep their first record, and
+// the newest records with a new error. members are sorted by time.
+func keepForPods(members []member, series crashgroup.Series) {
+	type pod struct {
+		rank      int // 0 for the pod that crashed last
+		first     member
+		hasLog    bool
+		newErrors int
+	}
+	limit := keptPods
+	if series.ByPod {
+		limit = rolloutPods
+	}
+	pods := map[[4]byte]*pod{}
+	for _, m := range slices.Backward(members) {
+		p := pods[m.id.pod]
+		if p == nil {
+			if len(pods) == limit {
+				continue
 			}
-			needed := i == 0 || i >= len(members)-newest || standsForPod || m.ID() == s.Newest
-			podLacksLog := pods[m.id.pod] && !logged[m.id.pod]
-			if lacksLog := podLacksLog || len(logged) == 0; lacksLog && m.log {
-				logged[m.id.pod] = true
-				needed = true
-			}
-			m.surplus = !needed
+			p = &pod{rank: len(pods)}
+			pods[m.id.pod] = p
+			m.surplus = false
+		}
+		if m.log && !p.hasLog {
+			p.hasLog = true
+			m.surplus = false
+		}
+		if hasSpace := p.rank < keptPods && p.newErrors < keptErrors; m.newError && hasSpace {
+			p.newErrors++
+			m.surplus = false
+		}
+		p.first = m
+	}
+	for _, p := range pods {
+		if p.rank < keptPods {
+			p.first.surplus = false
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -90,13 +91,13 @@ func TestThinningKeepsRecordsThatOthersCannotReplace(t *testing.T) {
 		change func(int, *crash)
 		want   []int
 	}{
-		"one group":             {nil, []int{0, 6, 7}},
-		"two groups":            {func(i int, c *crash) { c.Spec.Owner.Name = fmt.Sprint("web", i/4) }, []int{0, 2, 3, 4, 6, 7}},
-		"pods without revision": {func(i int, c *crash) { c.Spec.PodName = fmt.Sprint("web-", i/2) }, []int{0, 6, 7}},
-		"pods of a rollout": {func(i int, c *crash) {
-			c.Spec.PodName = fmt.Sprint("web-", i/2)
-			c.Labels = map[string]string{"controller-revision-hash": "a"}
-		}, []int{0, 1, 3, 5, 6, 7}},
+		"one group":  {nil, []int{0, 6, 7}},
+		"two groups": {func(i int, c *crash) { c.Spec.Owner.Name = fmt.Sprint("web", i/4) }, []int{0, 2, 3, 4, 6, 7}},
+		"pods":       {func(i int, c *crash) { c.Spec.PodName = fmt.Sprint("web-", i/4) }, []int{0, 3, 4, 6, 7}},
+		"versions of one pod": {func(i int, c *crash) {
+			c.Labels = map[string]string{"controller-revision-hash": fmt.Sprint(min(i/3, 1))}
+		}, []int{0, 3, 6, 7}},
+		"new errors":      {func(i int, c *crash) { c.Status.NewError = i == 2 || i == 4 }, []int{0, 2, 4, 6, 7}},
 		"echoes":          {func(i int, c *crash) { c.Spec.Process.Echo = i < 4 }, []int{0, 2, 3, 4, 6, 7}},
 		"stops":           {func(_ int, c *crash) { c.Spec.Process.Stopped = true }, []int{0, 6, 7}},
 		"snapshots":       {func(_ int, c *crash) { c.Spec.Process.Snapshot = true }, all},
@@ -120,6 +121,73 @@ func TestThinningKeepsRecordsThatOthersCannotReplace(t *testing.T) {
 			})
 		})
 	}
+}
+
+// thinnedLoop stores crashes, and lets gc thin them out.
+func thinnedLoop(t *testing.T, b storage.Bucket, n int, change func(int, *v1alpha1.PodCrash)) []storage.CrashKey {
+	t.Helper()
+	keys := uploadLoop(t, b, n, change)
+	for range 3 {
+		time.Sleep(day)
+		collectShop(t, b, thinning)
+	}
+	return keys
+}
+
+// Each of 130 pods crashes three times. gate needs the newest record of each pod of a rollout.
+func TestThinningKeepsTheFirstAndTheNewestRecordOfTheLastPods(t *testing.T) {
+	const pods = keptPods + 30
+	for kind, labels := range map[string]map[string]string{"Job": nil, "ReplicaSet": {"pod-template-hash": "a"}} {
+		inDecember(t, func(t *testing.T) {
+			b := &storagetest.Memory{}
+			keys := thinnedLoop(t, b, 3*pods, func(i int, c *v1alpha1.PodCrash) {
+				c.Spec.Owner.Kind = kind
+				c.Spec.PodName = fmt.Sprint("web-", i/3)
+				c.Labels = labels
+			})
+			want := []int{0}
+			for pod := range pods {
+				if pod >= pods-keptPods {
+					want = append(want, 3*pod, 3*pod+2)
+				} else if labels != nil {
+					want = append(want, 3*pod+2)
+				}
+			}
+			want = slices.Insert(want, len(want)-1, 3*pods-2) // one of the two newest
+			wantRecords(t, b, keys, want...)
+		})
+	}
+}
+
+func TestThinningKeepsFewRecordsOfALoopWithRandomErrors(t *testing.T) {
+	inDecember(t, func(t *testing.T) {
+		b := &storagetest.Memory{}
+		keys := thinnedLoop(t, b, 50, func(i int, c *v1alpha1.PodCrash) { c.Status.NewError = i < 40 })
+		wantRecords(t, b, keys, 0, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 48, 49)
+		h, err := history.Load(t.Context(), b, "shop", "s-1")
+		required.NoError(t, err)
+		if h.HasNewError(keys[1].ID) || !h.HasNewError(keys[30].ID) {
+			t.Error("the history must mark the stored records with a new error, and forget the removed ones")
+		}
+	})
+}
+
+// An administrator deletes the history after gc has read it. Only the records then have the counts.
+func TestThinningRemovesNothingAfterItsHistoryIsLost(t *testing.T) {
+	inDecember(t, func(t *testing.T) {
+		b := &storagetest.Memory{}
+		keys := uploadLoop(t, b, 5, nil)
+		collectShop(t, b, thinning)
+		time.Sleep(4 * time.Hour)
+		key := history.Key{Namespace: "shop", NamespaceUID: "s-1", Number: 1}.String()
+		collectShop(t, &storagetest.Faulty{Bucket: b, Before: func(op storagetest.Op, prefix string) (err error) {
+			if op == storagetest.OpList && strings.HasPrefix(prefix, history.Prefix) { // only the second read lists it
+				_, err = b.Delete(t.Context(), key)
+			}
+			return err
+		}}, thinning)
+		wantRecords(t, b, keys, 0, 1, 2, 3, 4)
+	})
 }
 
 // Released programs save a history without the series.

@@ -96,8 +96,8 @@ func (o *options) ruleFlags(fs *pflag.FlagSet) {
 			"rule off.")
 	fs.IntVar(&o.maxRecordsPerGroup, "max-records-per-group", o.maxRecordsPerGroup,
 		"Number of newest crash records that stay of each crash group, which contains the crashes of a workload with the "+
-			"same cause. gc also keeps the first record, those with a dump, those of the last 3 hours, and the newest one "+
-			"of each pod of a rollout. It removes the others when the history counts them, regardless of --min-retention "+
+			"same cause. gc also keeps those with a dump, those of the last 3 hours, the first and the newest one of "+
+			"each of the last 100 pods, and some with a new error. It removes the others when the history counts them, regardless of --min-retention "+
 			"and --max-delete-percent. A lost history can then not be rebuilt. 0 turns the rule off.")
 	fs.IntVar(&o.keepLast, "keep-last", o.keepLast,
 		"Number of newest dumps of each container that --max-age does not remove. Other rules can remove them.")

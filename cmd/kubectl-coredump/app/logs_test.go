@@ -65,6 +65,14 @@ func TestCommandsSayWhyALogIsMissing(t *testing.T) {
 	}
 }
 
+func TestPodWithoutARecordMayHaveBeenThinnedOut(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Exit("import-1", time.Hour, "FATAL")
+	for _, command := range []string{"logs", "info"} {
+		c.Expect(4, []string{"has no recorded crashes", "thinned out"}, command, "import-30")
+	}
+}
+
 func TestLogOfADumpNeedsThePermissionToDownload(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.AddContext(c.Dump("web", time.Hour, nil), contextarchive.File{Name: contextarchive.LogFile, Data: []byte("bye\n")})

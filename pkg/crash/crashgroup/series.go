@@ -9,30 +9,35 @@ import "time"
 // exceed history.Overlap.
 const AllStoredFor = 3 * time.Hour
 
-// Series identifies crash records that repeat each other, so that some of them can stand for all.
-// The zero value means that no other record can replace a record.
+// Series describes crash records that repeat each other, so that some of them can stand for all.
 type Series struct {
-	Name string
 	// Newest is the ID of the crash that the group refers to, if there is a group.
 	Newest string
+	// VersionsBegan contains the time of the first crash of each version.
+	VersionsBegan []time.Time
 	// ByPod is true if the check of a rollout can need a record of each pod.
 	ByPod bool
 }
 
-// SeriesOf returns the series of the group that counts a crash, or the zero value.
-func (s *Set) SeriesOf(id string) Series {
-	c := s.crashes.find(id)
-	if c == nil {
-		return Series{}
+// GroupOf returns the name of the group that counts a crash, or "" if there is none.
+func (s *Set) GroupOf(id string) string {
+	if c := s.crashes.find(id); c != nil {
+		return c.Name
 	}
-	return Series{Name: c.Name, Newest: idOf(c.Status.NewestCrash), ByPod: c.mayHaveRevisions()}
+	return ""
 }
 
-func (c *counter) mayHaveRevisions() bool {
-	for _, v := range c.versions {
-		if v.Revision != "" {
-			return true
-		}
+// Series returns the series of a group, and false if there is no such group.
+func (s *Set) Series(group string) (Series, bool) {
+	i, exists := s.groups[group]
+	if !exists {
+		return Series{}, false
 	}
-	return c.Name == mergedName // has no versions
+	c := s.crashes.counters[i]
+	series := Series{Newest: idOf(c.Status.NewestCrash), ByPod: group == mergedName} // which has no versions
+	for _, v := range c.versions {
+		series.VersionsBegan = append(series.VersionsBegan, v.FirstTime.Time)
+		series.ByPod = series.ByPod || v.Revision != ""
+	}
+	return series, true
 }

@@ -32,6 +32,8 @@ func (s *Session) noDumpsError(t Target) error {
 	objects := "core dumps"
 	if t.noCrashes {
 		objects = "recorded crashes"
+		advice = "Records expire, and with retention.maxRecordsPerGroup those of older pods are thinned out. " +
+			"Their groups still count them.\n" + advice
 	}
 	return cli.NotFoundf("%s in namespace %s has no %s%s\n%s %s", &t, s.Namespace, objects, filters, advice, s.App.Scope(s.Namespace))
 }

@@ -34,6 +34,8 @@ type History struct {
 	// without a group. It also contains those of counted crashes with a core that was still
 	// expected. The values are the names of their series, or "" if that is unknown; see SeriesOf.
 	others map[string]string
+	// newErrors contains the IDs of the records with status.newError.
+	newErrors map[string]bool
 	// irregular is the time of the last record that readers could have missed; see noteIrregular.
 	irregular time.Time
 }
@@ -65,7 +67,7 @@ func latest(ctx context.Context, b storage.Bucket, namespace, uid string) (last 
 // Read reads the history from an object that a list of the bucket contains, the last one of the
 // namespace. Without a key, the history is empty.
 func Read(ctx context.Context, b storage.Bucket, namespace, uid string, last storage.Object) (*History, error) {
-	h := &History{key: Key{Namespace: namespace, NamespaceUID: uid}, others: map[string]string{}}
+	h := &History{key: Key{Namespace: namespace, NamespaceUID: uid}, others: map[string]string{}, newErrors: map[string]bool{}}
 	if last.Key == "" {
 		return h, nil
 	}
@@ -86,6 +88,7 @@ func Read(ctx context.Context, b storage.Bucket, namespace, uid string, last sto
 		h.groups.AddGroup(g)
 	}
 	h.others = o.others()
+	h.newErrors = o.newErrors()
 	return h, nil
 }
 
@@ -168,6 +171,9 @@ func (h *History) add(l storage.ListedCrash) {
 		h.groups.Add(id, l.Record)
 	default:
 		h.others[id] = seriesName(l.Record)
+	}
+	if l.Record.Status.NewError {
+		h.newErrors[id] = true
 	}
 	if l.Record.Status.Core.State == v1alpha1.CorePending {
 		h.others[id] = noSeries

@@ -44,6 +44,9 @@ type object struct {
 	// Series has a line for each series of Others: its name, and the indexes of its IDs, separated
 	// by spaces. It is text, because released programs reject long lists; see maxEntries.
 	Series string `json:"series,omitempty"`
+	// NewErrors contains the sorted IDs of the stored records with status.newError, separated by
+	// spaces. It is text for the same reason. Release 6252763b and earlier ones drop it.
+	NewErrors string `json:"newErrors,omitempty"`
 }
 
 // crashes returns the number of IDs in the groups.
@@ -62,12 +65,13 @@ func (o *object) encode() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		size := int64(len(data)-len(o.Series)) - idSize*int64(o.crashes()+len(o.Others))
+		size := int64(len(data)-len(o.Series)-len(o.NewErrors)) - idSize*int64(o.crashes()+len(o.Others))
 		if size <= maxGroupsSize && len(data) <= maxSize && shapeOf(data).check() == nil {
 			return data, nil
 		}
-		if len(data) > maxSize && o.Series != "" { // unlike groups, it can be restored
+		if len(data) > maxSize && o.Series+o.NewErrors != "" { // unlike groups, they change no count
 			o.Series = ""
+			o.NewErrors = ""
 			continue
 		}
 		if len(o.Groups) < 2 {

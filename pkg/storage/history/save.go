@@ -69,6 +69,7 @@ func (h *History) Save(ctx context.Context, b storage.Bucket, clusterUID string,
 	h.groups = crashgroup.Set{} // frees memory for the JSON
 	slices.Sort(o.Others)
 	o.setSeries(h.others)
+	o.setNewErrors(h.newErrors, limits.Stored)
 	h.others = nil
 	limits.forgetOldest(&o)
 	previous := h.key.Number

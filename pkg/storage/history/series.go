@@ -20,6 +20,8 @@ const (
 	noSeries = "-"
 	// maxSeriesSize is the size in bytes from which object.Series omits further records.
 	maxSeriesSize = 1 << 20
+	// maxNewErrors is the number of IDs in object.NewErrors, which then has less than 1 MiB.
+	maxNewErrors = 30_000
 )
 
 // seriesName returns the name of the series of a record without a group. It begins with the
@@ -32,18 +34,47 @@ func seriesName(c *v1alpha1.PodCrash) string {
 	return url.QueryEscape(c.Workload()) + ":" + url.QueryEscape(c.Spec.ContainerName) + ":" + p.Remark()
 }
 
-// SeriesOf returns the series of a record: its group, or the echoes or the stops of its container
-// in all pods of the workload. It returns the zero value for a snapshot, for a crash that was
-// counted while its core was expected, and if the series is unknown.
-func (h *History) SeriesOf(id string) crashgroup.Series {
+// SeriesOf returns the name of the series of a record: its group, or the echoes or the stops of its
+// container in all pods of the workload. It returns "" if no other record can replace it: for a
+// snapshot, for a crash that was counted while its core was expected, and if the series is unknown.
+func (h *History) SeriesOf(id string) string {
 	switch name, isOther := h.others[id]; {
 	case !isOther:
-		return h.groups.SeriesOf(id)
-	case name == "" || name == noSeries:
-		return crashgroup.Series{}
+		return h.groups.GroupOf(id)
+	case name == noSeries:
+		return ""
 	default:
-		return crashgroup.Series{Name: name, ByPod: true}
+		return name
 	}
+}
+
+// Series describes the series with a name that SeriesOf has returned.
+func (h *History) Series(name string) crashgroup.Series {
+	if series, isGroup := h.groups.Series(name); isGroup {
+		return series
+	}
+	return crashgroup.Series{ByPod: true}
+}
+
+// HasNewError reports whether a record had status.newError. It reports false if that is unknown.
+func (h *History) HasNewError(id string) bool { return h.newErrors[id] }
+
+// setNewErrors sets o.NewErrors to the newest IDs of History.newErrors that are stored.
+func (o *object) setNewErrors(newErrors map[string]bool, stored func(id string) bool) {
+	ids := slices.Sorted(maps.Keys(newErrors))
+	ids = slices.DeleteFunc(ids, func(id string) bool { return stored != nil && !stored(id) })
+	o.NewErrors = strings.Join(ids[max(0, len(ids)-maxNewErrors):], " ")
+}
+
+// newErrors returns History.newErrors.
+func (o *object) newErrors() map[string]bool {
+	ids := map[string]bool{}
+	for id := range strings.FieldsSeq(o.NewErrors) {
+		if len(ids) < maxNewErrors {
+			ids[id] = true
+		}
+	}
+	return ids
 }
 
 // ForgetUnknownSeries lets Add read the records without a group again if their series is unknown.
