@@ -106,22 +106,28 @@ func (p *planner) crashRule(namespace string, r *CrashRecord, gone bool) Rule {
 }
 
 // postpone moves the removals whose delay has not ended to p.Postponed, if they exceed percent of
-// all records or their bytes. The records of RuleMaxRecordsPerGroup count as neither.
-func (p *CrashPlan) postpone(percent int, d *delays, key func(storage.CrashKey) string) {
-	removed := CountCrashes(slices.DeleteFunc(slices.Clone(p.Actions), CrashAction.thins))
+// all records or their bytes. The records that are thinned out or that expire in the ordinary way
+// count as neither, and are never postponed.
+func (p *CrashPlan) postpone(percent int, d *delays, ages AppliedAges, key func(storage.CrashKey) string) {
+	isExempt := func(a *CrashAction, r *CrashRecord) bool { return a.thins() || ages.isOrdinary(a, r) }
+	var removed Count
+	for _, a := range p.Actions {
+		for _, r := range a.Records {
+			if !isExempt(&a, &r) {
+				removed.add(int64(r.bytes))
+			}
+		}
+	}
 	all := removed.plus(p.Kept)
 	if all.N <= smallBucket || !removed.plus(p.excess).exceeds(percent, all) {
 		return
 	}
 	for i := range p.Actions {
 		a := &p.Actions[i]
-		if a.thins() {
-			continue
-		}
 		later := *a
 		later.Records = nil
 		a.Records = slices.DeleteFunc(a.Records, func(r CrashRecord) bool {
-			if d.ended(key(a.key(&r))) {
+			if isExempt(a, &r) || d.ended(key(a.key(&r))) {
 				return false
 			}
 			later.Records = append(later.Records, r)

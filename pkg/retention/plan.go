@@ -75,6 +75,8 @@ type Plan struct {
 	Crashes CrashPlan
 	// Logs is the same for the logs of exits. It omits those that are removed with their record.
 	Logs CrashPlan
+	// Ages is the result of AppliedAges.Update for this run, or zero. Set it before Postpone.
+	Ages AppliedAges
 }
 
 // CountByRule returns the number of actions for each rule, and the bytes that they free.

@@ -32,8 +32,9 @@ type PostponedRemovals []byte
 
 // Postpone moves the removals of dumps and modules from p.Actions to p.Postponed if they exceed
 // percent of all dumps or bytes in inv. Removals that all plans have contained for at least
-// RemovalDelay stay in p.Actions. It does the same for crash records and logs, each separately.
-// It moves the removals that Distrust has marked also if they do not exceed percent.
+// RemovalDelay stay in p.Actions. It does the same for crash records and logs, each separately,
+// except for those that expire by p.Ages. It moves the removals that Distrust has marked also if
+// they do not exceed percent.
 //
 // previous is the result of Postpone in the previous run. If the previous plan did not contain a
 // removal, its delay begins again.
@@ -51,8 +52,8 @@ func (p *Plan) Postpone(inv *Inventory, percent int, previous PostponedRemovals)
 		p.Postponed = append(p.Postponed, a)
 		return true
 	})
-	p.Crashes.postpone(percent, d, storage.CrashKey.Record)
-	p.Logs.postpone(percent, d, storage.CrashKey.Log)
+	p.Crashes.postpone(percent, d, p.Ages, storage.CrashKey.Record)
+	p.Logs.postpone(percent, d, p.Ages, storage.CrashKey.Log)
 	p.PostponedUntil = d.until
 	return d.removals()
 }

@@ -32,6 +32,8 @@ type State struct {
 	PostponedSweep PostponedRemovals `json:"heldRecordRemovals,omitempty"`
 	// NextSweep is Sweep.Next.
 	NextSweep string `json:"nextRecords,omitempty"`
+	// Ages is the result of the last AppliedAges.Update. Release 6252763b and earlier ones drop it.
+	Ages AppliedAges `json:"appliedAges,omitzero"`
 
 	bucket storage.Bucket
 	key    string
@@ -55,9 +57,7 @@ func LoadState(ctx context.Context, b storage.Bucket, clusterUID string) (*State
 	if err := json.Unmarshal(data, s); err != nil {
 		klog.FromContext(ctx).Error(err, "[coredump] Ignored invalid state file; the waiting times for postponed removals and for dumps of deleted namespaces start again",
 			"key", s.key)
-		s.MissingNamespaces = nil
-		s.Postponed = nil
-		s.PostponedSweep = nil
+		*s = State{bucket: b, key: s.key}
 	}
 	if s.PostponedSweep == nil { // in a small bucket, release 6252763b saved both in Postponed
 		s.PostponedSweep = s.Postponed

@@ -46,7 +46,7 @@ func TestCrashRecordIsRemovedAfterEarlierRunHasCountedIt(t *testing.T) {
 		t.Errorf("the dry run left %q", slices.Sorted(maps.Keys(files)))
 	}
 	e.want(e.run(), exitDone)
-	if files := e.files(); files[old.Record()] != "" || files[young.Record()] == "" || files[firstHistory] != "" || len(files) != 3 {
+	if files := e.files(); files[old.Record()] != "" || files[young.Record()] == "" || files[firstHistory] != "" || len(files) != 4 {
 		t.Errorf("after the second run: %q", slices.Sorted(maps.Keys(files)))
 	}
 }

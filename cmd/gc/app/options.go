@@ -61,8 +61,8 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs.IntVar(&o.maxDeletePercent, "max-delete-percent", o.maxDeletePercent,
 		"Protects against wrong limits. If the rules select more than this percentage of all dumps or bytes, gc keeps "+
 			"the selected dumps for 3 more days and exits with 1. After that time, it removes those that the rules "+
-			"still select. Buckets with up to 20 dumps are not protected. Crash records are counted separately, in the "+
-			"same way. 100 turns the protection off.")
+			"still select. Buckets with up to 20 dumps are not protected. Crash records and logs are counted separately, "+
+			"except for those that expire by a limit that gc has applied for 3 days. 100 turns the protection off.")
 	fs.BoolVar(&o.force, "force", o.force,
 		"Remove everything that the rules select now, even if it exceeds --max-delete-percent "+
 			"or the file for --config has become empty.")

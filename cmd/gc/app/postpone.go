@@ -22,6 +22,20 @@ func loadState(ctx context.Context, bucket storage.Bucket) *retention.State {
 	return state
 }
 
+// applyAges saves that this run applies the limits on age of its sweep, and returns since when runs
+// have done so. Without the right time, it returns the zero value.
+func (r *run) applyAges(ctx context.Context, state *retention.State) retention.AppliedAges {
+	if r.policy.AgesUnknown {
+		return retention.AppliedAges{}
+	}
+	state.Ages = state.Ages.Update(r.sweep.Policy, r.plan.Now)
+	// Early releases did not need the permission.
+	if err := r.save(ctx, state); err != nil && !lacksPermission(err) {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to save the state for later runs; they may postpone the removal of expired crash records and logs")
+	}
+	return state.Ages
+}
+
 // postpone delays removals if they exceed the limit or are distrusted, and logs them. saved is the
 // field of state for the plan.
 func (r *run) postpone(ctx context.Context, plan *retention.Plan, state *retention.State, saved *retention.PostponedRemovals) {
