@@ -81,7 +81,12 @@ func (s *Sweep) updateHistory(ctx context.Context, ns *namespace) error {
 		return nil
 	}
 	late := countdown(timeLeft(ctx) / 2)
-	objects := ns.objects(min(maxAdded, s.freeIDs(ctx, ns, counted)))
+	free := s.freeIDs(ctx, ns, counted)
+	recalled, err := counted.Recall(ctx, s.Bucket, ns.replaced(), ns.objects(free))
+	if err != nil {
+		return err
+	}
+	objects := ns.objects(min(maxAdded, free))
 	inTime := func(yield func(storage.Object) bool) {
 		objects(func(obj storage.Object) bool { return !late() && yield(obj) })
 	}
@@ -89,7 +94,7 @@ func (s *Sweep) updateHistory(ctx context.Context, ns *namespace) error {
 	if late() {
 		s.keepDumps(ns, counted)
 	}
-	if unchanged := added == 0 && !ns.due(s.Limits.Now); err != nil || unchanged {
+	if unchanged := added+recalled == 0 && !ns.due(s.Limits.Now); err != nil || unchanged {
 		return err
 	}
 	limits := s.Limits

@@ -27,6 +27,9 @@ func (ns *namespace) last() (last storage.Object) {
 	return last
 }
 
+// replaced returns the objects before the last one. gc deletes them, but a restore brings them back.
+func (ns *namespace) replaced() []storage.Object { return ns.History[:max(0, len(ns.History)-1)] }
+
 // existing returns the namespaces of the cluster that have crashes, dumps or a history, by their
 // directory of crash records. It adds the missing directories to inv.
 func (c *Cluster) existing(inv *Inventory) map[storage.CrashKey]*namespace {

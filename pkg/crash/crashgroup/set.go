@@ -60,6 +60,20 @@ func (s *Set) AddGroup(g *Group) {
 	s.crashes.add(i, len(g.Crashes))
 }
 
+// AddID adds the ID of a crash that a group already counts. It must not be in the set. If Limit has
+// merged the group into another one, that gets the ID. AddID reports whether either exists.
+func (s *Set) AddID(group, id string) bool {
+	for _, name := range []string{group, mergedName} {
+		if i, exists := s.groups[name]; exists {
+			c := s.crashes.counters[i]
+			c.Crashes = append(c.Crashes, id)
+			s.crashes.add(i, 1)
+			return true
+		}
+	}
+	return false
+}
+
 // Grow makes space for the IDs of n more crashes.
 func (s *Set) Grow(n int) { s.crashes.grow(n) }
 
