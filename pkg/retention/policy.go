@@ -25,6 +25,8 @@
 // The log of an exit is removed after its record. logplan.go selects it earlier by the limits of
 // dumps on age and size, and if it has no record. logs.go lists and removes it.
 //
+// named.go finds the objects of one crash, for a removal that no rule has selected.
+//
 // Objects that do not belong to a dump, a module or a crash record are never removed.
 //
 // Execute checks again that a module is unchanged, because nodes replace modules, and that the

@@ -105,7 +105,7 @@ Durations have the format 30d, 12h or 1d12h; the minimum is 1h. Sizes have the f
 Exit codes:
   0  success
   1  incomplete: a removal failed or was postponed, a rule was skipped, or metrics were not delivered
-  2  invalid command line or configuration file; nothing was removed
+  2  invalid command line or configuration file, or an unknown crash; nothing was removed
   3  the store is unavailable or denies access; the log lists the dumps that were removed before
   4  stopped by a signal or by --timeout; the next run continues`
 
@@ -113,7 +113,10 @@ const examples = `  # Remove dumps that are older than 30 days
   gc --store=s3://coredumps --max-age=30d
 
   # Print what would be removed, and remove nothing
-  gc --store=s3://coredumps --max-age=30d --dry-run`
+  gc --store=s3://coredumps --max-age=30d --dry-run
+
+  # Remove one crash with its dump and its log
+  gc --store=s3://coredumps --remove-crash=shop/checkout.app.20261228t172056z-5e9adb6365`
 
 // App is the program with its dependencies, which tests replace.
 type App struct {
@@ -177,6 +180,9 @@ func (a *App) Command(code *int) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
+			if cmd.Flags().Changed("remove-crash") {
+				return a.removeCrash(ctx, opts, code)
+			}
 			var p problems
 			policy := opts.policy(&p)
 			if opts.policyFile == "" && cmd.Flags().Changed("config") {

@@ -4,6 +4,7 @@
 package app
 
 import (
+	"context"
 	"os"
 	"time"
 
@@ -29,6 +30,7 @@ type options struct {
 	maxCrashAge                                 string
 	minRetention                                string
 	maxBytesPerNamespace, maxBytes              string
+	removeCrash                                 []string
 	keepLast, maxPerContainer                   int
 	maxRecordsPerGroup                          int
 	maxDeletePercent                            int
@@ -51,6 +53,14 @@ func newOptions() *options {
 	}
 }
 
+// withTimeout returns a context that ends after --timeout.
+func (o *options) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if o.timeout > 0 {
+		return context.WithTimeout(ctx, o.timeout)
+	}
+	return context.WithCancel(ctx)
+}
+
 func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs := nfs.FlagSet("store")
 	fs.StringVar(&o.store, "store", o.store, "URL of the store (environment variable: COREDUMP_STORE). "+drivers.Usage)
@@ -70,6 +80,10 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs = nfs.FlagSet("run")
 	fs.BoolVar(&o.dryRun, "dry-run", o.dryRun,
 		"Print the dumps that would be removed, with the reasons, and remove nothing.")
+	fs.StringArrayVar(&o.removeCrash, "remove-crash", nil,
+		"Remove the crash `NAMESPACE/NAME` now, with its dump and its log, and apply no rule. NAME is POD.CONTAINER.ID, as "+
+			"kubectl coredump list prints it. gc prints what it has removed, and what can remain. Repeat the command "+
+			"after an interruption. For an unknown name, the exit code is 2.")
 	fs.DurationVar(&o.timeout, "timeout", o.timeout,
 		"Maximum duration of a run. The next run continues. 0 means no limit.")
 	fs.StringVar(&o.kubeconfig, "kubeconfig", o.kubeconfig,

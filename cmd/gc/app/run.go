@@ -17,11 +17,8 @@ import (
 // run removes dumps from a bucket and returns the exit code. err is the error from opening the
 // bucket. Every run ends with one log line that summarizes it.
 func (a *App) run(ctx context.Context, opts *options, policy retention.Policy, bucket storage.Bucket, err error) int {
-	if opts.timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, opts.timeout)
-		defer cancel()
-	}
+	ctx, cancel := opts.withTimeout(ctx)
+	defer cancel()
 	r := &run{
 		App: a, options: opts, policy: policy, started: time.Now(), skipped: []retention.Rule{},
 		inventory: &retention.Inventory{}, plan: &retention.Plan{Policy: policy},
@@ -112,14 +109,20 @@ func (r *run) skip(ctx context.Context, err error, rules ...retention.Rule) {
 
 func (r *run) exitCode(ctx context.Context, err error) int {
 	switch {
-	case err != nil && ctx.Err() != nil:
-		return exitStopped
 	case err != nil:
-		return exitUnavailable
+		return failureCode(ctx)
 	case len(r.skipped) > 0 || len(r.result.Failed) > 0 || len(r.plan.Postponed) > 0,
 		r.result.FailedCrashes.N > 0 || len(r.plan.Crashes.Postponed) > 0,
 		r.result.FailedLogs.N > 0 || len(r.plan.Logs.Postponed) > 0:
 		return exitIncomplete
 	}
 	return exitDone
+}
+
+// failureCode returns the exit code after an error that has ended the work early.
+func failureCode(ctx context.Context) int {
+	if ctx.Err() != nil {
+		return exitStopped
+	}
+	return exitUnavailable
 }
