@@ -38,6 +38,7 @@ func clusterBenchmarks() []benchmark {
 	return []benchmark{
 		clusterPart{name: "cluster_m", size: scale.Sized(150, 60, 10), chartValues: thinning, measure: (*model).supported}.with(supported),
 		clusterPart{name: "cluster_l", size: l, chartValues: thinning, measure: (*model).supported}.with(supported),
+		clusterPart{name: "cluster_l_cronjobs", size: l.WithCronJobs(100), chartValues: thinning, measure: (*model).supported}.with(supported),
 		clusterPart{name: "cluster_10l", size: scale.Sized(10_000, 10_000, 2000), chartValues: thinning, measure: (*model).overloaded}.with(overloaded),
 		clusterPart{name: "cluster_unthinned", size: l, unthinned: true, measure: (*model).overloaded}.with(overloaded),
 		clusterPart{name: "cluster_recovery", size: l, unthinned: true, chartValues: thinning, measure: (*model).recovery}.with(recovered),

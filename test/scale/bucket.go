@@ -41,7 +41,11 @@ func newBucket(c *Cluster, p pacing, end time.Time) *Bucket {
 		if schedules[kind] == nil {
 			schedules[kind] = p(n.Interval, n.Age+future)
 		}
-		l := newLoops(c, i, schedules[kind], b.end)
+		s := schedules[kind]
+		if n.CronJobs {
+			s = runsPace(n.Interval, n.Age+future)
+		}
+		l := newLoops(c, i, s, b.end)
 		b.all = append(b.all, l)
 		b.byDir[l.dir] = l
 	}

@@ -5,6 +5,7 @@ package scale
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -36,6 +37,8 @@ type Namespace struct {
 	Age, Interval time.Duration
 	// Seed determines the errors, and when the pods wrote their last records, whatever their Age.
 	Seed uint64
+	// CronJobs makes each workload a CronJob, in which each crash has a new pod. Replicas must be 1.
+	CronJobs bool
 	// Dumps adds DumpWorkload.
 	Dumps bool
 }
@@ -65,6 +68,12 @@ func Sized(namespaces, loops, inBig int) *Cluster {
 		c.Namespaces = append(c.Namespaces, n)
 	}
 	return c
+}
+
+// WithCronJobs returns a copy of c with another namespace, whose CronJobs fail every five minutes.
+func (c *Cluster) WithCronJobs(n int) *Cluster {
+	batch := Namespace{Name: "batch", Workloads: n, Replicas: 1, Age: Month, Interval: BackOff, CronJobs: true}
+	return &Cluster{UID: c.UID, Namespaces: append(slices.Clone(c.Namespaces), batch)}
 }
 
 // Dumps returns the number of dumps before the next run of gc, and that of their pods.

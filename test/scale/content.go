@@ -57,18 +57,23 @@ func (l *loops) crash(r record) *v1alpha1.PodCrash {
 	random := rand.NewPCG(uint64(r), uint64(l.number))
 	c := examples()[(int(l.Seed)+workload)%len(examples())].DeepCopy()
 	c.Namespace = l.Name
-	c.Name = l.podName(pod) + ".app." + l.id(r)
+	c.Name = l.podName(r) + ".app." + l.id(r)
 	c.Labels = podLabels(Workload(workload), revision(workload))
 
 	s := &c.Spec
 	s.ClusterUID = l.clusterUID
 	s.NamespaceUID = l.UID
 	s.NodeName = fmt.Sprintf("node-%d-%d", l.number, pod)
-	s.PodName = l.podName(pod)
+	s.PodName = l.podName(r)
 	s.PodUID = fmt.Sprintf("%s-c87b-478d-abb6-%012d", l.hashes[pod], l.number)
 	s.PodStartTime = &metav1.Time{Time: l.began[pod].Add(-runTime)}
 	s.ContainerID = fmt.Sprintf("containerd://%016x%016x%016x%016x", random.Uint64(), random.Uint64(), random.Uint64(), random.Uint64())
 	s.Owner = &v1alpha1.OwnerReference{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: Workload(workload) + "-" + revision(workload)}
+	if l.CronJobs {
+		c.Labels = map[string]string{"app": Workload(workload)}
+		s.Owner = &v1alpha1.OwnerReference{APIVersion: "batch/v1", Kind: "Job", Name: jobName(r)}
+		s.PodStartTime = &metav1.Time{Time: r.time().Add(-runTime)}
+	}
 	s.Process.Time = metav1.NewTime(r.time())
 	exit := s.Process.Exit
 	exit.StartTime = &metav1.Time{Time: r.time().Add(-runTime)}
@@ -79,6 +84,7 @@ func (l *loops) crash(r record) *v1alpha1.PodCrash {
 
 	w := l.schedule[r.index()]
 	c.Status.Log = w.log
+	c.Status.NewError = w.newError
 	c.Status.RepeatDelaySeconds = int32(w.delay / time.Second)
 	if w.delay > pace.MinDelay {
 		c.Status.RepeatsDueTime = &metav1.Time{Time: l.storedAt(r).Add(w.delay)}

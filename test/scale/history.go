@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -27,6 +28,8 @@ type releasedHistory struct {
 	Complete   time.Time           `json:"complete,omitzero"`
 	ClusterUID string              `json:"clusterUID"`
 	Groups     []*crashgroup.Group `json:"groups"`
+	// NewErrors is from release 0.3.0. It is empty for the pace of earlier ones.
+	NewErrors string `json:"newErrors,omitempty"`
 }
 
 // past describes a history.
@@ -62,7 +65,7 @@ func (b *Bucket) putPast(ctx context.Context, l *loops, p past) error {
 	}
 	for workload, all := range records {
 		slices.Sort(all)
-		name := "deployment/" + Workload(workload)
+		name := l.workload(workload)
 		for _, r := range all {
 			ids[name] = append(ids[name], l.id(r))
 		}
@@ -71,6 +74,13 @@ func (b *Bucket) putPast(ctx context.Context, l *loops, p past) error {
 	for _, g := range h.Groups {
 		g.Crashes = ids[g.Spec.Workload]
 	}
+	var newErrors []string
+	for _, r := range l.records {
+		if l.schedule[r.index()].newError && !l.storedAt(r).After(p.counted) {
+			newErrors = append(newErrors, l.id(r))
+		}
+	}
+	h.NewErrors = strings.Join(newErrors, " ")
 	if l.Interval == BackOff { // only namespaces with many records have this field
 		h.Complete = p.counted.Add(min(history.Overlap, p.saved.Sub(p.counted)))
 	}

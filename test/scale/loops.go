@@ -55,7 +55,7 @@ func newLoops(c *Cluster, number int, s schedule, end time.Time) *loops {
 	for pod := range l.pods() {
 		phase := time.Duration(random.Int64N(int64(spread)))
 		l.began = append(l.began, end.Add(-phase-past[len(past)-1].at).Truncate(time.Second))
-		l.hashes = append(l.hashes, storage.HashPod(l.podName(pod)))
+		l.hashes = append(l.hashes, storage.HashPod(l.podName(record(pod<<20))))
 	}
 	l.logs = l.newLogs()
 	return l
@@ -77,8 +77,22 @@ func (l *loops) fill(from int) {
 	}
 }
 
-func (l *loops) podName(pod int) string {
-	return fmt.Sprintf("%s-%s-p%04d", Workload(pod/l.Replicas), revision(pod/l.Replicas), pod)
+func (l *loops) podName(r record) string {
+	if l.CronJobs {
+		return jobName(r) + "-x7k2p"
+	}
+	return fmt.Sprintf("%s-%s-p%04d", Workload(r.pod()/l.Replicas), revision(r.pod()/l.Replicas), r.pod())
+}
+
+// jobName returns the name of the Job of a CronJob, which ends with its time in minutes.
+func jobName(r record) string { return fmt.Sprintf("%s-%08d", Workload(r.pod()), r.time().Unix()/60) }
+
+// workload returns v1alpha1.PodCrash.Workload for the index of a workload.
+func (l *loops) workload(index int) string {
+	if l.CronJobs {
+		return "cronjob/" + Workload(index)
+	}
+	return "deployment/" + Workload(index)
 }
 
 // revision returns the pod-template-hash of a workload.
@@ -105,7 +119,13 @@ func (l *loops) id(r record) string {
 	return string(hex.AppendEncode(id, digits[:5]))
 }
 
-func (l *loops) key(r record) string { return l.dir + l.id(r) + "." + l.hashes[r.pod()] + l.suffix }
+func (l *loops) key(r record) string {
+	hash := l.hashes[r.pod()]
+	if l.CronJobs {
+		hash = storage.HashPod(l.podName(r))
+	}
+	return l.dir + l.id(r) + "." + hash + l.suffix
+}
 
 func (l *loops) object(r record) storage.Object {
 	var etag [16]byte

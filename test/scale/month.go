@@ -18,6 +18,8 @@ const (
 	// lastRecords and lastIDs are the numbers of records and IDs of each pod with which FastForward
 	// begins. They must exceed what gc keeps.
 	lastRecords, lastIDs = 24, 488
+	// lastJobs and lastJobIDs are the same for each CronJob.
+	lastJobs, lastJobIDs = 104, 2900
 )
 
 // Simulate returns the bucket at the time end, just before a run of gc. gc has run with the flags
@@ -46,8 +48,14 @@ func FastForward(ctx context.Context, c *Cluster, end time.Time, flags []string)
 			saved = saved.Add(-l.turn(Day))
 		}
 		n := len(l.written(0, saved))
-		l.fill(n - lastRecords)
-		if err := b.putPast(ctx, l, past{saved: saved, counted: saved, firstID: n - lastIDs}); err != nil {
+		records := lastRecords
+		ids := lastIDs
+		if l.CronJobs {
+			records = lastJobs
+			ids = lastJobIDs
+		}
+		l.fill(n - records)
+		if err := b.putPast(ctx, l, past{saved: saved, counted: saved, firstID: n - ids}); err != nil {
 			return nil, err
 		}
 	}

@@ -19,6 +19,7 @@ func TestFastForwardLeavesWhatHourlyRunsLeave(t *testing.T) {
 	c := &Cluster{UID: "cluster", Namespaces: []Namespace{
 		{Name: "many-pods", UID: "1", Workloads: 1, Replicas: 4, Age: Month, Interval: BackOff},
 		{Name: "one-pod", UID: "2", Workloads: 1, Replicas: 1, Age: Month, Interval: BackOff},
+		{Name: "cronjob", UID: "3", Workloads: 1, Replicas: 1, Age: 12 * Day, Interval: BackOff, CronJobs: true},
 	}}
 	end := time.Date(2026, 3, 14, 15, 9, 26, 0, time.UTC)
 	flags := []string{"--max-records-per-group=20"}

@@ -24,6 +24,8 @@ type write struct {
 	// delay is status.repeatDelaySeconds.
 	delay time.Duration
 	log   v1alpha1.LogState
+	// newError is status.newError.
+	newError bool
 }
 
 // schedule contains the records of a pod in the order in which its node writes them.
@@ -46,7 +48,7 @@ func currentPace(interval, total time.Duration) (s schedule) {
 			log = v1alpha1.LogStored
 		}
 		if due := duration.Later(now, loop.Due()); due.Before(now.Add(interval)) {
-			s = append(s, write{first: first, last: crash, at: due.Sub(began), delay: loop.Recorded(due), log: log})
+			s = append(s, write{first: first, last: crash, at: due.Sub(began), delay: loop.Recorded(due), log: log, newError: first == 0})
 			log = v1alpha1.LogSkipped
 			first = crash + 1
 		}
@@ -58,6 +60,16 @@ func currentPace(interval, total time.Duration) (s schedule) {
 func releasedPace(interval, total time.Duration) (s schedule) {
 	for crash := range int(total/interval) + 1 {
 		s = append(s, write{first: crash, last: crash, at: time.Duration(crash) * interval, delay: pace.MinDelay})
+	}
+	return s
+}
+
+// runsPace is the pacing if each crash has a new pod, and thus a record with a log.
+func runsPace(interval, total time.Duration) schedule {
+	s := releasedPace(interval, total)
+	for i := range s {
+		s[i].log = v1alpha1.LogStored
+		s[i].newError = true
 	}
 	return s
 }
