@@ -4,6 +4,7 @@
 package artifacts
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -59,6 +60,20 @@ func TestNotesListWhatIsStored(t *testing.T) {
 		got := slices.DeleteFunc(slices.Clone(all), func(item string) bool { return !strings.Contains(text, item) })
 		if !slices.Equal(got, want) {
 			t.Errorf("with %s, the notes list %q, want %q", values, got, want)
+		}
+	}
+}
+
+func TestAdviceOfNotesTurnsOffOnlyLogs(t *testing.T) {
+	t.Parallel()
+	for _, values := range []string{"recommended=true", "recommended=true,capture.mode=none,retention.maxRecordsPerGroup=50"} {
+		before, rest, _ := strings.Cut(notes(t, values), " - the end of their logs")
+		advice := regexp.MustCompile(`--set (\S+) (.*)`).FindStringSubmatch(rest)
+		if advice == nil {
+			t.Fatalf("with %s, the notes have no advice: %s", values, rest)
+		}
+		if got, want := notes(t, values+","+advice[1]), before+" "+advice[2]; got != want {
+			t.Errorf("with %s and the advice %s, the notes are\n%s\nwant\n%s", values, advice[1], got, want)
 		}
 	}
 }

@@ -3,12 +3,7 @@
 
 package retention
 
-import (
-	"slices"
-
-	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/storage"
-)
+import "example.io/coredump/pkg/crash/crashgroup"
 
 // CrashPlan lists the crash records or the logs that will be removed.
 type CrashPlan struct {
@@ -103,56 +98,4 @@ func (p *planner) crashRule(namespace string, r *CrashRecord, gone bool) Rule {
 		return RuleMaxCrashAge
 	}
 	return ""
-}
-
-// postpone moves the removals whose delay has not ended to p.Postponed, if they exceed percent of
-// all records or their bytes. The records that are thinned out or that expire in the ordinary way
-// count as neither, and are never postponed.
-func (p *CrashPlan) postpone(percent int, d *delays, ages AppliedAges, key func(storage.CrashKey) string) {
-	isExempt := func(a *CrashAction, r *CrashRecord) bool { return a.thins() || ages.isOrdinary(a, r) }
-	var removed Count
-	for _, a := range p.Actions {
-		for _, r := range a.Records {
-			if !isExempt(&a, &r) {
-				removed.add(int64(r.bytes))
-			}
-		}
-	}
-	all := removed.plus(p.Kept)
-	if all.N <= smallBucket || !removed.plus(p.excess).exceeds(percent, all) {
-		return
-	}
-	for i := range p.Actions {
-		a := &p.Actions[i]
-		later := *a
-		later.Records = nil
-		a.Records = slices.DeleteFunc(a.Records, func(r CrashRecord) bool {
-			if isExempt(a, &r) || d.ended(key(a.key(&r))) {
-				return false
-			}
-			later.Records = append(later.Records, r)
-			return true
-		})
-		if len(later.Records) > 0 {
-			p.Postponed = append(p.Postponed, later)
-		}
-	}
-	p.Actions = slices.DeleteFunc(p.Actions, CrashAction.empty)
-}
-
-// removeSome moves postponed removals back to p.Actions until they reach percent of all postponed
-// records, but at least one.
-func (p *CrashPlan) removeSome(percent int) {
-	budget := max(1, CountCrashes(p.Postponed).N*percent/100)
-	for i := range p.Postponed {
-		later := &p.Postponed[i]
-		now := *later
-		n := min(budget, len(later.Records))
-		now.Records = later.Records[:n]
-		later.Records = later.Records[n:]
-		budget -= n
-		p.Actions = append(p.Actions, now)
-	}
-	p.Actions = slices.DeleteFunc(p.Actions, CrashAction.empty)
-	p.Postponed = slices.DeleteFunc(p.Postponed, CrashAction.empty)
 }

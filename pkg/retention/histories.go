@@ -94,7 +94,8 @@ func (s *Sweep) updateHistory(ctx context.Context, ns *namespace) error {
 	if late() {
 		s.keepDumps(ns, counted)
 	}
-	if unchanged := added+recalled == 0 && !ns.due(s.Limits.Now); err != nil || unchanged {
+	unchanged := added+recalled == 0 && !ns.due(s.Limits.Now)
+	if err != nil || unchanged {
 		return err
 	}
 	limits := s.Limits

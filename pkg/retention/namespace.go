@@ -27,7 +27,7 @@ func (ns *namespace) last() (last storage.Object) {
 	return last
 }
 
-// replaced returns the objects before the last one. gc deletes them, but a restore brings them back.
+// replaced returns the earlier histories. gc deletes them, but a restore brings them back.
 func (ns *namespace) replaced() []storage.Object { return ns.History[:max(0, len(ns.History)-1)] }
 
 // existing returns the namespaces of the cluster that have crashes, dumps or a history, by their

@@ -3,9 +3,11 @@
 
 // Package retention removes old dumps from a bucket. Scan lists the bucket. Policy.Plan selects the
 // dumps to remove. It has no side effects. Plan.Postpone delays removals if there are suspiciously
-// many, and Plan.Execute removes the dumps. All state is in the bucket, below StatePrefix.
+// many, and Result.Execute removes the dumps. Sweep then handles the crash records and logs. All
+// state is in the bucket, below StatePrefix.
 //
-// rules.go selects the dumps, plan.go sorts them, and execute.go removes them.
+// rules.go selects the dumps, plan.go sorts them, and execute.go removes them. postpone.go delays
+// removals, except for those that expiry.go finds ordinary.
 //
 // The age of a dump counts from the crash. The time of the crash is in the key and can come from a
 // tenant, so it is ignored if it is later than the time when the dump was stored. The age of an
@@ -25,12 +27,12 @@
 // The log of an exit is removed after its record. logplan.go selects it earlier by the limits of
 // dumps on age and size, and if it has no record. logs.go lists and removes it.
 //
-// named.go finds the objects of one crash, for a removal that no rule has selected.
+// findcrash.go finds the objects of one crash, for a removal that no rule has selected.
 //
 // Objects that do not belong to a dump, a module or a crash record are never removed.
 //
 // Execute checks again that a module is unchanged, because nodes replace modules, and that the
-// history contains a crash whose record it removes. A dump without a crash record is added to the
+// history contains a crash whose record it removes. A dump without a crash record waits for the
 // history before it is removed; see uncounted.go. Of the two objects of a crash, the core record is
 // removed last: the first one alone claims that the core is still expected.
 package retention

@@ -59,7 +59,8 @@ func LoadState(ctx context.Context, b storage.Bucket, clusterUID string) (*State
 			"key", s.key)
 		*s = State{bucket: b, key: s.key}
 	}
-	if s.PostponedSweep == nil { // in a small bucket, release 6252763b saved both in Postponed
+	// In a small bucket, release 6252763b saved both in Postponed. It saved no Ages.
+	if s.PostponedSweep == nil && s.Ages.LastRun.IsZero() {
 		s.PostponedSweep = s.Postponed
 	}
 	return s, nil

@@ -30,7 +30,7 @@ type Sweep struct {
 	Bucket storage.Bucket
 	// Cluster is nil if it is unknown. No history is then updated.
 	Cluster *Cluster
-	// Policy determines which namespaces are thinned out, and which logs are removed.
+	// Policy applies to the crash records and logs. The plan for the dumps can have another one.
 	Policy Policy
 	// Limits contains the time, the maximum age of a group, and the maximum number of IDs. The time
 	// must precede Scan.
@@ -50,9 +50,9 @@ type Sweep struct {
 	Denied error
 
 	inv      *Inventory
-	existing map[storage.CrashKey]*namespace // the namespaces whose histories are updated
+	existing map[storage.CrashKey]*namespace // the namespaces that get a history
 	since    time.Time                       // see history.Reader.Since
-	dumps    *Plan                           // the argument of Begin
+	dumpPlan *Plan                           // the argument of Begin
 	waiting  []Action                        // see split
 	plan     *Plan                           // for the records and logs
 	dumpIDs  map[string]bool
@@ -63,7 +63,7 @@ type Sweep struct {
 // Begin returns the part of the plan for the dumps of inv that does not have to wait for Run.
 func (s *Sweep) Begin(ctx context.Context, inv *Inventory, dumps *Plan) *Plan {
 	s.inv = inv
-	s.dumps = dumps
+	s.dumpPlan = dumps
 	if s.Cluster != nil {
 		s.existing = s.Cluster.existing(inv)
 		if s.Denied = s.beginHistories(ctx); s.Denied != nil {
@@ -78,7 +78,7 @@ func (s *Sweep) Begin(ctx context.Context, inv *Inventory, dumps *Plan) *Plan {
 // and one for the records and logs. It returns an error if the store does not respond, or rejects
 // the credentials.
 func (s *Sweep) Run(ctx context.Context) (dumps, records *Plan, _ error) {
-	s.plan = &Plan{Policy: s.dumps.Policy, Now: s.dumps.Now, KeptBytes: s.dumps.KeptBytes}
+	s.plan = &Plan{Policy: s.Policy, Now: s.dumpPlan.Now, KeptBytes: s.dumpPlan.KeptBytes}
 	s.dumpIDs = s.inv.dumpIDs()
 	s.logs = newLogPlanner(s.Policy, s.plan)
 	all := s.directories()
@@ -99,7 +99,7 @@ func (s *Sweep) Run(ctx context.Context) (dumps, records *Plan, _ error) {
 	}
 	s.leave(all)
 	s.logs.finish()
-	return &Plan{Policy: s.plan.Policy, Now: s.plan.Now, Actions: s.release()}, s.plan, nil
+	return &Plan{Policy: s.dumpPlan.Policy, Now: s.dumpPlan.Now, Actions: s.unblocked()}, s.plan, nil
 }
 
 // directories returns the directories in the order of this run.
@@ -145,14 +145,14 @@ func (s *Sweep) directory(ctx context.Context, c *Crashes) error {
 	if !listed { // without the list of logs, thinning could remove the only record with one
 		return err
 	}
-	actions := (&planner{Policy: s.plan.Policy, cluster: s.Cluster, plan: s.plan}).crashes(c, s.dumpIDs)
+	actions := (&planner{Policy: s.Policy, cluster: s.Cluster, plan: s.plan}).crashes(c, s.dumpIDs)
 	s.logs.directory(c, actions)
 	c.Records = nil // frees memory for the next read of the history
 	for i := range actions {
 		if a := &actions[i]; a.thins() {
 			err = errors.Join(err, s.thin(ctx, a))
 		} else {
-			s.limit(a)
+			s.capSelected(a)
 		}
 	}
 	s.plan.Crashes.Actions = slices.DeleteFunc(s.plan.Crashes.Actions, CrashAction.empty)
@@ -174,15 +174,15 @@ func (s *Sweep) list(ctx context.Context, c *Crashes) error {
 // thin executes an action, and leaves only the number of its records in the plan.
 func (s *Sweep) thin(ctx context.Context, a *CrashAction) (err error) {
 	if !s.DryRun {
-		err = (&executor{bucket: s.Bucket, policy: s.plan.Policy, result: s.Result}).removeCrashes(ctx, *a)
+		err = (&executor{bucket: s.Bucket, policy: s.Policy, result: s.Result}).removeCrashes(ctx, *a)
 	}
 	a.omitted = CountCrashes([]CrashAction{*a})
 	a.Records = nil
 	return err
 }
 
-// limit leaves the records of an action that exceed maxSelected to later runs.
-func (s *Sweep) limit(a *CrashAction) {
+// capSelected leaves the records of an action that exceed maxSelected to later runs.
+func (s *Sweep) capSelected(a *CrashAction) {
 	n := min(len(a.Records), maxSelected-s.selected)
 	for _, r := range a.Records[n:] {
 		s.plan.Crashes.Kept.add(int64(r.bytes))

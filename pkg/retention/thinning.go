@@ -102,7 +102,8 @@ func keepForPods(members []member, series crashgroup.Series) {
 			p.hasLog = true
 			m.surplus = false
 		}
-		if hasSpace := p.rank < keptPods && p.newErrors < keptErrors; m.newError && hasSpace {
+		hasSpace := p.rank < keptPods && p.newErrors < keptErrors
+		if m.newError && hasSpace {
 			p.newErrors++
 			m.surplus = false
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 // If a dump has no crash record, only the history remembers its crash after the removal. Such a
-// dump therefore waits for Sweep.Run. It stays for a further run if its history could not be
-// updated, but not for more than RemovalDelay, because the limits of the bucket must apply.
+// dump therefore waits for Sweep.Run. After a temporary error of its history, it stays for a
+// further run, but not for more than RemovalDelay, because the limits of the bucket must apply.
 
 // split returns the actions that can precede Run, and sets s.waiting to the others. It takes at
 // most a twelfth of the time of ctx.
@@ -77,18 +77,18 @@ func isTemporary(err error) bool {
 	return transient && !errors.Is(err, storage.ErrRefused)
 }
 
-// release returns the waiting actions whose dumps keepDumps has not kept. It moves the others from
-// the actions of the plan for the dumps to its remaining dumps.
-func (s *Sweep) release() (last []Action) {
+// unblocked returns the waiting actions, except those that keepDumps has blocked. It removes these
+// from s.dumpPlan, which then counts their dumps as kept.
+func (s *Sweep) unblocked() (last []Action) {
 	kept := map[*Dump]bool{}
 	for _, a := range s.waiting {
 		if a.Dump.keep {
 			kept[a.Dump] = true
-			s.dumps.Kept.add(a.Bytes())
+			s.dumpPlan.Kept.add(a.Bytes())
 		} else {
 			last = append(last, a)
 		}
 	}
-	s.dumps.Actions = slices.DeleteFunc(s.dumps.Actions, func(a Action) bool { return kept[a.Dump] })
+	s.dumpPlan.Actions = slices.DeleteFunc(s.dumpPlan.Actions, func(a Action) bool { return kept[a.Dump] })
 	return last
 }

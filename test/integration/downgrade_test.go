@@ -152,8 +152,8 @@ func (f *fixture) served(t *testing.T, namespace string) served {
 	return s
 }
 
-// runnableReleases returns the releases whose programs the tests run, the newest first. They are
-// those in hack/external/release.
+// runnableReleases returns the releases in hack/external/release that the tests run, the newest
+// first.
 func runnableReleases() []string {
 	if os.Getenv("RELEASES") == "all" {
 		return []string{"6252763b", "5eb836a2", "21d51f4"}

@@ -85,7 +85,7 @@ func Unthinned(ctx context.Context, c *Cluster, end time.Time) (*Bucket, error) 
 	return b, b.Advance(ctx, b.end)
 }
 
-// turn spreads the updates of the histories over the runs in a period, as gc does.
+// turn spreads the updates of the histories over the runs in a period.
 func (l *loops) turn(period time.Duration) time.Duration {
 	return time.Duration(l.number) * gcInterval % period
 }

@@ -76,8 +76,8 @@ records and to write below _gc/. A history has space for the IDs of a million cr
 then wait until gc has removed older ones.
 
 gc removes dumps first, and then handles the records of one namespace at a time, each in a part of
---timeout. A dump without a crash record stays until the history counts its crash, but not if the
-history has been failing for 3 days.
+--timeout. It adds a dump without a crash record to the history before it removes the dump. After a
+temporary error of the history, such a dump stays for up to 3 days.
 
 gc compares its clock with that of the store. If they differ by more than an hour, or if the store
 does not report its time, gc skips all rules that compare times. A file system has a separate clock

@@ -201,7 +201,7 @@ func TestDelayOfReleaseContinues(t *testing.T) {
 	e.want(e.run("--max-age=1d"), exitIncomplete)
 	const state = "_gc/no-cluster.json"
 	e.contains(e.files()[state], "heldRecordRemovals")
-	e.put(state, strings.Replace(e.files()[state], "heldRecordRemovals", "heldRemovals", 1), 0)
+	e.put(state, strings.NewReplacer("heldRecordRemovals", "heldRemovals", "appliedAges", "unknown").Replace(e.files()[state]), 0)
 	e.now = now.Add(retention.RemovalDelay)
 	e.want(e.run("--max-age=1d"), exitDone)
 	e.wantLogs()

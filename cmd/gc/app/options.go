@@ -71,8 +71,8 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs.IntVar(&o.maxDeletePercent, "max-delete-percent", o.maxDeletePercent,
 		"Protects against wrong limits. If the rules select more than this percentage of all dumps or bytes, gc keeps "+
 			"the selected dumps for 3 more days and exits with 1. After that time, it removes those that the rules "+
-			"still select. Buckets with up to 20 dumps are not protected. Crash records and logs are counted separately, "+
-			"except for those that expire by a limit that gc has applied for 3 days. 100 turns the protection off.")
+			"still select. Buckets with up to 20 dumps are not protected. Crash records and logs are counted separately. "+
+			"gc does not postpone those that expire by an age limit that has been unchanged for 3 days. 100 turns the protection off.")
 	fs.BoolVar(&o.force, "force", o.force,
 		"Remove everything that the rules select now, even if it exceeds --max-delete-percent "+
 			"or the file for --config has become empty.")
@@ -83,7 +83,7 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs.StringArrayVar(&o.removeCrash, "remove-crash", nil,
 		"Remove the crash `NAMESPACE/NAME` now, with its dump and its log, and apply no rule. NAME is POD.CONTAINER.ID, as "+
 			"kubectl coredump list prints it. gc prints what it has removed, and what can remain. Repeat the command "+
-			"after an interruption. For an unknown name, the exit code is 2.")
+			"after an interruption. For an unknown name, the exit code is 2. If the node can still upload the core, it is 1.")
 	fs.DurationVar(&o.timeout, "timeout", o.timeout,
 		"Maximum duration of a run. The next run continues. 0 means no limit.")
 	fs.StringVar(&o.kubeconfig, "kubeconfig", o.kubeconfig,

@@ -22,8 +22,8 @@ func loadState(ctx context.Context, bucket storage.Bucket) *retention.State {
 	return state
 }
 
-// applyAges saves that this run applies the limits on age of its sweep, and returns since when runs
-// have done so. Without the right time, it returns the zero value.
+// applyAges saves the age limits of this run in the state, and returns since when they have
+// applied. Without the right time, it returns the zero value.
 func (r *run) applyAges(ctx context.Context, state *retention.State) retention.AppliedAges {
 	if r.policy.AgesUnknown {
 		return retention.AppliedAges{}

@@ -17,7 +17,8 @@ import (
 
 const canRemain = `These can remain:
 - the count and the stack of the crash, in the history of its namespace below _gc/history/
-- other crashes of the same program, whose dumps and logs can contain the same secret
+- the stack in Events of the pod, and in the log of the node handler
+- the same secret in the dumps and logs of other crashes
 - old versions of the objects, if the store has versioning or soft delete
 - the parts of an interrupted upload, until --unfinished-upload-grace has passed
 - backups, downloads, and a copy in the pod
@@ -39,9 +40,8 @@ func crashName(values []string) (storage.Key, error) {
 	return k, nil
 }
 
-// removeCrash removes the crash that --remove-crash names, prints the result, and sets the exit
-// code. It returns an error if the command line is invalid. It applies no rule and delivers no
-// metrics, so it does not count as a run of the CronJob.
+// removeCrash removes the crash that --remove-crash names, and sets the exit code. It returns an
+// error if the command line is invalid. It applies no rule, and delivers no metrics.
 func (a *App) removeCrash(ctx context.Context, opts *options, code *int) error {
 	name, err := crashName(opts.removeCrash)
 	if err != nil {
@@ -53,28 +53,39 @@ func (a *App) removeCrash(ctx context.Context, opts *options, code *int) error {
 	if errors.Is(err, storage.ErrInvalid) {
 		return fmt.Errorf("--store: %w", err)
 	}
-	var crash *retention.NamedCrash
 	if err == nil {
-		crash, err = retention.FindCrash(ctx, bucket, name)
-	}
-	if errors.Is(err, retention.ErrUnknownCrash) {
-		return fmt.Errorf("--remove-crash %s: %w. Nothing was removed", opts.removeCrash[0], err)
-	}
-	if err == nil {
-		err = a.removeObjects(ctx, bucket, crash.Objects, opts.dryRun)
+		*code, err = a.findAndRemove(ctx, bucket, name, opts.dryRun)
 	}
 	switch {
+	case errors.Is(err, retention.ErrUnknownCrash):
+		return fmt.Errorf("--remove-crash %s: %w. Nothing was removed", opts.removeCrash[0], err)
+	case errors.Is(err, storage.ErrCorrupt):
+		*code = exitIncomplete
+		fmt.Fprintf(a.Err, "Failed to check the name of the crash: %s\nDelete that object with the tools of the store, and repeat the command.\n",
+			safetext.Line(err.Error(), 1000))
 	case err != nil:
 		*code = failureCode(ctx)
 		fmt.Fprintf(a.Err, "Failed to remove the crash: %s\nRepeat the command to remove the rest.\n", safetext.Line(err.Error(), 1000))
-	case crash.CorePending:
-		*code = exitIncomplete
-		fmt.Fprintln(a.Out, "The node has not uploaded the core yet, and can still do so. If the crash appears again, repeat the command.")
-		fallthrough
-	default:
-		fmt.Fprintln(a.Out, canRemain)
 	}
 	return nil
+}
+
+// findAndRemove removes a crash, and prints what can remain. Without an error, it returns the exit
+// code.
+func (a *App) findAndRemove(ctx context.Context, bucket storage.Bucket, name storage.Key, dryRun bool) (int, error) {
+	crash, err := retention.FindCrash(ctx, bucket, name)
+	if err != nil {
+		return 0, err
+	}
+	if err := a.removeObjects(ctx, bucket, crash.Objects, dryRun); err != nil {
+		return 0, err
+	}
+	fmt.Fprintln(a.Out, canRemain)
+	if crash.CorePending {
+		fmt.Fprintln(a.Out, "The node has not uploaded the core yet, and can still do so. If the crash appears again, repeat the command.")
+		return exitIncomplete, nil
+	}
+	return exitDone, nil
 }
 
 // removeObjects removes and prints one object after another, until one fails.

@@ -140,3 +140,16 @@ func TestUnidentifiedCrashIsRemovedByTheNameOfItsNode(t *testing.T) {
 	l.put(storage.CrashKey{Namespace: dump.Namespace, Owner: dump.Pod, ID: dump.ID}.Record(), "{}", 0)
 	l.wantFiles(l.run("--remove-crash=_unknown/"+dump.Name()), exitDone, want)
 }
+
+func TestDamagedRecordOfANamedCrashHasAdviceThatWorks(t *testing.T) {
+	l := newLeak(t)
+	l.run(l.flag)
+	l.put(l.key.Record(), "{", 0)
+	l.put(l.key.Log(), "secret", 0)
+	all := l.files()
+	l.wantFiles(l.run(l.flag), exitIncomplete, all)
+	l.contains(l.out, l.key.Record())
+	l.contains(l.out, "Delete that object")
+	l.deleteRecord(l.key)
+	l.wantFiles(l.run(l.flag), exitDone, l.others)
+}

@@ -45,7 +45,7 @@ func (s *Session) nearestLog(ctx context.Context, r Record) (log crashlog.Log, e
 
 // withLogs returns the crashes of a target with a stored log that are next to r: the later and the
 // earlier one, the nearer one first. The newest one follows, because its log expires last. It
-// does not search beyond a change of the error in the pod of r.
+// does not search beyond a record with status.newError in the pod of r.
 func (s *Session) withLogs(ctx context.Context, r Record, t Target) (found []v1alpha1.PodCrash, err error) {
 	after := func(c v1alpha1.PodCrash) time.Duration { return c.Spec.Process.Time.Sub(r.Spec.Process.Time.Time) }
 	add := func(c v1alpha1.PodCrash) (complete bool) {

@@ -36,9 +36,9 @@ type PodCrashStatus struct {
 	// and without the setting capture.exitLogs.
 	// +optional
 	Log LogState `json:"log,omitempty"`
-	// newError is true if the log reports an error that no earlier log of the crash loop has, apart
-	// from numbers and IDs. It is also true for the first log of a loop. gc prefers these records
-	// when it thins out a group.
+	// newError is true if the log reports an error that differs from the last ten errors of the
+	// crash loop, apart from numbers and IDs. It is also true for the first log of a loop. gc
+	// prefers these records when it thins out a group.
 	// +optional
 	NewError bool `json:"newError,omitempty"`
 	// summary is a summary of the crash with the stack traces.

@@ -36,7 +36,8 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 	known.crashed = now
 	r.continueLoops(key.container, now)
 	isDue := !known.open && !now.Before(r.due(known))
-	if ownRecord := isDue || r.needsOwnLog(f, c, &known.loop, now); ownRecord && len(r.waiting) < maxWaiting {
+	ownRecord := isDue || r.needsOwnLog(f, c, &known.loop, now)
+	if ownRecord && len(r.waiting) < maxWaiting {
 		if known.open {
 			if err := r.flush(key, now); err != nil {
 				return err

@@ -20,11 +20,11 @@ import (
 var errorSeed = maphash.MakeSeed()
 
 // errorOf identifies the error that the log of an exit reports.
-func errorOf(c *publish.Crash) pace.Error {
-	return pace.Error(maphash.String(errorSeed, c.Words.Gist()))
+func errorOf(c *publish.Crash) pace.ErrorID {
+	return pace.ErrorID(maphash.String(errorSeed, c.Words.Gist()))
 }
 
-// storesLogOf reports whether a crash is of the kind whose log is stored.
+// storesLogOf reports whether the Recorder stores logs for this kind of crash.
 func (r *Recorder) storesLogOf(f *file) bool {
 	return r.LogLines > 0 && f.Crash.Spec.Process.Exit != nil && f.Key.Namespace != storage.UnknownNamespace
 }

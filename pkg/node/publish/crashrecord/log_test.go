@@ -144,7 +144,7 @@ func TestKilledRecorderPromisesOnlyWrittenLogs(t *testing.T) {
 	}
 }
 
-// errorLoop is a crash loop whose runs log the given errors.
+// errorLoop is a crash loop in which a test chooses the errors.
 type errorLoop struct {
 	*Recorder
 	t      *testing.T
@@ -260,7 +260,7 @@ func TestAlternatingErrorsDoNotHideANewOne(t *testing.T) {
 func TestChangesOfTheErrorDoNotDelayLaterRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newErrorLoop(t)
-		for _, line := range strings.Fields("one two three four five six seven eight") {
+		for line := range strings.FieldsSeq("one two three four five six seven eight") {
 			l.fail(3, time.Second, line)
 		}
 		time.Sleep(pace.MinDelay)

@@ -12,7 +12,7 @@
 //
 // A container that crashes in a loop must not fill the store. Of crashes without a core that have
 // the same stack and version, the first ones have their own records. Those that exceed the pace
-// (package pace) are collected, and share one. An exit whose log reports another error ends the
+// (package pace) are collected, and share one. An exit with another error in its log ends the
 // collection, and has its own record.
 //
 // Files with the suffix .json never change. To end a collection, its file gets the name of a

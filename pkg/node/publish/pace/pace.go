@@ -8,8 +8,8 @@
 // its first hour, a loop is old: it pauses for a sixth of its age after each record, up to
 // MaxDelay. The first three records of a loop have a log, and then about one in each hour.
 //
-// A crash whose log reports another error does not wait: it gets a record with a log at once. For
-// these records, a loop has a second budget of ten, and gains another one every hour.
+// If the log of a crash reports another error, the crash gets a record with a log at once. For
+// these further records, a loop has a second budget of ten, and gains another one every hour.
 //
 // The package reads no clock, so that a simulation can use it.
 package pace
@@ -45,6 +45,8 @@ const (
 	// errorBurst is the budget for changes of the error, and errorInterval the time in which a loop
 	// gains another one. Random words can make each error look new.
 	errorBurst, errorInterval = 10, time.Hour
+	// rememberedErrors is the number of different errors that a loop remembers.
+	rememberedErrors = 10
 )
 
 // Loop is the pace of the crashes that can share a record. Its user calls Crashed for each crash.
@@ -62,13 +64,13 @@ type Loop struct {
 	logs   int
 	logged time.Time
 	// errors contains the errors of the last logs without duplicates, the newest first.
-	errors []Error
+	errors []ErrorID
 	// errorsRested is the time from which the loop has its whole budget for changes of the error.
 	errorsRested time.Time
 }
 
-// Error identifies the error that a log reports, for example by a hash. It is never stored.
-type Error uint64
+// ErrorID identifies the error that a log reports, for example by a hash. It is never stored.
+type ErrorID uint64
 
 // Crashed notes a crash, also one that keeps its core and has a record of its own. If the loop has
 // ended, a new one begins.
@@ -113,26 +115,26 @@ func (l *Loop) LogDue(now time.Time) bool {
 // ErrorDue reports whether a crash gets a record with a log at once, because the last log of the
 // loop has another error. An error that returns can use only half of the budget, so that errors
 // that alternate do not hide a new one.
-func (l *Loop) ErrorDue(e Error, now time.Time) bool {
-	budget := time.Duration(errorBurst)
+func (l *Loop) ErrorDue(e ErrorID, now time.Time) bool {
+	budget := errorBurst
 	if !l.IsNew(e) {
 		budget /= 2
 	}
-	return l.changesTo(e) && !now.Before(l.errorsRested.Add(-(budget-1)*errorInterval))
+	return l.changesTo(e) && !now.Before(l.errorsRested.Add(-time.Duration(budget-1)*errorInterval))
 }
 
-func (l *Loop) changesTo(e Error) bool { return len(l.errors) > 0 && l.errors[0] != e }
+func (l *Loop) changesTo(e ErrorID) bool { return len(l.errors) > 0 && l.errors[0] != e }
 
-// IsNew reports whether no log of the loop has the error. A loop remembers its last ten errors.
-func (l *Loop) IsNew(e Error) bool { return !slices.Contains(l.errors, e) }
+// IsNew reports whether no log of the loop has the error, as far as it remembers.
+func (l *Loop) IsNew(e ErrorID) bool { return !slices.Contains(l.errors, e) }
 
 // Logged notes that a crash has kept its log. It does not change copies of l.
-func (l *Loop) Logged(e Error, now time.Time) {
+func (l *Loop) Logged(e ErrorID, now time.Time) {
 	if l.ErrorDue(e, now) {
 		l.errorsRested = duration.Later(l.errorsRested, now).Add(errorInterval)
 	}
-	others := slices.DeleteFunc(slices.Clone(l.errors), func(other Error) bool { return other == e })
-	l.errors = append([]Error{e}, others[:min(len(others), errorBurst-1)]...)
+	others := slices.DeleteFunc(slices.Clone(l.errors), func(other ErrorID) bool { return other == e })
+	l.errors = append([]ErrorID{e}, others[:min(len(others), rememberedErrors-1)]...)
 	l.logs++
 	l.logged = now
 }

@@ -28,7 +28,8 @@ type NamedCrash struct {
 }
 
 // FindCrash lists the objects of a crash, in all namespaces that have had the name of its
-// namespace. It returns ErrUnknownCrash if there are none.
+// namespace. It returns ErrUnknownCrash if it finds no object, and ErrCorrupt if it cannot check
+// the name.
 //
 // The keys of records and logs lack the name of the container, so FindCrash reads a record unless
 // it finds a dump. Otherwise a mistake in that name would remove them, and leave the core.
@@ -63,7 +64,7 @@ func FindCrash(ctx context.Context, b storage.Bucket, name storage.Key) (*NamedC
 	case err != nil:
 		return nil, err
 	case last.Record == nil:
-		return nil, fmt.Errorf("check the name in %s: %w", last.Object.Key, last.Err)
+		return nil, fmt.Errorf("read %s: %w", last.Object.Key, last.Err)
 	case last.Record.Name != name.Name():
 		return nil, fmt.Errorf("%w; the crash with this ID is %s", ErrUnknownCrash, last.Record.Name)
 	}
