@@ -70,7 +70,7 @@ func Sized(namespaces, loops, inBig int) *Cluster {
 	return c
 }
 
-// WithCronJobs returns a copy of c with a namespace in which n CronJobs fail every five minutes.
+// WithCronJobs returns a copy of c with n CronJobs that fail every five minutes.
 func (c *Cluster) WithCronJobs(n int) *Cluster {
 	batch := Namespace{Name: "batch", Workloads: n, Replicas: 1, Age: Month, Interval: BackOff, CronJobs: true}
 	return &Cluster{UID: c.UID, Namespaces: append(slices.Clone(c.Namespaces), batch)}

@@ -44,7 +44,7 @@ func currentPace(interval, total time.Duration) (s schedule) {
 		now := began.Add(time.Duration(crash) * interval)
 		loop.Crashed(now)
 		if crash == first && loop.LogDue(now) {
-			loop.Logged(0, now)
+			loop.Logged(now)
 			log = v1alpha1.LogStored
 		}
 		if due := duration.Later(now, loop.Due()); due.Before(now.Add(interval)) {

@@ -94,7 +94,7 @@ func TestLoopShowsTheNearestLogOfItsGroup(t *testing.T) {
 	c.Exit("pay-0", 10*time.Minute, "")
 	c.Exit("pay-2", 5*time.Minute, "")
 	expectLog(c, "starting\nfirst\n", "10 minutes earlier.", early)
-	expectLog(c, "starting\nsecond\n", "10 minutes later.", late)
+	expectLog(c, "starting\nfirst\n", "50 minutes earlier.", late) // the second one can be the return of another error
 	expectLog(c, "starting\nother pod\n", "15 minutes earlier in pod pay-1.", "pay-2")
 	c.Expect(0, []string{"\nlog: second\nThis is the log of a similar crash, 20 minutes earlier."}, "info", "pay-0")
 	delete(c.Logs, first)

@@ -39,9 +39,15 @@ type Words struct {
 	Class Class
 }
 
-// incidental matches what differs between two reports of one error: words with a digit, such as
-// numbers and most IDs, other hexadecimal IDs, and the characters that separate their parts.
-var incidental = regexp.MustCompile(`[[:alnum:]]*\d[[:alnum:]]*|\b[[:xdigit:]]{4,}\b|[-+.,:\s]`)
+// incidental matches what differs between two reports of one error. A word with a single number,
+// such as log4js, is usually a name, and loses only that number.
+var incidental = regexp.MustCompile(strings.Join([]string{
+	`/tmp/\S+`, // temporary files
+	`[[:alnum:]]*\d[[:alpha:]]+\d[[:alnum:]]*`, // random IDs
+	`\b[[:xdigit:]]{4,}\b`,
+	`\b\d[[:alnum:]]*`, // numbers with their units
+	`[-+.,:\s\d]`,      // other digits, and what separates the parts of numbers and IDs
+}, "|"))
 
 // Gist returns the lines without numbers and IDs. Two runs with the same error have the same gist.
 // It can contain secrets, like the lines.

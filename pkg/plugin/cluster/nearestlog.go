@@ -20,6 +20,10 @@ import (
 // search for another log.
 const logPageSize, logCandidates = 25, 200
 
+// logPause is the longest time between two stored logs of a crash loop. A node skips a log only if
+// the last one has the same error, so that one is better than a nearer one that follows.
+const logPause = 90 * time.Minute
+
 // nearestLog returns the stored log of the crash in the same group that is nearest in time. It
 // prefers the same pod, because others can have another version.
 func (s *Session) nearestLog(ctx context.Context, r Record) (log crashlog.Log, err error) {
@@ -82,7 +86,14 @@ func (s *Session) withLogs(ctx context.Context, r Record, t Target) (found []v1a
 	if n := len(found); n > 3 {
 		found = slices.Delete(found, 1, n-2)
 	}
-	slices.SortFunc(found, func(a, b v1alpha1.PodCrash) int { return cmp.Compare(after(a).Abs(), after(b).Abs()) })
+	distance := func(c v1alpha1.PodCrash) time.Duration {
+		precedes := c.Spec.PodName == r.Spec.PodName && after(c) <= 0 && -after(c) <= logPause
+		if precedes && r.Status.Log == v1alpha1.LogSkipped {
+			return 0
+		}
+		return after(c).Abs()
+	}
+	slices.SortFunc(found, func(a, b v1alpha1.PodCrash) int { return cmp.Compare(distance(a), distance(b)) })
 	return found, err
 }
 

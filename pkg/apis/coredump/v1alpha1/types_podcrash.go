@@ -37,8 +37,8 @@ type PodCrashStatus struct {
 	// +optional
 	Log LogState `json:"log,omitempty"`
 	// newError is true if the log reports an error that differs from the last ten errors of the
-	// crash loop, apart from numbers and IDs. It is also true for the first log of a loop. gc
-	// prefers these records when it thins out a group.
+	// container in its group, apart from numbers and IDs. It is also true for its first log, and
+	// after a restart of the node handler. gc prefers these records when it thins out a group.
 	// +optional
 	NewError bool `json:"newError,omitempty"`
 	// summary is a summary of the crash with the stack traces.

@@ -36,7 +36,7 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 	known.crashed = now
 	r.continueLoops(key.container, now)
 	isDue := !known.open && !now.Before(r.due(known))
-	ownRecord := isDue || r.needsOwnLog(f, c, &known.loop, now)
+	ownRecord := isDue || r.needsOwnLog(key, f, c, now)
 	if ownRecord && len(r.waiting) < maxWaiting {
 		if known.open {
 			if err := r.flush(key, now); err != nil {
@@ -45,7 +45,7 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 		}
 		f.Entries = []string{c.Entry}
 		next := known.after(f, now)
-		if err := r.addLog(f, c, &next.loop, now); err != nil {
+		if err := r.addLog(key, f, c, &next.loop, now); err != nil {
 			return err
 		}
 		if err := r.save(f.name(recordSuffix), f); err != nil {
@@ -53,6 +53,7 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 		}
 		r.counted[c.Entry] = true
 		*known = next
+		r.noteError(key, f, c, now)
 		return r.remove(c.Entry)
 	}
 	all, err := r.extend(key, f, now)
@@ -61,7 +62,7 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 	}
 	loop := known.loop // changes only if the file is saved
 	if all == f {
-		if err := r.addLog(f, c, &loop, now); err != nil {
+		if err := r.addLog(key, f, c, &loop, now); err != nil {
 			return err
 		}
 	}
@@ -73,6 +74,7 @@ func (r *Recorder) collect(ctx context.Context, c *publish.Crash) error {
 		return err
 	}
 	known.loop = loop
+	r.noteError(key, f, c, now)
 	if !known.open {
 		known.open = true
 		r.wake()

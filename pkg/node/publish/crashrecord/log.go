@@ -29,24 +29,38 @@ func (r *Recorder) storesLogOf(f *file) bool {
 	return r.LogLines > 0 && f.Crash.Spec.Process.Exit != nil && f.Key.Namespace != storage.UnknownNamespace
 }
 
-// needsOwnLog reports whether a crash gets a record at once, because the last log of its loop would
-// show another error.
-func (r *Recorder) needsOwnLog(f *file, c *publish.Crash, loop *pace.Loop, now time.Time) bool {
-	return r.storesLogOf(f) && len(c.Log) > 0 && loop.ErrorDue(errorOf(c), now)
+// errorsOf returns the errors in the last logs of a series.
+func (r *Recorder) errorsOf(key series) pace.Errors {
+	value, _ := r.errors.Get(key)
+	known, _ := value.(pace.Errors)
+	return known
+}
+
+// needsOwnLog reports whether a crash gets a record at once, because the last log of its series
+// would show another error.
+func (r *Recorder) needsOwnLog(key series, f *file, c *publish.Crash, now time.Time) bool {
+	return r.storesLogOf(f) && len(c.Log) > 0 && r.errorsOf(key).Due(errorOf(c), now)
+}
+
+// noteError remembers the error of a crash after its file has been saved, if that has its log.
+func (r *Recorder) noteError(key series, f *file, c *publish.Crash, now time.Time) {
+	if f.Log != nil {
+		r.errors.Add(key, r.errorsOf(key).After(errorOf(c), now))
+	}
 }
 
 // addLog adds the log of an exit to the record that begins with it, if the pace of its loop allows
 // that. Otherwise the record says why there is no log.
-func (r *Recorder) addLog(f *file, c *publish.Crash, loop *pace.Loop, now time.Time) (err error) {
-	switch e := errorOf(c); {
+func (r *Recorder) addLog(key series, f *file, c *publish.Crash, loop *pace.Loop, now time.Time) (err error) {
+	switch {
 	case !r.storesLogOf(f):
 	case len(c.Log) == 0:
 		f.Crash.Status.Log = v1alpha1.LogEmpty
-	case !loop.LogDue(now) && !loop.ErrorDue(e, now):
+	case !loop.LogDue(now) && !r.needsOwnLog(key, f, c, now):
 		f.Crash.Status.Log = v1alpha1.LogSkipped
 	default:
-		f.Crash.Status.NewError = loop.IsNew(e)
-		loop.Logged(e, now)
+		f.Crash.Status.NewError = r.errorsOf(key).IsNew(errorOf(c))
+		loop.Logged(now)
 		f.Log, err = storage.EncodeLog(&v1alpha1.PodCrashLog{
 			Text:                   string(lastLines(c.Log, r.LogLines)),
 			Lines:                  c.Words.Lines,

@@ -271,3 +271,16 @@ func TestChangesOfTheErrorDoNotDelayLaterRepeats(t *testing.T) {
 		}
 	})
 }
+
+// Each exit begins a new loop. Their marks would displace the mark of the rare error in gc.
+func TestOccasionalRepeatsOfAnErrorAreNotNew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newErrorLoop(t)
+		l.fail(6, 30*time.Minute, "lost lease")
+		l.fail(1, 30*time.Minute, "checksum mismatch")
+		l.fail(12, 3*time.Hour, "lost lease")
+		if lines, marked, _ := l.stored(); len(lines) != 19 || !slices.Equal(marked, []string{"lost lease", "checksum mismatch"}) {
+			t.Errorf("%d logs are stored, and %q have newError; want 19, and each error once", len(lines), marked)
+		}
+	})
+}

@@ -28,6 +28,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"k8s.io/utils/lru"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
@@ -68,6 +70,8 @@ type Recorder struct {
 	// waiting contains the names of the files that have not been stored.
 	waiting     map[string]bool
 	collections map[series]*collection
+	// errors contains a pace.Errors for the series that have stored a log most recently.
+	errors *lru.Cache
 	// counted contains the entries that are part of a collection, but could not be removed.
 	counted map[string]bool
 }
@@ -78,6 +82,7 @@ func New(s Spool, store Store) (*Recorder, error) {
 	r := &Recorder{
 		spool: s, store: store, dir: filepath.Join(s.Path(), "records"), added: make(chan struct{}, 1), failed: map[string]bool{},
 		waiting: map[string]bool{}, collections: map[series]*collection{}, counted: map[string]bool{},
+		errors: lru.New(maxCollections),
 	}
 	if err := r.recover(); err != nil {
 		return nil, fmt.Errorf("read the crash records on this node: %w", err)

@@ -8,14 +8,13 @@
 // its first hour, a loop is old: it pauses for a sixth of its age after each record, up to
 // MaxDelay. The first three records of a loop have a log, and then about one in each hour.
 //
-// If the log of a crash reports another error, the crash gets a record with a log at once. For
-// these further records, a loop has a second budget of ten, and gains another one every hour.
+// If the log of a crash reports another error, the crash gets a record with a log at once.
+// Errors limits these further records.
 //
 // The package reads no clock, so that a simulation can use it.
 package pace
 
 import (
-	"slices"
 	"time"
 
 	"example.io/coredump/pkg/crash"
@@ -41,12 +40,6 @@ const (
 	firstLogs = 3
 	// logInterval is less than twice MaxDelay, so that each second record of an old loop has a log.
 	logInterval = 50 * time.Minute
-
-	// errorBurst is the budget for changes of the error, and errorInterval the time in which a loop
-	// gains another one. Random words can make each error look new.
-	errorBurst, errorInterval = 10, time.Hour
-	// rememberedErrors is the number of different errors that a loop remembers.
-	rememberedErrors = 10
 )
 
 // Loop is the pace of the crashes that can share a record. Its user calls Crashed for each crash.
@@ -63,14 +56,7 @@ type Loop struct {
 	// logs is the number of crashes that have kept their log, and logged the time of the last one.
 	logs   int
 	logged time.Time
-	// errors contains the errors of the last logs without duplicates, the newest first.
-	errors []ErrorID
-	// errorsRested is the time from which the loop has its whole budget for changes of the error.
-	errorsRested time.Time
 }
-
-// ErrorID identifies the error that a log reports, for example by a hash. It is never stored.
-type ErrorID uint64
 
 // Crashed notes a crash, also one that keeps its core and has a record of its own. If the loop has
 // ended, a new one begins.
@@ -79,7 +65,6 @@ func (l *Loop) Crashed(now time.Time) {
 		l.began = now
 		l.pause = 0
 		l.logs = 0
-		l.errors = nil
 	}
 	l.crashed = now
 }
@@ -95,7 +80,7 @@ func (l *Loop) Due() time.Time {
 // status.repeatsDueTime is now plus the delay.
 func (l *Loop) Recorded(now time.Time) (delay time.Duration) {
 	l.recorded = now
-	// The records of ErrorDue can exceed the budget. That must not delay the next crashes.
+	// The records of Errors.Due can exceed the budget. That must not delay the next crashes.
 	l.rested = duration.Earlier(duration.Later(l.rested, now).Add(interval), now.Add(burst*interval))
 	l.pause = 0
 	age := now.Sub(l.began)
@@ -112,29 +97,8 @@ func (l *Loop) LogDue(now time.Time) bool {
 	return l.logs < firstLogs || now.Sub(l.logged) >= logInterval
 }
 
-// ErrorDue reports whether a crash gets a record with a log at once, because the last log of the
-// loop has another error. An error that returns can use only half of the budget, so that errors
-// that alternate do not hide a new one.
-func (l *Loop) ErrorDue(e ErrorID, now time.Time) bool {
-	budget := errorBurst
-	if !l.IsNew(e) {
-		budget /= 2
-	}
-	return l.changesTo(e) && !now.Before(l.errorsRested.Add(-time.Duration(budget-1)*errorInterval))
-}
-
-func (l *Loop) changesTo(e ErrorID) bool { return len(l.errors) > 0 && l.errors[0] != e }
-
-// IsNew reports whether no log of the loop has the error, as far as it remembers.
-func (l *Loop) IsNew(e ErrorID) bool { return !slices.Contains(l.errors, e) }
-
-// Logged notes that a crash has kept its log. It does not change copies of l.
-func (l *Loop) Logged(e ErrorID, now time.Time) {
-	if l.ErrorDue(e, now) {
-		l.errorsRested = duration.Later(l.errorsRested, now).Add(errorInterval)
-	}
-	others := slices.DeleteFunc(slices.Clone(l.errors), func(other ErrorID) bool { return other == e })
-	l.errors = append([]ErrorID{e}, others[:min(len(others), rememberedErrors-1)]...)
+// Logged notes that a crash has kept its log.
+func (l *Loop) Logged(now time.Time) {
 	l.logs++
 	l.logged = now
 }
