@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
 )
 
 // A daily backup never deletes, like "aws s3 sync" without --delete. After its restore, a node
@@ -64,4 +65,27 @@ func TestRestoredBackupWithRemovedRecordsHasTheRightCounts(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The numbers begin again after the deletion, so the backup has a later history with a lower one.
+func TestBackupFromBeforeTheDeletionOfAHistoryLosesNoCrash(t *testing.T) {
+	inDecember(t, func(t *testing.T) {
+		b := &storagetest.Memory{}
+		for range 5 {
+			uploadLoop(t, b, 10, nil)
+			collectShop(t, b, Policy{})
+		}
+		deleted := history.Key{Namespace: "shop", NamespaceUID: "s-1", Number: 5}.String()
+		data := storagetest.Read(t, b, deleted)
+		_, err := b.Delete(t.Context(), deleted)
+		required.NoError(t, err)
+		uploadLoop(t, b, 4, nil)
+		time.Sleep(20 * day)
+		collectShop(t, b, Policy{})
+		storagetest.Put(t, b, deleted, data)
+		collectShop(t, b, Policy{})
+		if got := counted(t, b, "shop", "s-1"); got != 54 {
+			t.Errorf("the restored bucket counts %d crashes, want 54", got)
+		}
+	})
 }

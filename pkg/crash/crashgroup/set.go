@@ -60,11 +60,17 @@ func (s *Set) AddGroup(g *Group) {
 	s.crashes.add(i, len(g.Crashes))
 }
 
-// AddID adds the ID of a crash that a group already counts. It must not be in the set. If Limit has
-// merged the group into another one, that gets the ID. AddID reports whether either exists.
-func (s *Set) AddID(group, id string) bool {
-	for _, name := range []string{group, mergedName} {
-		if i, exists := s.groups[name]; exists {
+// Recall adds the ID of a crash that an earlier state of the set counts, and reports whether it has
+// done so. No count changes. The ID must not be in the set. The group of the crash, or the group
+// into which Limit has merged it, must cover all crashes of the earlier group. Otherwise the set
+// cannot have grown from earlier.
+func (s *Set) Recall(earlier *Set, id string) bool {
+	was := earlier.crashes.find(id)
+	if was == nil {
+		return false
+	}
+	for _, name := range []string{was.Name, mergedName} {
+		if i, exists := s.groups[name]; exists && s.crashes.counters[i].covers(was) {
 			c := s.crashes.counters[i]
 			c.Crashes = append(c.Crashes, id)
 			s.crashes.add(i, 1)
@@ -72,6 +78,13 @@ func (s *Set) AddID(group, id string) bool {
 		}
 	}
 	return false
+}
+
+// covers reports whether c has at least the count and the period of another counter.
+func (c *counter) covers(other *counter) bool {
+	s := &c.Status
+	o := &other.Status
+	return s.Count >= o.Count && !o.FirstTime.Before(&s.FirstTime) && !s.LastTime.Before(&o.LastTime)
 }
 
 // Grow makes space for the IDs of n more crashes.

@@ -43,7 +43,7 @@ func (h *History) Recall(ctx context.Context, b storage.Bucket, replaced []stora
 			return recalled, err
 		}
 		for id := range unknown {
-			if group := earlier.groups.GroupOf(id); group != "" && h.groups.AddID(group, id) {
+			if h.groups.Recall(&earlier.groups, id) {
 				delete(unknown, id)
 				recalled++
 			}
