@@ -22,6 +22,8 @@ type NamedCrash struct {
 	// the log, the crash record, and the core record. FindCrash finds those that remain after any
 	// of these steps.
 	Objects []storage.Object
+	// OnlyRecord is true if the crash has neither a dump nor a log.
+	OnlyRecord bool
 	// CorePending is true if the node has not reported yet what became of the core. It can still
 	// upload a dump.
 	CorePending bool
@@ -32,7 +34,7 @@ type NamedCrash struct {
 // the name.
 //
 // The keys of records and logs lack the name of the container, so FindCrash reads a record unless
-// it finds a dump. Otherwise a mistake in that name would remove them, and leave the core.
+// the dump is complete. Otherwise a mistake in that name would remove them, and leave the core.
 func FindCrash(ctx context.Context, b storage.Bucket, name storage.Key) (*NamedCrash, error) {
 	dump, err := listOwn(ctx, b, name.Dir()+name.ID+".", func(key string) bool {
 		_, ok := storage.ParseKey(key)
@@ -49,14 +51,16 @@ func FindCrash(ctx context.Context, b storage.Bucket, name storage.Key) (*NamedC
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(dump, func(o storage.Object) bool { return o.Key == name.Record() }); i > 0 {
+	i := slices.IndexFunc(dump, func(o storage.Object) bool { return o.Key == name.Record() })
+	isUploaded := i >= 0
+	if isUploaded {
 		dump = slices.Concat(dump[i:], dump[:i])
 	}
-	found := &NamedCrash{Objects: slices.Concat(dump, logs, records)}
+	found := &NamedCrash{Objects: slices.Concat(dump, logs, records), OnlyRecord: len(dump)+len(logs) == 0}
 	if len(found.Objects) == 0 {
 		return nil, ErrUnknownCrash
 	}
-	if len(dump) > 0 || len(records) == 0 {
+	if isUploaded || len(records) == 0 {
 		return found, nil
 	}
 	last, err := storage.NewCrashes(b).Read(ctx, records[len(records)-1])

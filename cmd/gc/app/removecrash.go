@@ -24,6 +24,9 @@ const canRemain = `These can remain:
 - backups, downloads, and a copy in the pod
 If a secret has leaked, replace it.`
 
+// storedColumns is a format of kubectl get. kubectl coredump list would show one row for a loop.
+const storedColumns = "custom-columns=NAME:.metadata.name,LOG:.status.log,CORE:.status.core.state"
+
 // crashName parses the values of --remove-crash.
 func crashName(values []string) (storage.Key, error) {
 	if len(values) > 1 {
@@ -80,7 +83,14 @@ func (a *App) findAndRemove(ctx context.Context, bucket storage.Bucket, name sto
 	if err := a.removeObjects(ctx, bucket, crash.Objects, dryRun); err != nil {
 		return 0, err
 	}
+	if crash.OnlyRecord {
+		fmt.Fprintln(a.Out, "This crash has no dump and no log. If the plugin has shown a log for it, that is from another crash.")
+	}
 	fmt.Fprintln(a.Out, canRemain)
+	if !name.Unidentified() {
+		fmt.Fprintf(a.Out, "To find the other crashes with a stored log or core, run:\n  kubectl get podcrashes -n %s -o %s\n",
+			name.Namespace, storedColumns)
+	}
 	if crash.CorePending {
 		fmt.Fprintln(a.Out, "The node has not uploaded the core yet, and can still do so. If the crash appears again, repeat the command.")
 		return exitIncomplete, nil

@@ -128,9 +128,25 @@ func TestRemovalOfACrashWarnsOfACoreOnItsNode(t *testing.T) {
 	l := newLeak(t)
 	record := l.files()[l.key.Record()]
 	l.run(l.flag)
-	l.put(l.key.Record(), strings.Replace(record, "Missing", "Pending", 1), 0)
-	l.wantFiles(l.run(l.flag), exitIncomplete, l.others)
-	l.contains(l.out, "has not uploaded the core yet")
+	for _, uploaded := range [][]string{nil, l.keys[1:3]} { // the record of the dump is written last
+		for _, key := range slices.Concat(uploaded, []string{l.key.Record()}) {
+			l.put(key, strings.Replace(record, "Missing", "Pending", 1), 0)
+		}
+		l.wantFiles(l.run(l.flag), exitIncomplete, l.others)
+		l.contains(l.out, "has not uploaded the core yet")
+	}
+}
+
+// For most records of a loop, the plugin shows the log of another one.
+func TestRemovalOfARecordWithoutALogSaysWhereTheLogsAre(t *testing.T) {
+	e := newEnvironment(t, "shop")
+	for k, want := range map[storage.CrashKey]bool{e.exits("shop", 1, 1)[0]: false, e.podCrash("shop", 0): true} {
+		e.run("--remove-crash=shop/web-0.app." + k.ID)
+		e.contains(e.out, "kubectl get podcrashes -n shop -o custom-columns=")
+		if got := strings.Contains(e.out, "has no dump and no log"); got != want {
+			t.Errorf("gc says that the crash has no log: %t, want %t\n%s", got, want, e.out)
+		}
+	}
 }
 
 func TestUnidentifiedCrashIsRemovedByTheNameOfItsNode(t *testing.T) {
