@@ -27,12 +27,14 @@ func TestNotesWarnOfAHeapLimitFarBelowTheMemoryLimit(t *testing.T) {
 	const former = "apiserver.env.GOMEMLIMIT=400MiB"
 	for values, advice := range map[string]string{
 		former: "",
-		former + ",apiserver.resources.limits=null":             "",
-		former + ",apiserver.resources.limits.memory=1Gi":       "apiserver.env.GOMEMLIMIT=off",
-		former + ",apiserver.resources.limits.memory=2e9":       "apiserver.env.GOMEMLIMIT=off",
-		"apiserver.resources.limits.memory=2Gi":                 "",
-		"gc.resources.limits.memory=1Gi":                        "gc.env.GOMEMLIMIT=800MiB",
-		"gc.resources.limits.memory=1Gi,gc.env.GOMEMLIMIT=1000": "gc.env.GOMEMLIMIT=800MiB",
+		former + ",apiserver.resources.limits=null":                                                     "",
+		former + ",apiserver.resources.limits.memory=1Gi":                                               "apiserver.env.GOMEMLIMIT=off",
+		former + ",apiserver.resources.limits.memory=2e9":                                               "apiserver.env.GOMEMLIMIT=off",
+		"notify.resources.limits.memory=2Gi":                                                            "",
+		"notify.resources.limits.memory=1Gi,notify.alertmanagers={http://alertmanager.monitoring:9093}": "notify.env.GOMEMLIMIT=800MiB",
+		"apiserver.resources.limits.memory=2Gi":                                                         "",
+		"gc.resources.limits.memory=1Gi":                                                                "gc.env.GOMEMLIMIT=800MiB",
+		"gc.resources.limits.memory=1Gi,gc.env.GOMEMLIMIT=1000":                                         "gc.env.GOMEMLIMIT=800MiB",
 	} {
 		_, warning, _ := strings.Cut(notes(t, values), "Warning:")
 		if (warning == "") != (advice == "") || !strings.HasSuffix(warning, advice) {
@@ -48,11 +50,13 @@ func TestNotesListWhatIsStored(t *testing.T) {
 	t.Parallel()
 	all := []string{"- cores", "(capture.storeModules)", "(capture.exits)", "(capture.exitLogs)", "has turned on", "newest 20 records"}
 	for values, want := range map[string][]string{
-		"recommended=false":                       all[:1],
-		"recommended=true":                        all,
-		"recommended=true,capture.exitLogs=false": all,
-		"recommended=true,capture.mode=none":      all[2:],
-		"recommended=true,capture.mode=file":      all[:1],
+		"recommended=false":                                          all[:1],
+		"recommended=true":                                           all,
+		"recommended=true,capture.exitLogs=false":                    all,
+		"recommended=true,capture.mode=none":                         all[2:],
+		"recommended=true,capture.mode=file":                         all[:1],
+		"capture.exitLogs=true":                                      all[:1],
+		"capture.mode=file,capture.exits=true,capture.exitLogs=true": all[:1],
 		// The upgrade steps name these values for an installation without logs.
 		"capture.storeModules=true,capture.exits=true,retention.maxRecordsPerGroup=20": {all[0], all[1], all[2], all[5]},
 	} {
