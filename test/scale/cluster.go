@@ -37,7 +37,7 @@ type Namespace struct {
 	Age, Interval time.Duration
 	// Seed determines the errors, and when the pods wrote their last records, whatever their Age.
 	Seed uint64
-	// CronJobs makes each workload a CronJob, in which each crash has a new pod. Replicas must be 1.
+	// CronJobs makes each workload a CronJob, with a new pod for each crash. Replicas must be 1.
 	CronJobs bool
 	// Dumps adds DumpWorkload.
 	Dumps bool

@@ -2445,7 +2445,7 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallba
 					},
 					"newError": {
 						SchemaProps: spec.SchemaProps{
-							Description: "newError is true if the log reports an error that differs from the last ten errors of the crash loop, apart from numbers and IDs. It is also true for the first log of a loop. gc prefers these records when it thins out a group.",
+							Description: "newError is true if the log reports an error that differs from the last ten errors of the container in its group, apart from numbers and IDs. It is also true for its first log, and after a restart of the node handler. gc prefers these records when it thins out a group.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},
