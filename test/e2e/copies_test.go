@@ -50,7 +50,6 @@ func testCopies(t *testing.T, ns, user string) {
 		t.Fatal(err)
 	}
 	f.awaitCopy(t, pod, "later", d)
-	f.admin(t, "delete", "pod", "-n", ns, pod.Name, "--wait=false")
 }
 
 // testCopyWithoutNodeHandler checks that the copy is also written if the node handler is not
@@ -85,7 +84,6 @@ func testCopyWithoutNodeHandler(t *testing.T, ns, user string) {
 	if n := f.countEvents(t, pod, "CoreDumpCopyFailed"); n != 0 {
 		t.Errorf("%d Events CoreDumpCopyFailed, want none", n)
 	}
-	f.admin(t, "delete", "pod", "-n", ns, pod.Name, "--wait=false")
 }
 
 // copying returns a pod with a copy of its dumps in a volume, which a second container reads. A
@@ -94,7 +92,7 @@ func testCopyWithoutNodeHandler(t *testing.T, ns, user string) {
 func copying(t *testing.T, ns, name string, command ...string) *corev1.Pod {
 	t.Helper()
 	const dumps = "/dumps"
-	volume := &corev1.HostPathVolumeSource{Path: filepath.Join(dir, name)}
+	volume := &corev1.HostPathVolumeSource{Path: filepath.Join(dir, ns, name)}
 	mountExt4(t, volume.Path)
 	mustRun(t, "chmod", "777", volume.Path) // like an emptyDir
 	pod := distroless(crashing(ns, name, command...))

@@ -47,7 +47,7 @@ func TestDocumentedSessionsSucceed(t *testing.T) {
 	f.loadDebugger(t)
 	files := map[string]string{"app/server": program("crash")}
 	required.NoError(t, f.node.LoadImage(t.Context(), shopImage, image.Image{Files: files}))
-	f.namespace(t, shop)
+	f.namedNamespace(t, shop)
 	users := f.shopUsers(t)
 	f.shopCrashes(t)
 
@@ -77,9 +77,6 @@ func TestDocumentedSessionsSucceed(t *testing.T) {
 	for _, c := range later { // on a busy machine, info can stop waiting for the log
 		await(t, func(context.Context) error { return s.check(t, c) })
 	}
-	// Later tests count the exits of the node.
-	f.admin(t, "delete", "-n", shop, "deployment/pay")
-	f.admin(t, "delete", "-n", shop, "pods", "--all", "--grace-period=1", "--ignore-not-found")
 }
 
 // sessions runs the commands of documents in one shell.

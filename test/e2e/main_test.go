@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -47,6 +48,8 @@ type fixture struct {
 	beforeFiles []string
 	// languageFiles is the result of languages.
 	languageFiles map[string]string
+	// namespaces is the number of calls of namespace.
+	namespaces atomic.Int32
 }
 
 var shared fixture

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -100,15 +99,10 @@ func setHostPattern() error {
 	return setPattern(hostPattern())
 }
 
-// deploy deploys the mode for the following tests. It skips the test if the node handler or the
-// kernel does not support the mode.
+// deploy deploys the mode for the following tests. It skips the test if the kernel does not support
+// the mode.
 func (f *fixture) deploy(t *testing.T, m mode) {
 	t.Helper()
-	help, _ := exec.CommandContext(t.Context(), filepath.Join(f.bin, "nodehandler"), "--help").CombinedOutput()
-	choice := strings.Contains(string(help), "--capture ")
-	if !choice && m.mode != v1alpha1.CaptureFile {
-		t.Skip("SKIPPED: this node handler has no --capture")
-	}
 	if m.mode == v1alpha1.CaptureSocket {
 		modes, _ := nodeFile("/proc/sys/kernel/core_modes")
 		if !slices.Contains(strings.Fields(modes), "socket") {
@@ -118,10 +112,8 @@ func (f *fixture) deploy(t *testing.T, m mode) {
 	if err := setHostPattern(); err != nil {
 		t.Fatal(err)
 	}
-	if choice {
-		if err := f.deployment.Apply(t.Context(), m.overlay()); err != nil {
-			t.Fatalf("apply the overlay: %v\n%s", err, f.handlerLog())
-		}
+	if err := f.deployment.Apply(t.Context(), m.overlay()); err != nil {
+		t.Fatalf("apply the overlay: %v\n%s", err, f.handlerLog())
 	}
 	if m.mode == v1alpha1.CaptureFile { // this setting is up to the administrator of the nodes
 		if err := errors.Join(os.Chmod(watched, 0o1777), setPattern(watched+"/core-%e-%t-%p-%s")); err != nil {

@@ -99,7 +99,6 @@ func TestOutOfMemoryIsExplained(t *testing.T) {
 			t.Errorf("snapshot %s (%v) does not match %q:\n%s", name, err, g.want, out)
 		}
 	}
-	f.admin(t, "delete", "pod", "-n", ns, "--all", "--wait=false", "--grace-period=1")
 }
 
 func (g growth) pod(ns, name string) *corev1.Pod {

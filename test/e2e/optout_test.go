@@ -32,9 +32,6 @@ func (f *fixture) newTenant(t *testing.T, name string) tenant {
 	ns := f.namespace(t, name)
 	killed := crashing(ns, "killed", "/crash", "-s", "1000")
 	killed.Spec.RestartPolicy = corev1.RestartPolicyAlways
-	t.Cleanup(func() {
-		_, _ = f.cluster.Kubectl(context.WithoutCancel(t.Context()), f.cluster.Admin, "delete", "pod", "-n", ns, "--all", "--wait=false", "--grace-period=1")
-	})
 	return tenant{ns, f.create(t, pipe, crashing(ns, "core", "/crash", "-w")), f.create(t, pipe, killed)}
 }
 

@@ -36,9 +36,6 @@ func TestEachKillAfterAFailedProbeNamesItsDeadlock(t *testing.T) {
 	pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{
 		ProbeHandler: pod.Spec.Containers[0].ReadinessProbe.ProbeHandler, PeriodSeconds: 1, FailureThreshold: 10, TerminationGracePeriodSeconds: new(int64(1)),
 	}
-	t.Cleanup(func() {
-		_, _ = f.cluster.Kubectl(context.WithoutCancel(t.Context()), f.cluster.Admin, "delete", "pod", "-n", ns, "--all", "--wait=false", "--grace-period=1")
-	})
 	f.create(t, pipe, pod)
 	f.create(t, pipe, unprobed)
 	for run := range int32(2) {

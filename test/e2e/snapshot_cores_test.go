@@ -52,16 +52,13 @@ func submatches(pattern, text string) (all []string) {
 	return slices.Compact(all)
 }
 
-// startDeadlock runs /deadlock with mib MiB of memory and a limit of 16 MiB more, until the test
-// ends. It returns when the program is ready.
+// startDeadlock runs /deadlock with mib MiB of memory and a limit of 16 MiB more. It returns when
+// the program is ready.
 func (f *fixture) startDeadlock(t *testing.T, m mode, ns, name string, mib int64, args ...string) *corev1.Pod {
 	t.Helper()
 	pod := hanging(ns, name, deadlock.image, append([]string{"/deadlock", fmt.Sprint(mib)}, args...)...)
 	pod.Spec.Containers[0].Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: *resource.NewQuantity((mib+16)<<20, resource.BinarySI)}
 	pod = f.create(t, m, pod)
-	t.Cleanup(func() {
-		_, _ = f.cluster.Kubectl(context.WithoutCancel(t.Context()), f.cluster.Admin, "delete", "pod", "-n", ns, name, "--wait=false", "--grace-period=1")
-	})
 	f.awaitHealth(t, pod)
 	return pod
 }

@@ -61,9 +61,6 @@ func testSnapshots(t *testing.T, m mode, programs map[string]hang) (ns, user str
 	ns = f.namespace(t, "snapshots-"+string(m.mode))
 	user = f.user(t, ns)
 	f.admin(t, "create", "rolebinding", "-n", ns, "edit", "--clusterrole=edit", "--user="+ns+"-developer")
-	t.Cleanup(func() {
-		_, _ = f.cluster.Kubectl(context.WithoutCancel(t.Context()), f.cluster.Admin, "delete", "pod", "-n", ns, "--all", "--wait=false", "--grace-period=1")
-	})
 	pods := map[string]*corev1.Pod{}
 	for name, program := range programs {
 		pods[name] = f.create(t, m, hanging(ns, name, program.image, program.command...))

@@ -62,9 +62,6 @@ func TestStopsOfTheKubeletAreNoCrashes(t *testing.T) {
 	f.awaitReady(t)
 	ns := f.namespace(t, "stops")
 	user := f.user(t, ns)
-	t.Cleanup(func() {
-		_, _ = f.cluster.Kubectl(context.WithoutCancel(t.Context()), f.cluster.Admin, "delete", "pod", "-n", ns, "--all", "--wait=false", "--grace-period=1")
-	})
 
 	const slow = "trap 'sleep 8; exit 0' TERM; sleep 1000 & wait"
 	evicted := stoppable(ns, "evicted", "printf %2000000s x >/litter; "+untilStop, slow)

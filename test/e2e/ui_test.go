@@ -60,7 +60,7 @@ func TestPicturesOfPages(t *testing.T) {
 		f.apply(t, fmt.Sprintf(looping, ns, name, pods, image, command))
 	}
 	for _, name := range []string{"shop", "payments", "search"} {
-		f.namespace(t, name)
+		f.namedNamespace(t, name)
 	}
 	deploy("shop", "checkout", 3, "registry.example.com/shop/checkout:1.14.1", "[/app/checkout]")
 	f.admin(t, "rollout", "status", "-n", "shop", "deployment/checkout", "--timeout=2m")

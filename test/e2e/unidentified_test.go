@@ -66,5 +66,4 @@ func TestUnidentifiedDumpsAreStoredButNotServed(t *testing.T) {
 	}
 	victim.ObjectMeta = metav1.ObjectMeta{Namespace: ns, Name: "victim"}
 	f.awaitDumps(t, user, victim, 0)
-	f.admin(t, "delete", "pod", "-n", ns, "victim", "--wait=false")
 }
