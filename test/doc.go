@@ -34,7 +34,21 @@
 // Their logs are in /tmp/coredump-test-e2e.logs. With COREDUMP_E2E=required, they fail if they
 // cannot run.
 //
-// "make e2e" runs some of the tickets, which are common deaths of containers. This runs all:
+// Each file in e2e/testdata/deaths tests a death of a container, in its own namespace. It contains
+// steps with their expected output, and then the manifests:
+//
+//	kubectl create -f app.yaml
+//	record deployment/pay
+//	kubectl delete -f app.yaml --cascade=foreground
+//	info $CRASH 'exit code 1: missing setting' 'DATABASE_URL is not set'
+//
+//	-- app.yaml --
+//	apiVersion: apps/v1
+//	...
+//
+// The format is github.com/rogpeppe/go-internal/testscript. e2e/script_test.go describes the steps,
+// and e2e/images_test.go has the images. "make e2e E2E=TestDeaths/pay" runs one file. The files in
+// e2e/testdata/tickets need minutes or more packages, so they run only with these commands:
 //
 //	test/e2e/testdata/tickets/build-image.sh /tmp/tickets.tar
 //	COREDUMP_TICKETS=/tmp/tickets.tar make e2e E2E=TestTickets

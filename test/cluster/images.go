@@ -19,8 +19,11 @@ import (
 )
 
 // LoadImage imports an image into the container runtime, so that no registry is needed. The name
-// includes the tag. If the image exists, LoadImage does not replace it.
+// includes the tag. If the image exists, LoadImage does not replace it. It is safe for concurrent
+// use.
 func (n *Node) LoadImage(ctx context.Context, name string, i image.Image) error {
+	n.importing.Lock()
+	defer n.importing.Unlock()
 	if slices.Contains(n.images, name) {
 		return nil
 	}

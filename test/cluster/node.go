@@ -10,6 +10,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"text/template"
 	"time"
 
@@ -44,7 +45,9 @@ type Node struct {
 	Assets  NodeAssets
 
 	kubelet *Process
-	images  []string // names of the imported images
+	// importing is held during an import, and protects images.
+	importing sync.Mutex
+	images    []string // names of the imported images
 }
 
 // StartNode starts the node of a cluster with Options.Node and waits until it is ready. The only

@@ -8,29 +8,15 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/hack/images/image"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/capture"
-	"example.io/coredump/pkg/stacktrace/stacktest"
-	"example.io/coredump/test/required"
 )
-
-// poolImage contains /pool (crash/pool.c).
-const poolImage = "registry.example.com/pool:1"
-
-func (f *fixture) loadPool(t *testing.T) {
-	t.Helper()
-	stacktest.Run(t, f.machine.Tool("gcc"), "-g", "-static", "-Wall", "-Werror", "-o", program("pool"),
-		filepath.Join(f.repo, "test", "e2e", "crash", "pool.c"))
-	required.NoError(t, f.node.LoadImage(t.Context(), poolImage, image.Image{Files: map[string]string{"pool": program("pool")}}))
-}
 
 func pool(namespace, name string, args ...string) *corev1.Pod {
 	pod := crashing(namespace, name, append([]string{"/pool"}, args...)...)
@@ -40,7 +26,7 @@ func pool(namespace, name string, args ...string) *corev1.Pod {
 
 func TestP5_BurstsOfOneTenantCostAnotherNoCore(t *testing.T) {
 	f := &shared
-	f.loadPool(t)
+	f.load(t, poolImage)
 	defaultCaptures := fmt.Sprint("--max-captures=", capture.DefaultConfig().MaxConcurrent)
 	for _, c := range []struct {
 		m       mode

@@ -19,8 +19,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"example.io/coredump/hack/images/image"
-	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/transcript"
 )
 
@@ -33,7 +31,7 @@ const holdCommand = "--hold-command=/crash,-s,100000"
 func TestDebuggersOpenDumpsInPods(t *testing.T) {
 	f := &shared
 	f.deploy(t, pipe)
-	f.loadDebugger(t)
+	f.load(t, toolImage)
 	ns := f.namespace(t, "debugged")
 	f.admin(t, "label", "namespace", ns, "pod-security.kubernetes.io/enforce=restricted")
 	user := f.user(t, ns)
@@ -202,18 +200,6 @@ func (f *fixture) runPlugin(t *testing.T, config string, args ...string) (stdout
 		t.Fatalf("start the plugin: %v", err)
 	}
 	return outBuffer.String(), errBuffer.String(), cmd.ProcessState.ExitCode()
-}
-
-// loadDebugger loads toolImage, with the gdb of this machine.
-func (f *fixture) loadDebugger(t *testing.T) {
-	t.Helper()
-	files, err := cluster.Debugger(t.Context())
-	if err == nil {
-		err = f.node.LoadImage(t.Context(), toolImage, image.Image{Files: files, Entrypoint: []string{"sh"}})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // grant grants the user of a namespace (user) a permission for a resource in it.

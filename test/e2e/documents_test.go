@@ -44,7 +44,7 @@ var findings = []string{
 func TestDocumentedSessionsSucceed(t *testing.T) {
 	f := &shared
 	f.deploy(t, shopMode)
-	f.loadDebugger(t)
+	f.load(t, toolImage)
 	files := map[string]string{"app/server": program("crash")}
 	required.NoError(t, f.node.LoadImage(t.Context(), shopImage, image.Image{Files: files}))
 	f.namedNamespace(t, shop)

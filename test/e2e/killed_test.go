@@ -25,7 +25,7 @@ func TestKilledWorkersOfOptedOutPodLeaveNoMemory(t *testing.T) {
 	if modes, _ := nodeFile("/proc/sys/kernel/core_modes"); !strings.Contains(modes, "socket") {
 		required.Missing(t, "only Linux 6.16 and later identify a killed process")
 	}
-	f.loadPool(t)
+	f.load(t, poolImage)
 	ns := f.namespace(t, "killed-workers")
 	before := f.metrics(t)
 	pods := []*corev1.Pod{

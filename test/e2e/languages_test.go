@@ -38,6 +38,8 @@ var javaDir = dir + "/java"
 // of the image: paths on this machine by their paths in the image, without the leading slash.
 func (f *fixture) languages(t *testing.T) map[string]string {
 	t.Helper()
+	f.building.Lock()
+	defer f.building.Unlock()
 	if f.languageFiles != nil {
 		return f.languageFiles
 	}

@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -46,8 +47,12 @@ type fixture struct {
 	// in hostDirs.
 	before      string
 	beforeFiles []string
+	// building is held while an image is built, and protects languageFiles and loaded.
+	building sync.Mutex
 	// languageFiles is the result of languages.
 	languageFiles map[string]string
+	// loaded contains the names of the images that load has built.
+	loaded []string
 	// namespaces is the number of calls of namespace.
 	namespaces atomic.Int32
 }

@@ -9,6 +9,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -19,7 +20,12 @@ import (
 
 // crashes lists the crashes of a pod through the API.
 func (f *fixture) crashes(ctx context.Context, config, namespace, pod string) ([]v1alpha1.PodCrash, error) {
-	out, err := f.get(ctx, config, api+"/namespaces/"+namespace+"/podcrashes?fieldSelector=spec.podName%3D"+pod)
+	return f.selectCrashes(ctx, config, namespace, "spec.podName="+pod)
+}
+
+// selectCrashes lists the crashes of a namespace, newest first. The field selector can be empty.
+func (f *fixture) selectCrashes(ctx context.Context, config, namespace, selector string) ([]v1alpha1.PodCrash, error) {
+	out, err := f.get(ctx, config, api+"/namespaces/"+namespace+"/podcrashes?fieldSelector="+url.QueryEscape(selector))
 	var list v1alpha1.PodCrashList
 	if err == nil {
 		err = json.Unmarshal(out, &list)

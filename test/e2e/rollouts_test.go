@@ -68,10 +68,10 @@ func testExampleForArgoRollouts(t *testing.T, ns string) {
 
 // apply creates objects. Fields that the resource definitions do not contain are errors. It repeats
 // that until kube-apiserver serves new resources.
-func (f *fixture) apply(t *testing.T, manifest string) {
+func (f *fixture) apply(t *testing.T, manifest string, flags ...string) {
 	t.Helper()
 	await(t, func(ctx context.Context) error {
-		cmd := f.cluster.Command(ctx, f.cluster.Admin, "apply", "--validate=strict", "-f", "-")
+		cmd := f.cluster.Command(ctx, f.cluster.Admin, append([]string{"apply", "--validate=strict", "-f", "-"}, flags...)...)
 		cmd.Stdin = strings.NewReader(manifest)
 		out, err := cmd.CombinedOutput()
 		if err != nil {

@@ -6,9 +6,13 @@
 package e2e
 
 import (
+	"context"
 	"testing"
 
+	"golang.org/x/tools/txtar"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/test/required"
 )
 
 // shopMode is the installation that the documents and their pictures show.
@@ -23,11 +27,17 @@ func (f *fixture) shopExits(t *testing.T) {
 	catalog := leak.pod(shop, "catalog")
 	catalog.Labels = map[string]string{"app.kubernetes.io/version": "2.3.0"}
 	catalog = f.create(t, shopMode, catalog)
-	f.loadTicketCheckout(t)
+	pay, err := txtar.ParseFile("testdata/deaths/pay.txtar")
+	required.NoError(t, err)
+	manifest := string(pay.Files[0].Data)
+	f.loadImagesOf(t, manifest)
 	// A program can thrash at its limit for longer than waitTimeout.
 	f.admin(t, "wait", "-n", shop, "pod/catalog", "--for=jsonpath={.status.phase}=Failed", "--timeout=10m")
 	f.awaitCrashes(t, f.cluster.Admin, catalog, v1alpha1.CoreMissing, 1)
 
-	f.admin(t, "create", "--validate=false", "-n", shop, "-f", ticketFiles+"pay.yaml")
-	f.awaitExit(t, f.cluster.Admin, shop, "deployment/pay")
+	f.apply(t, manifest, "-n", shop)
+	await(t, func(ctx context.Context) error {
+		_, err := f.firstExit(ctx, f.cluster.Admin, shop, "deployment/pay")
+		return err
+	})
 }

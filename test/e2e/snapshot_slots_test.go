@@ -16,7 +16,7 @@ import (
 func TestSlowSnapshotsOfOneTenantLeaveSlotsToAnother(t *testing.T) {
 	f := &shared
 	f.deploy(t, pipe)
-	f.loadPool(t)
+	f.load(t, poolImage)
 	slow := f.namespace(t, "slow-snapshots")
 	names := []string{"a", "b", "c", "d"}
 	for _, name := range names {

@@ -26,7 +26,7 @@ npm install --prefix="$root/opt/verdaccio" --ignore-scripts --no-audit --no-fund
 
 ln -sr "$root"/usr/lib/jvm/java-17-*/bin/java "$root/usr/bin"
 cp "$root"/usr/share/java/{spring3-{core,beans,context,aop,expression},logback-{core,classic},slf4j-api,commons-logging}.jar "$root/opt/jars"
-sed -n '/^    import/,/^    }/s/^    //p' "$here/spring-start.yaml" >"$work/Shop.java"
+sed -n '/^    import/,/^    }/s/^    //p' "$here/spring-start.txtar" >"$work/Shop.java"
 javac -g --release 17 -cp "$root/opt/jars/*" -d "$root/opt/java" "$work/Shop.java"
 
 tar -c -f "$1" -C "$root" --owner=0 --group=0 .

@@ -1,0 +1,126 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build e2e
+
+package e2e
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.io/coredump/hack/images/image"
+	"example.io/coredump/pkg/stacktrace/stacktest"
+	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/required"
+)
+
+const (
+	// shellImage contains sh, sleep, /gocrash and /grow.
+	shellImage = "registry.example.com/shell:1"
+	// poolImage contains /pool (crash/pool.c).
+	poolImage = "registry.example.com/pool:1"
+	// imageFiles contains the programs of other images.
+	imageFiles = "testdata/images/"
+)
+
+// images contains the functions that build images for load, by the names of the images.
+var images = map[string]func(*testing.T) image.Image{
+	shellImage:                                 buildShell,
+	"registry.example.com/shell:2":             buildShell,
+	poolImage:                                  buildPool,
+	toolImage:                                  buildDebugger,
+	"registry.example.com/reports-base:1":      buildDebian,
+	"registry.example.com/user/cart:3.0.0":     buildCart,
+	"registry.example.com/user/catalog:2.0.0":  buildCatalog,
+	"registry.example.com/user/checkout:1.0.0": buildCheckout,
+}
+
+// load builds and loads one of the images, once for all tests.
+func (f *fixture) load(t *testing.T, name string) {
+	t.Helper()
+	f.building.Lock()
+	defer f.building.Unlock()
+	if !slices.Contains(f.loaded, name) {
+		required.NoError(t, f.node.LoadImage(t.Context(), name, images[name](t)))
+		f.loaded = append(f.loaded, name)
+	}
+}
+
+// loadImagesOf loads the images that a manifest names, if they are in images or are
+// languagesImage.
+func (f *fixture) loadImagesOf(t *testing.T, manifest string) {
+	t.Helper()
+	for name := range images {
+		if strings.Contains(manifest, name) {
+			f.load(t, name)
+		}
+	}
+	if strings.Contains(manifest, languagesImage) {
+		f.languages(t)
+	}
+}
+
+// imageWith returns an image with programs of this machine and their libraries.
+func imageWith(t *testing.T, programs ...string) image.Image {
+	files, err := cluster.Programs(t.Context(), programs...)
+	required.NoError(t, err)
+	return image.Image{Files: files}
+}
+
+func buildShell(t *testing.T) image.Image {
+	i := imageWith(t, "sh", "sleep")
+	i.Files["gocrash"] = program("gocrash")
+	i.Files["grow"] = program("grow")
+	return i
+}
+
+func buildPool(t *testing.T) image.Image {
+	stacktest.Run(t, shared.machine.Tool("gcc"), "-g", "-static", "-Wall", "-Werror", "-o", program("pool"), "crash/pool.c")
+	return image.Image{Files: map[string]string{"pool": program("pool")}}
+}
+
+// buildDebugger returns an image with the gdb of this machine.
+func buildDebugger(t *testing.T) image.Image {
+	files, err := cluster.Debugger(t.Context())
+	required.NoError(t, err)
+	return image.Image{Files: files, Entrypoint: []string{"sh"}}
+}
+
+// buildDebian returns an image with the packages in hack/external/corpus/small.txt, or with those
+// of testdata/tickets/build-image.sh if COREDUMP_TICKETS names its result.
+func buildDebian(t *testing.T) image.Image {
+	packages := cmp.Or(os.Getenv("COREDUMP_TICKETS"), os.Getenv("COREDUMP_CORPUS"))
+	if packages == "" {
+		required.Missing(t, "the image needs the packages of Debian 12")
+	}
+	return image.Image{Archive: packages, Files: map[string]string{"usr/local/bin/nginx": imageFiles + "nginx"}}
+}
+
+func buildCart(t *testing.T) image.Image {
+	i := imageWith(t, "/usr/bin/node")
+	i.Files["app/server.js"] = imageFiles + "server.js"
+	return i
+}
+
+func buildCatalog(t *testing.T) image.Image {
+	i := imageWith(t, "/usr/bin/python3")
+	modules, err := cluster.PythonModules(t.Context(), "/usr/bin/python3", "-S", "-c", "import logging; ")
+	required.NoError(t, err)
+	for _, path := range modules {
+		i.Files[strings.TrimPrefix(path, "/")] = path
+	}
+	i.Files["app/app.py"] = imageFiles + "app.py"
+	return i
+}
+
+func buildCheckout(t *testing.T) image.Image {
+	source := filepath.Join(t.TempDir(), "main.go")
+	copyFile(t, imageFiles+"checkout.go.txt", source)
+	stacktest.Run(t, "go", "build", "-trimpath", "-ldflags=-X main.version=1.0.0", "-o", source+".bin", source)
+	return image.Image{Files: map[string]string{"app/checkout": source + ".bin"}}
+}
