@@ -115,9 +115,9 @@ export COREDUMP_E2E ?= $(if $(filter true,$(CI)),$(if $(filter 0,$(shell id -u))
 test-e2e: e2e
 
 .PHONY: e2e
-e2e: build ## Test the programs on a node with crashing pods. Needs root. E2E=NAME selects tests.
+e2e: build ## Test the programs on a node with crashing pods. Needs root. E2E=NAME selects tests, and COUNT=10 repeats them.
 	@hack/install-deps.sh test node
-	@. hack/test-env.sh node runtimes smallcorpus cosign; go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 45m -v -run='$(E2E)' ./test/e2e
+	@. hack/test-env.sh node runtimes smallcorpus cosign; go test -tags grpcnotrace,e2e -vet=off -count=$(or $(COUNT),1) -parallel 4 -timeout 45m -v -run='$(E2E)' ./test/e2e
 
 .PHONY: test-demo
 test-demo: build ## Test make demo: its output, its page and its cleanup. Needs root.

@@ -56,12 +56,12 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 	if err != nil || repeats < 1 {
 		t.Fatalf("CORPUS_RUNS is %q, want a positive number", os.Getenv("CORPUS_RUNS"))
 	}
-	f.loadCorpus(t)
 	if all {
 		f.deploy(t, pipe.with("--capture-exits", "--max-per-namespace-per-hour=0"))
 	} else {
-		f.deploy(t, pipe.with("--capture-exits"))
+		sideBySide(t)
 	}
+	f.loadCorpus(t)
 	ns := f.namespace(t, "corpus")
 	user := f.user(t, ns)
 	var pods []*corev1.Pod

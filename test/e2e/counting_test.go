@@ -28,8 +28,7 @@ import (
 const launcherImage = "registry.example.com/launcher:1"
 
 func TestEachCrashCountsOnceForItsWorkload(t *testing.T) {
-	f := &shared
-	f.deploy(t, pipe)
+	f := sideBySide(t)
 	stacktest.Run(t, "gcc", "-static", "-Wall", "-Werror", "-o", program("launcher"), filepath.Join(f.repo, "test", "e2e", "crash", "launcher.c"))
 	files := map[string]string{"launcher": program("launcher"), "crash": program("crash")}
 	required.NoError(t, f.node.LoadImage(t.Context(), launcherImage, image.Image{Files: files, StopSignal: "SIGQUIT"}))

@@ -188,19 +188,23 @@ func testUnchangedPods(t *testing.T, m mode) {
 			t.Errorf("%d dumps (%v), want none", len(dumps), err)
 		}
 	})
-	t.Run("crash of a host process goes to the previous core handler", func(t *testing.T) {
-		before := f.admin(t, "get", "coredumps", "-A", "-o", "name")
-		out, err := onNode(`ulimit -c unlimited; "$1" -m 4 & wait $! || echo $! $?`, program("crash"))
-		var pid, status int
-		if _, _ = fmt.Sscan(out, &pid, &status); status != 128+int(syscall.SIGSEGV) {
-			t.Fatalf("ended with the status %d (%v), want SIGSEGV", status, err)
-		}
-		checkCore(t, f.awaitHostCore(t, pid), 4, 1)
-		f.awaitDump(t, m, user, f.create(t, m, crashing(ns, "after-host", "/crash")))
-		if after := f.admin(t, "get", "coredumps", "-A", "-o", "name"); strings.Count(after, "\n") != strings.Count(before, "\n")+1 {
-			t.Errorf("the dump of a host process became a record:\n%s", after)
-		}
-	})
+}
+
+func testCrashOfHost(t *testing.T, m mode) {
+	f := &shared
+	ns := f.namespace(t, string(m.mode)+"-host")
+	user := f.user(t, ns)
+	before := f.admin(t, "get", "coredumps", "-A", "-o", "name")
+	out, err := onNode(`ulimit -c unlimited; "$1" -m 4 & wait $! || echo $! $?`, program("crash"))
+	var pid, status int
+	if _, _ = fmt.Sscan(out, &pid, &status); status != 128+int(syscall.SIGSEGV) {
+		t.Fatalf("ended with the status %d (%v), want SIGSEGV", status, err)
+	}
+	checkCore(t, f.awaitHostCore(t, pid), 4, 1)
+	f.awaitDump(t, m, user, f.create(t, m, crashing(ns, "after-host", "/crash")))
+	if after := f.admin(t, "get", "coredumps", "-A", "-o", "name"); strings.Count(after, "\n") != strings.Count(before, "\n")+1 {
+		t.Errorf("the dump of a host process became a record:\n%s", after)
+	}
 }
 
 // event returns nil if the pod has an Event with the reason.

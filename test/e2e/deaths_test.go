@@ -25,8 +25,7 @@ func TestTickets(t *testing.T) {
 
 // runScripts runs the scripts in a directory side by side.
 func runScripts(t *testing.T, directory string) {
-	f := &shared
-	f.deploy(t, pipeWithExits.with("--capture-exit-logs"))
+	f := sideBySide(t)
 	files, err := filepath.Glob(directory + "/*.txtar")
 	if len(files) == 0 {
 		t.Fatalf("%s has no scripts (%v), want some", directory, err)

@@ -29,8 +29,7 @@ const holdCommand = "--hold-command=/crash,-s,100000"
 // a dump next to the image that crashed, in a namespace with the Pod Security level restricted and
 // a ResourceQuota.
 func TestDebuggersOpenDumpsInPods(t *testing.T) {
-	f := &shared
-	f.deploy(t, pipe)
+	f := sideBySide(t)
 	f.load(t, toolImage)
 	ns := f.namespace(t, "debugged")
 	f.admin(t, "label", "namespace", ns, "pod-security.kubernetes.io/enforce=restricted")

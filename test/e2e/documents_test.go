@@ -42,12 +42,13 @@ var findings = []string{
 // print something, and an error, only if the document shows it. With E2E_UPDATE=1, the test writes
 // the output into the documents instead.
 func TestDocumentedSessionsSucceed(t *testing.T) {
-	f := &shared
-	f.deploy(t, shopMode)
+	f := sideBySide(t)
 	f.load(t, toolImage)
 	files := map[string]string{"app/server": program("crash")}
 	required.NoError(t, f.node.LoadImage(t.Context(), shopImage, image.Image{Files: files}))
 	f.namedNamespace(t, shop)
+	// The first page shows how to debug without stored programs.
+	f.admin(t, "label", "namespace", shop, "coredump.example.io/store-modules=disabled")
 	users := f.shopUsers(t)
 	f.shopCrashes(t)
 

@@ -36,8 +36,7 @@ const newCrash = ", only in v2, and not in the 41 days before\n"
 
 // A Deployment gets a new image that crashes, and is rolled back.
 func TestGateStopsARolloutThatCrashes(t *testing.T) {
-	f := &shared
-	f.deploy(t, pipe)
+	f := sideBySide(t)
 	for tag, name := range map[string]string{"v1": "pause", "v2": "crash", "v3": "crash"} {
 		if err := f.node.LoadImage(t.Context(), gateImage+":"+tag, image.Image{Files: map[string]string{"app/server": program(name)}}); err != nil {
 			t.Fatal(err)
@@ -149,10 +148,6 @@ func (f *fixture) oldCrash(t *testing.T, ns string) {
 
 func (f *fixture) storeCrash(t *testing.T, key storage.CrashKey, crash *v1alpha1.PodCrash) {
 	t.Helper()
-	for _, env := range f.store.RootEnv() {
-		name, value, _ := strings.Cut(env, "=")
-		t.Setenv(name, value)
-	}
 	bucket, err := drivers.Open(t.Context(), f.store.URL())
 	if err == nil {
 		err = storage.NewCrashes(bucket).Put(t.Context(), key, crash)

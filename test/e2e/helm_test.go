@@ -86,11 +86,12 @@ func TestHelmChart(t *testing.T) {
 	t.Run("mode none", f.testModeNone)
 }
 
-// removeDeployment removes the installation of kustomize with its namespace.
+// removeDeployment removes the remaining objects of an installation, and its namespace.
 func (f *fixture) removeDeployment(t *testing.T) {
 	t.Helper()
-	f.deploy(t, pipe)
-	f.uninstall(t)
+	if hostSettings() != f.before {
+		f.uninstall(t)
+	}
 	f.admin(t, "delete", "--ignore-not-found", "-k", filepath.Join(f.deployment.Dir, "overlay"), "--wait=false")
 	f.admin(t, "delete", "pods", "-n", cluster.SystemNamespace, "--all", "--grace-period=1") // apiserver would wait for downloads
 	f.admin(t, "wait", "--for=delete", "namespace/"+cluster.SystemNamespace, "--timeout=2m")

@@ -14,8 +14,7 @@ import (
 )
 
 func TestDumpsAboveLimitAreTruncated(t *testing.T) {
-	f := &shared
-	f.deploy(t, pipe)
+	f := sideBySide(t)
 	ns := f.namespace(t, "limits")
 	user := f.user(t, ns)
 	pod := crashing(ns, "cut", "/crash", "-m", "64")

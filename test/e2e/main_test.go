@@ -5,7 +5,7 @@
 
 // Package e2e tests the project on a node: pods of a real kubelet crash on the real kernel, the
 // node handler runs as the DaemonSet of artifacts/, and gdb opens the downloaded dumps. Run it with
-// "make e2e".
+// "make e2e". order_test.go says which tests run at the same time.
 //
 // The suite runs in its own network namespace, and restores core_pattern in any case
 // (cluster.Isolated). With "make e2e-vm", the node is a virtual machine; see vm_test.go.
@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -53,6 +54,9 @@ type fixture struct {
 	languageFiles map[string]string
 	// loaded contains the names of the images that load has built.
 	loaded []string
+	// installing is held by sideBySide. isRecommended is true from its installation to the next.
+	installing    sync.Mutex
+	isRecommended bool
 	// namespaces is the number of calls of namespace.
 	namespaces atomic.Int32
 }
@@ -63,17 +67,19 @@ func TestMain(m *testing.M) {
 	if flag.Parse(); flag.Lookup("test.list").Value.String() != "" {
 		os.Exit(m.Run())
 	}
-	if err := checkSelection(); err != nil {
+	selected, err := selectedTests()
+	if err != nil {
 		fmt.Fprint(os.Stderr, "e2e: ", err)
 		os.Exit(2)
 	}
+	tests := func() int { return runInOrder(m, selected) }
 	if logs := os.Getenv("COREDUMP_VM_LOGS"); logs != "" { // set by hack/vm/run.sh
-		os.Exit(runBesideGuest(m, logs))
+		os.Exit(runBesideGuest(tests, logs))
 	}
 	if err := cluster.Unsupported(); err != nil {
 		skip(err)
 	}
-	code, err := cluster.Isolated(dir, func() int { return run(m) })
+	code, err := cluster.Isolated(dir, func() int { return run(tests) })
 	if errors.Is(err, cluster.ErrInUse) {
 		skip(err)
 	}
@@ -93,14 +99,14 @@ func skip(why error) {
 }
 
 // runBesideGuest runs the tests with the node in the virtual machine.
-func runBesideGuest(m *testing.M, logs string) int {
+func runBesideGuest(tests func() int, logs string) int {
 	dir = os.TempDir()
 	waitTimeout *= 3 // the guest needs more than a minute to start ten pods
 	shared.machine = cluster.Guest
 	code := 1
 	err := cluster.ConnectGuest()
 	if err == nil {
-		code = run(m)
+		code = run(tests)
 		err = cluster.CopyLogs(dir, logs)
 	}
 	if err != nil {
@@ -110,7 +116,8 @@ func runBesideGuest(m *testing.M, logs string) int {
 	return code
 }
 
-func run(m *testing.M) int {
+// run starts the fixture, and returns the exit code of the tests.
+func run(tests func() int) int {
 	defer shared.stop()
 	ctx, cancel := context.WithTimeout(context.Background(), 5*waitTimeout)
 	defer cancel()
@@ -118,7 +125,11 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		return 1
 	}
-	return m.Run()
+	for _, credential := range shared.store.RootEnv() { // for storeCrash
+		name, value, _ := strings.Cut(credential, "=")
+		os.Setenv(name, value)
+	}
+	return tests()
 }
 
 func (f *fixture) start(ctx context.Context) (err error) {

@@ -82,6 +82,9 @@ var pipe = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified,
 
 var pipeWithExits = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|", components: []string{"exits"}}
 
+// recommended is the installation of the README.
+var recommended = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|", components: []string{"recommended"}}
+
 var socket = mode{mode: v1alpha1.CaptureSocket, identity: v1alpha1.IdentityVerified, prefix: "@@", components: []string{"capture-socket"}}
 
 // setPattern sets core_pattern like an administrator of the host.
@@ -109,6 +112,7 @@ func (f *fixture) deploy(t *testing.T, m mode) {
 			t.Skip("SKIPPED: this kernel has no coredump sockets (/proc/sys/kernel/core_modes)")
 		}
 	}
+	f.isRecommended = false
 	if err := setHostPattern(); err != nil {
 		t.Fatal(err)
 	}
@@ -142,12 +146,16 @@ func TestFileModeUploadsDumpsOfPodsWithMount(t *testing.T) {
 	}
 }
 
+// The node handler has its default settings.
 func TestPipeModeCapturesEveryCrash(t *testing.T) {
 	shared.deploy(t, pipe)
-	testCrashes(t, pipe)
-	testUnchangedPods(t, pipe)
-	t.Run("crash is known before its dump", func(t *testing.T) { testCrashIsKnownFirst(t, pipe) })
-	testStacks(t, pipe)
+	together(t, pipe, map[string]func(*testing.T, mode){
+		"crashes":                        testCrashes,
+		"unchanged pods":                 testUnchangedPods,
+		"crash is known before its dump": testCrashIsKnownFirst,
+		"stacks":                         testStacks,
+	})
+	testAlone(t, pipe)
 	testNoLoss(t, pipe)
 	t.Run("crash while the node handler is not running", func(t *testing.T) { testWithoutNodeHandler(t, pipe) })
 	t.Run("core has the bytes that the kernel sent", func(t *testing.T) { testSameBytesAsKernel(t, pipe) })
@@ -155,12 +163,24 @@ func TestPipeModeCapturesEveryCrash(t *testing.T) {
 
 func TestSocketModeCapturesEveryCrash(t *testing.T) {
 	shared.deploy(t, socket)
-	testCrashes(t, socket)
-	testUnchangedPods(t, socket)
-	t.Run("crash is known before its dump", func(t *testing.T) { testCrashIsKnownFirst(t, socket) })
+	shared.awaitReady(t)
+	together(t, socket, map[string]func(*testing.T, mode){
+		"crashes":                        testCrashes,
+		"unchanged pods":                 testUnchangedPods,
+		"crash is known before its dump": testCrashIsKnownFirst,
+		// The mode does not matter for the languages and the plugin.
+		"snapshots": func(t *testing.T, m mode) { testSnapshots(t, m, map[string]hang{"cpp": deadlock}) },
+	})
+	testAlone(t, socket)
 	testNoLoss(t, socket)
 	t.Run("uninstall restores the host after SIGKILL", func(t *testing.T) {
 		shared.killNodeHandler(t)
 		shared.checkHostRestored(t, shared.uninstall(t))
 	})
+}
+
+// testAlone contains tests that the crashes of other tests would mislead.
+func testAlone(t *testing.T, m mode) {
+	t.Run("crash of a host process goes to the previous core handler", func(t *testing.T) { testCrashOfHost(t, m) })
+	t.Run("container is killed during a snapshot", func(t *testing.T) { testKilledDuringSnapshot(t, m) })
 }

@@ -72,9 +72,8 @@ var badRollouts = []badRollout{
 }
 
 func TestBadRolloutSendsOneMessageWithCauseAndChange(t *testing.T) {
-	f := &shared
+	f := sideBySide(t)
 	f.loadShop(t)
-	f.deploy(t, pipeWithExits)
 	ns := f.namespace(t, "notify")
 	c := f.startChat(t, ns)
 	f.apply(t, fmt.Sprintf(shopService, ns, "checkout", "payments", 2, "1.0.0", "")+

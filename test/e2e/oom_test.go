@@ -13,11 +13,13 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/required"
 )
 
 // growth is a program with a memory limit in MiB, and a pattern for its explanation.
@@ -76,11 +78,12 @@ func (f *fixture) growths(t *testing.T) map[string]growth {
 
 func TestOutOfMemoryIsExplained(t *testing.T) {
 	f := &shared
-	all := f.growths(t)
 	if f.machine == cluster.Guest {
-		testOutOfMemory(t, all)
+		f.deploy(t, pipeWithExits)
+		testOutOfMemory(t, f.growths(t))
 		return
 	}
+	all := sideBySide(t).growths(t)
 	// These programs load their memory while the others are killed.
 	ns := f.namespace(t, "holders")
 	user := f.user(t, ns)
@@ -112,43 +115,50 @@ func (g growth) pod(ns, name string) *corev1.Pod {
 	return pod
 }
 
+// growingPods is the number of programs that run out of memory at the same time.
+const growingPods = 6
+
 // testOutOfMemory runs each program until the kernel kills it, and checks the explanation.
 func testOutOfMemory(t *testing.T, all map[string]growth) {
 	f := &shared
-	f.deploy(t, pipeWithExits)
 	f.awaitReady(t)
 	ns := f.namespace(t, "oom")
 	user := f.user(t, ns)
-	var pods []*corev1.Pod
+	// The programs mostly sleep. With t.Parallel, each would keep another test from running.
+	var tests errgroup.Group
+	tests.SetLimit(growingPods)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		pods = append(pods, f.create(t, pipeWithExits, all[name].pod(ns, name)))
-	}
-	for _, pod := range pods {
-		t.Run(pod.Name, func(t *testing.T) {
-			name := pod.Name
-			// A program can thrash at its limit for longer than waitTimeout.
-			f.admin(t, "wait", "-n", ns, "pod/"+name, "--for=jsonpath={.status.phase}=Failed", "--timeout=10m")
-			// systemd can remove the cgroup before containerd 1 has read its events.
-			for n := 1; f.machine == cluster.Guest && f.awaitEnd(t, pod).Reason != "OOMKilled"; n++ {
-				if n == 4 {
-					t.Fatalf("containerd has reported no OOM kill for %d pods, want one", n)
-				}
-				pod = f.create(t, pipeWithExits, all[name].pod(ns, name+"-"+strconv.Itoa(n)))
-			}
-			c := f.awaitCrashes(t, user, pod, v1alpha1.CoreMissing, 1)[0]
-			out, err := f.pluginCommand(t.Context(), user, "info", "-n", ns, pod.Name).CombinedOutput()
-			if want := all[name].want; err != nil || !regexp.MustCompile("(?s)"+want).Match(out) {
-				t.Errorf("info (%v) does not match %q; the exit has the memory %+v", err, want, c.Spec.Process.Exit.Memory)
-			}
-			explanation, _, _ := strings.Cut(string(out), "\nPod\n")
-			t.Log(explanation)
-			if name == "java-garbage" && strings.Contains(explanation, "leak") {
-				t.Error("info mentions a leak, but the program makes only garbage")
-			}
-			out, err = f.pluginCommand(t.Context(), user, "info", "-n", ns, "group/"+c.Status.Group).CombinedOutput()
-			if want := `(?s)based on 1 record.*Next step: `; err != nil || !regexp.MustCompile(want).Match(out) {
-				t.Errorf("info of the group (%v) does not match %q:\n%s", err, want, out)
-			}
+		tests.Go(func() error {
+			t.Run(name, func(t *testing.T) { f.checkGrowth(t, user, ns, name, all[name]) })
+			return nil
 		})
+	}
+	required.NoError(t, tests.Wait())
+}
+
+func (f *fixture) checkGrowth(t *testing.T, user, ns, name string, g growth) {
+	pod := f.create(t, pipeWithExits, g.pod(ns, name))
+	// A program can thrash at its limit for longer than waitTimeout.
+	f.admin(t, "wait", "-n", ns, "pod/"+name, "--for=jsonpath={.status.phase}=Failed", "--timeout=10m")
+	// systemd can remove the cgroup before containerd 1 has read its events.
+	for n := 1; f.machine == cluster.Guest && f.awaitEnd(t, pod).Reason != "OOMKilled"; n++ {
+		if n == 4 {
+			t.Fatalf("containerd has reported no OOM kill for %d pods, want one", n)
+		}
+		pod = f.create(t, pipeWithExits, g.pod(ns, name+"-"+strconv.Itoa(n)))
+	}
+	c := f.awaitCrashes(t, user, pod, v1alpha1.CoreMissing, 1)[0]
+	out, err := f.pluginCommand(t.Context(), user, "info", "-n", ns, pod.Name).CombinedOutput()
+	if err != nil || !regexp.MustCompile("(?s)"+g.want).Match(out) {
+		t.Errorf("info (%v) does not match %q; the exit has the memory %+v", err, g.want, c.Spec.Process.Exit.Memory)
+	}
+	explanation, _, _ := strings.Cut(string(out), "\nPod\n")
+	t.Log(explanation)
+	if name == "java-garbage" && strings.Contains(explanation, "leak") {
+		t.Error("info mentions a leak, but the program makes only garbage")
+	}
+	out, err = f.pluginCommand(t.Context(), user, "info", "-n", ns, "group/"+c.Status.Group).CombinedOutput()
+	if want := `(?s)based on 1 record.*Next step: `; err != nil || !regexp.MustCompile(want).Match(out) {
+		t.Errorf("info of the group (%v) does not match %q:\n%s", err, want, out)
 	}
 }

@@ -58,8 +58,7 @@ func TestFlagsDecideWhichPodsAreCaptured(t *testing.T) {
 }
 
 func TestAnnotationsLimitNumberAndSizeOfDumps(t *testing.T) {
-	f := &shared
-	f.deploy(t, pipe)
+	f := sideBySide(t)
 	ns := f.namespace(t, "annotated")
 	user := f.user(t, ns)
 	create := func(name, key, value string, command ...string) *corev1.Pod {

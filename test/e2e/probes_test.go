@@ -22,9 +22,7 @@ import (
 )
 
 func TestEachKillAfterAFailedProbeNamesItsDeadlock(t *testing.T) {
-	f := &shared
-	f.deploy(t, pipeWithExits)
-	f.awaitReady(t)
+	f := sideBySide(t)
 	ns := f.namespace(t, "probes")
 	user := f.user(t, ns)
 	pod := hanging(ns, "probed", deadlock.image, deadlock.command...)

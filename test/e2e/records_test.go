@@ -23,8 +23,7 @@ import (
 )
 
 func TestRecordsAndArchivesDescribeCrashes(t *testing.T) {
-	f := &shared
-	f.deploy(t, pipe)
+	f := sideBySide(t)
 	ns := f.namespace(t, "records")
 	user := f.user(t, ns)
 

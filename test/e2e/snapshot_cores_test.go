@@ -87,7 +87,12 @@ func (f *fixture) testExactSnapshotAtMemoryLimit(t *testing.T, m mode, ns, user 
 }
 
 // A liveness probe can end the container at any time.
-func (f *fixture) testKilledDuringSnapshot(t *testing.T, m mode, ns, user string) {
+func testKilledDuringSnapshot(t *testing.T, m mode) {
+	f := &shared
+	f.awaitReady(t)
+	ns := f.namespace(t, string(m.mode)+"-killed-snapshot")
+	user := f.user(t, ns)
+	f.admin(t, "create", "rolebinding", "-n", ns, "edit", "--clusterrole=edit", "--user="+ns+"-developer")
 	pod := f.startDeadlock(t, m, ns, "killed", 512)
 	pid, err := processOf(pod, "deadlock")
 	required.NoError(t, err)

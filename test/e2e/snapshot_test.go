@@ -32,7 +32,7 @@ var deadlock = hang{crashImage, []string{"/deadlock"}, "transfer (deadlock.cc:"}
 
 // A tenant with the role edit finds out why a program hangs, without stopping it.
 func TestSnapshotShowsWhyARunningProgramHangs(t *testing.T) {
-	files := shared.languages(t)
+	files := sideBySide(t).languages(t)
 	all := map[string]hang{
 		"cpp":    deadlock,
 		"go":     {languagesImage, []string{"/gohang"}, "main.transfer (main.go:"},
@@ -42,22 +42,16 @@ func TestSnapshotShowsWhyARunningProgramHangs(t *testing.T) {
 	if java := javaDir + "/runtime/bin/java"; files[java[1:]] != "" {
 		all["java"] = hang{languagesImage, []string{java, "-cp", javaDir, "Hang"}, "Hang.transfer (Hang.java:"}
 	}
-	t.Run("pipe", func(t *testing.T) {
-		ns, user := testSnapshots(t, pipe, all)
-		t.Run("snapshot is found, but is no crash", func(t *testing.T) { testSnapshotIsNoCrash(t, ns, user) })
-		t.Run("when a container stops being ready", func(t *testing.T) { testSnapshotWhenUnready(t, ns, user, deadlock) })
-		t.Run("of a pod that has opted out", func(t *testing.T) { testSnapshotOfOptedOutPod(t, ns, user) })
-	})
-	// The mode does not matter for the languages and the plugin.
-	t.Run("socket", func(t *testing.T) { testSnapshots(t, socket, map[string]hang{"cpp": deadlock}) })
+	ns, user := testSnapshots(t, recommended, all)
+	t.Run("snapshot is found, but is no crash", func(t *testing.T) { testSnapshotIsNoCrash(t, ns, user) })
+	t.Run("when a container stops being ready", func(t *testing.T) { testSnapshotWhenUnready(t, ns, user, deadlock) })
+	t.Run("of a pod that has opted out", func(t *testing.T) { testSnapshotOfOptedOutPod(t, ns, user) })
 }
 
 // testSnapshots takes a snapshot of each program. The keys are the names of the pods, and include
 // "cpp". It returns the namespace of the pods, and the kubeconfig of its developer.
 func testSnapshots(t *testing.T, m mode, programs map[string]hang) (ns, user string) {
 	f := &shared
-	f.deploy(t, m)
-	f.awaitReady(t)
 	ns = f.namespace(t, "snapshots-"+string(m.mode))
 	user = f.user(t, ns)
 	f.admin(t, "create", "rolebinding", "-n", ns, "edit", "--clusterrole=edit", "--user="+ns+"-developer")
@@ -70,7 +64,6 @@ func testSnapshots(t *testing.T, m mode, programs map[string]hang) (ns, user str
 	}
 	t.Run("real thread IDs", func(t *testing.T) { f.checkThreadIDs(t, user, pods["cpp"]) })
 	t.Run("exact, at the memory limit", func(t *testing.T) { f.testExactSnapshotAtMemoryLimit(t, m, ns, user) })
-	t.Run("container is killed during the copy", func(t *testing.T) { f.testKilledDuringSnapshot(t, m, ns, user) })
 	return ns, user
 }
 
@@ -145,7 +138,7 @@ func hanging(ns, name, image string, command ...string) *corev1.Pod {
 	pod.Spec.Containers[0].Image = image
 	pod.Spec.Containers[0].ReadinessProbe = &corev1.Probe{
 		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Port: intstr.FromInt32(8080)}},
-		PeriodSeconds: 1, FailureThreshold: 1,
+		PeriodSeconds: 1, FailureThreshold: 1, TimeoutSeconds: 60, // only /stop must make it fail
 	}
 	return pod
 }

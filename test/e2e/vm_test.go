@@ -58,9 +58,12 @@ func TestCrashesAreCapturedInVM(t *testing.T) {
 	shared.deploy(t, pipe)
 	testCrashes(t, pipe)
 	testUnchangedPods(t, pipe)
+	testAlone(t, pipe)
 }
 
 func TestSnapshotsAreTakenInVM(t *testing.T) {
+	shared.deploy(t, pipe)
+	shared.awaitReady(t)
 	ns, user := testSnapshots(t, pipe, map[string]hang{"cpp": deadlock})
 	t.Run("AppArmor profile without a signal rule", func(t *testing.T) { shared.testSnapshotWithAppArmor(t, ns, user) })
 }
@@ -96,6 +99,7 @@ func TestOOMKillDuringDumpIsMarkedInVM(t *testing.T) {
 // another installation.
 
 func TestOOMKillOfWorkerIsExplainedInVM(t *testing.T) {
+	shared.deploy(t, pipeWithExits)
 	testOutOfMemory(t, map[string]growth{"c-worker": shared.growths(t)["c-worker"]})
 }
 

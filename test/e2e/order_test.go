@@ -1,0 +1,88 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build e2e
+
+package e2e
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The tests run in this order:
+//
+//  1. Those that call deploy run alone. They need their own installation, disturb the node handler
+//     or the store, or count the crashes of the whole node.
+//  2. Those that call sideBySide run at the same time, on one installation.
+//  3. lastTests remove the installation.
+
+// lastTests run in this order, after all other tests.
+var lastTests = []string{"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease"}
+
+// sideBySide pauses a test until those that run alone have ended. It then returns the fixture with
+// the installation recommended. The test must change nothing but its own namespaces.
+func sideBySide(t *testing.T) *fixture {
+	t.Helper()
+	t.Parallel()
+	f := &shared
+	f.installing.Lock()
+	defer f.installing.Unlock()
+	if !f.isRecommended {
+		f.deploy(t, recommended)
+		f.awaitReady(t)
+		f.isRecommended = true
+	}
+	return f
+}
+
+// together runs subtests at the same time on the installation of a mode, and waits for them. They
+// must change nothing but their own namespaces.
+func together(t *testing.T, m mode, tests map[string]func(*testing.T, mode)) {
+	t.Run("together", func(t *testing.T) {
+		for _, name := range slices.Sorted(maps.Keys(tests)) {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				tests[name](t, m)
+			})
+		}
+	})
+}
+
+// runInOrder runs the selected tests, and returns the exit code. Package testing runs parallel
+// tests last, so each of lastTests needs another call of Run.
+func runInOrder(m *testing.M, selected []string) (code int) {
+	first := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(lastTests, name) })
+	batches := [][]string{first}
+	for _, name := range lastTests {
+		batches = append(batches, []string{name})
+	}
+	for _, batch := range batches {
+		others := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(batch, name) })
+		if len(others) < len(selected) {
+			_ = flag.Set("test.skip", "^("+strings.Join(others, "|")+")$") // -test.run can select subtests
+			code = max(code, m.Run())
+		}
+	}
+	return code
+}
+
+// selectedTests returns the tests that -test.run selects, or an error if there is none. Package
+// testing would only warn, and not before the cluster has started.
+func selectedTests() ([]string, error) {
+	selection := flag.Lookup("test.run").Value.String()
+	test, _, _ := strings.Cut(selection, "/")
+	names, err := exec.Command(os.Args[0], "-test.list="+cmp.Or(test, ".")).Output()
+	if err == nil && len(names) > 0 {
+		return strings.Fields(string(names)), nil
+	}
+	names, _ = exec.Command(os.Args[0], "-test.list=.").Output()
+	return nil, fmt.Errorf("E2E=%s: must be a regular expression that matches one of these tests:\n%s", selection, names)
+}
