@@ -148,11 +148,12 @@ func TestFileModeUploadsDumpsOfPodsWithMount(t *testing.T) {
 
 // The node handler has its default settings.
 func TestPipeModeCapturesEveryCrash(t *testing.T) {
-	shared.deploy(t, pipe)
+	proxy := shared.startStoreProxy(t)
+	shared.deploy(t, pipe.with("--store="+proxy.url))
 	together(t, pipe, map[string]func(*testing.T, mode){
 		"crashes":                        testCrashes,
 		"unchanged pods":                 testUnchangedPods,
-		"crash is known before its dump": testCrashIsKnownFirst,
+		"crash is known before its dump": proxy.testCrashIsKnownFirst,
 		"stacks":                         testStacks,
 	})
 	testAlone(t, pipe)
@@ -162,12 +163,13 @@ func TestPipeModeCapturesEveryCrash(t *testing.T) {
 }
 
 func TestSocketModeCapturesEveryCrash(t *testing.T) {
-	shared.deploy(t, socket)
+	proxy := shared.startStoreProxy(t)
+	shared.deploy(t, socket.with("--store="+proxy.url))
 	shared.awaitReady(t)
 	together(t, socket, map[string]func(*testing.T, mode){
 		"crashes":                        testCrashes,
 		"unchanged pods":                 testUnchangedPods,
-		"crash is known before its dump": testCrashIsKnownFirst,
+		"crash is known before its dump": proxy.testCrashIsKnownFirst,
 		// The mode does not matter for the languages and the plugin.
 		"snapshots": func(t *testing.T, m mode) { testSnapshots(t, m, map[string]hang{"cpp": deadlock}) },
 	})

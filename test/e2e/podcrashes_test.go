@@ -53,11 +53,12 @@ func (f *fixture) awaitCrashes(t *testing.T, config string, pod *corev1.Pod, sta
 }
 
 // testCrashIsKnownFirst checks that users read the stack of a crash while its core is still on the
-// way to the store.
-func testCrashIsKnownFirst(t *testing.T, m mode) {
+// way to the store. The node handler must use the proxy.
+func (p *storeProxy) testCrashIsKnownFirst(t *testing.T, m mode) {
 	f := &shared
 	ns := f.namespace(t, string(m.mode)+"-first")
 	user, other := f.user(t, ns), f.user(t, f.namespace(t, string(m.mode)+"-first-other"))
+	upload := p.hold(t, ns)
 	pod := f.create(t, m, crashing(ns, "large", "/crash", "-m", "512", "-t", "3"))
 	crash := f.awaitCrashes(t, user, pod, v1alpha1.CorePending, 1)[0]
 	dumps, err := f.dumps(t.Context(), user, ns, pod.Name)
@@ -73,6 +74,8 @@ func testCrashIsKnownFirst(t *testing.T, m mode) {
 	if _, err := f.crashes(t.Context(), other, ns, pod.Name); err == nil {
 		t.Error("a user can list the crashes of another namespace")
 	}
+	await(t, upload.checkReached)
+	upload.release()
 	d := f.awaitDump(t, m, user, pod)
 	stored := f.awaitCrashes(t, user, pod, v1alpha1.CoreStored, 1)[0]
 	if stored.Name != d.Name || stored.Name != crash.Name || stored.Status.Core.Size != d.Status.Size {
