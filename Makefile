@@ -56,10 +56,12 @@ clean: ## Remove _output. The cache of hack/build-tools.sh remains.
 ##@ Tests
 
 # make verify checks all packages, so the tests run without vet, which would analyze all
-# dependencies again.
+# dependencies again. hack/stages reads their results as JSON.
+GOTEST := go test -vet=off $(if $(COREDUMP_STAGE),-json)
+
 .PHONY: test
 test: ## Run the quick tests. They need only Go, and do not change this machine.
-	COREDUMP_ALL_TESTS= go test -vet=off ./...
+	COREDUMP_ALL_TESTS= $(GOTEST) ./...
 	@printf '%s\n' '' 'The quick tests have passed. They leave out these layers, which make test-all adds:' \
 		'  unit tests that need root, other programs or much time   make test-unit' \
 		'  the race detector                                        make test-race' \
@@ -68,44 +70,71 @@ test: ## Run the quick tests. They need only Go, and do not change this machine.
 		'  a virtual machine                                        make e2e-vm test-unit-vm' \
 		'  random kills and outages                                 make soak'
 
+.PHONY: test-all
+test-all: begin-stages ## Run all tests. As root, installs packages and temporarily sets core_pattern.
+	@failed=0; $(MAKE) --jobs=1 stage-install-deps stage-build test-stages || failed=1; $(MAKE) report-stages && exit $$failed
+
 # The end-to-end tests and the soak change core_pattern, as unit tests do, so only a virtual machine
-# can run beside them. They mostly wait, so they run first, while CI compiles the race tests. The
+# can run beside them. They mostly wait, so they run first, while CI compiles the other tests. The
 # virtual machine with a kubelet needs two cores.
 # The integration tests also mostly wait, so the unit tests run beside them.
-.PHONY: test-all
-test-all: install-deps build ## Run all tests. As root, installs packages and temporarily sets core_pattern.
-	@failed=0; $(MAKE) test-e2e || failed=1; $(MAKE) test-demo || failed=1; $(MAKE) e2e-vm || failed=1; \
-	$(MAKE) --jobs=2 --keep-going test-unit-vm soak SOAK=1m || failed=1; \
-	$(MAKE) --jobs=2 --keep-going test-integration test-packages && exit $$failed
+.PHONY: test-stages
+test-stages:
+	@failed=0; $(MAKE) --keep-going --jobs=1 stage-e2e stage-test-demo stage-e2e-vm || failed=1; \
+	$(MAKE) --keep-going --jobs=2 stage-test-unit-vm stage-soak SOAK=1m || failed=1; \
+	$(MAKE) stage-test-tools || failed=1; \
+	$(MAKE) --keep-going --jobs=2 stage-test-integration test-packages && exit $$failed
 
 # Runs the quick tests, and then each unit test: with the race detector if the package starts
 # goroutines.
 .PHONY: test-packages
 test-packages:
-	@failed=0; $(MAKE) test || failed=1; \
-	$(MAKE) test-unit PKG="$$(go list ./... | grep -vxFf <(go list $(CONCURRENT)) | xargs)" || failed=1; $(MAKE) test-race && exit $$failed
+	@failed=0; $(MAKE) stage-test || failed=1; \
+	$(MAKE) stage-test-unit PKG="$$(go list ./... | grep -vxFf <(go list $(CONCURRENT)) | xargs)" || failed=1; $(MAKE) stage-test-race && exit $$failed
+
+# CI compiles these programs with idle priority. This stage waits for that while no test runs,
+# because a test beside it would take all CPU time, and another one would wait for the lock.
+.PHONY: test-tools
+test-tools:
+	@hack/build-tools.sh release gcsserver >/dev/null || true # the tests report what is missing
+
+# Between begin-stages and report-stages, stage-TARGET makes a target and records its result.
+STAGES := _output/stages
+
+.PHONY: begin-stages
+begin-stages:
+	@rm -rf $(STAGES)
+	@go build -o $(STAGES)/ ./hack/stages
+
+stage-%:
+	@$(STAGES)/stages run $(STAGES) $* $(MAKE) $*
+
+.PHONY: report-stages
+report-stages:
+	@$(STAGES)/stages report $(STAGES)
 
 .PHONY: test-unit
 test-unit: install-deps ## Run all unit tests. Installs missing dependencies. PKG=./pkg/retention selects packages.
-	@. hack/test-env.sh stores runtimes kernels; go test -vet=off -p 2 -parallel 4 -timeout 20m $(or $(PKG),./...)
+	@. hack/test-env.sh stores runtimes kernels; $(GOTEST) -p 2 -parallel 4 -timeout 20m $(or $(PKG),./...)
 
 # The packages below pkg that start goroutines. pkg/apiserver only runs others, for minutes.
 CONCURRENT = $(sort $(dir $(shell grep -rlE '^\s+go |\.Go.func' ./pkg --include=*.go --exclude=*_test.go --exclude-dir={testdata,generated,apiserver})))
 
 RACE := -race $(COREDUMP_RACE_FLAGS)
 
-# Fills the build cache for test-race.
-.PHONY: compile-race
-compile-race: install-deps
+# Fills the build cache for test and test-race.
+.PHONY: compile-tests
+compile-tests: install-deps
+	@go list -test -export ./... >/dev/null
 	@CGO_ENABLED=1 go list $(RACE) -test -export $(CONCURRENT) >/dev/null
 
 .PHONY: test-race
 test-race: install-deps ## Run unit tests of concurrent code with the race detector. PKG selects packages.
-	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 go test $(RACE) -vet=off -p 3 -timeout 20m $(or $(PKG),$(CONCURRENT))
+	@. hack/test-env.sh stores runtimes; CGO_ENABLED=1 $(GOTEST) $(RACE) -p 3 -timeout 20m $(or $(PKG),$(CONCURRENT))
 
 .PHONY: test-integration
 test-integration: install-deps build ## Test the programs with a Kubernetes control plane and an S3 server. RUN=NAME selects tests.
-	@. hack/test-env.sh release; go test -tags grpcnotrace,integration -vet=off -count=1 -timeout 45m -run='$(RUN)' ./test/integration/...
+	@. hack/test-env.sh release; $(GOTEST) -tags grpcnotrace,integration -count=1 -timeout 45m -run='$(RUN)' ./test/integration/...
 
 # If the e2e tests cannot run, they are skipped. With COREDUMP_E2E=required, the default for root in
 # CI, they fail.
@@ -117,19 +146,19 @@ test-e2e: e2e
 .PHONY: e2e
 e2e: build ## Test the programs on a node with crashing pods. Needs root. E2E=NAME selects tests, and COUNT=10 repeats them.
 	@hack/install-deps.sh test node
-	@. hack/test-env.sh node runtimes smallcorpus cosign; go test -tags grpcnotrace,e2e -vet=off -count=$(or $(COUNT),1) -parallel 4 -timeout 45m -v -run='$(E2E)' ./test/e2e
+	@. hack/test-env.sh node runtimes smallcorpus cosign; $(GOTEST) -tags grpcnotrace,e2e -count=$(or $(COUNT),1) -parallel 4 -timeout 45m -v -run='$(E2E)' ./test/e2e
 
 .PHONY: test-demo
 test-demo: build ## Test make demo: its output, its page and its cleanup. Needs root.
 	@hack/install-deps.sh test node
-	@. hack/test-env.sh; KUBEBUILDER_ASSETS=$$COREDUMP_CONTROLPLANE go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 30m -v ./test/demo
+	@. hack/test-env.sh; KUBEBUILDER_ASSETS=$$COREDUMP_CONTROLPLANE $(GOTEST) -tags grpcnotrace,e2e -count=1 -timeout 30m -v ./test/demo
 
 # With E2E_UPDATE=1, the unit test rewrites its tables for the new stacks.
 .PHONY: corpus
 corpus: build ## Crash packaged programs on a node, and grade the explanations. Needs root. CORPUS=NAME selects scenarios.
 	@hack/install-deps.sh node
-	@. hack/test-env.sh node corpus; CORPUS='$(CORPUS)' go test -tags grpcnotrace,e2e -vet=off -count=1 -timeout 30m -v -run=TestCorpus ./test/e2e
-	@go test -vet=off -count=1 ./test/corpus
+	@. hack/test-env.sh node corpus; CORPUS='$(CORPUS)' $(GOTEST) -tags grpcnotrace,e2e -count=1 -timeout 30m -v -run=TestCorpus ./test/e2e
+	@$(GOTEST) -count=1 ./test/corpus
 
 # VM selects a variant in hack/vm/variants.sh.
 export COREDUMP_VM := $(VM)
@@ -141,14 +170,14 @@ REQUIRE_VM = . hack/vm/variants.sh; why=$$(hack/vm/check.sh 2>&1) || { echo "===
 # The tests for the virtual machine: those of test/e2e/vm_*, and others that depend on the node.
 VM_TESTS := InVM|TestUnidentifiedDumps|TestNodeHandlerVerifies
 
-# The test program is compiled first, because it has no network. exec lets it end with make.
+# exec lets the virtual machine end with make.
 .PHONY: e2e-vm
 e2e-vm: build ## Test the programs on a virtual machine with systemd and cgroup v2. Needs root. E2E=NAME selects tests, VM=linux-5.10|selinux|arm64 another machine.
 	@. hack/vm/variants.sh; hack/install-deps.sh test vm $(ARM64)
 	@$(REQUIRE_VM); \
 	$(if $(ARM64),GOARCH=arm64 go build -ldflags '$(LDFLAGS)' -o '$(BIN)/arm64/' ./cmd/nodehandler ./cmd/corepipe ./cmd/corestack;) \
-	. hack/test-env.sh kubelet$(ARM64:%=-%); go test -tags grpcnotrace,e2e,vm -vet=off -c -o _output/e2e.test ./test/e2e; \
-	cd test/e2e; exec ../../hack/vm/run.sh ../../_output/e2e.test -test.timeout=$(if $(ARM64),3h,30m) -test.v -test.run='$(or $(E2E),$(VM_TESTS))'
+	. hack/test-env.sh kubelet$(ARM64:%=-%); \
+	exec $(GOTEST) -tags grpcnotrace,e2e,vm -exec='$(CURDIR)/hack/vm/run.sh' -count=1 -timeout $(if $(ARM64),3h,30m) -v -run='$(or $(E2E),$(VM_TESTS))' ./test/e2e
 
 # The packages whose unit tests make test-all also runs in the virtual machine. Each boots its own.
 VM_PACKAGES := ./test/snapshots
@@ -157,7 +186,7 @@ VM_PACKAGES := ./test/snapshots
 test-unit-vm: ## Run unit tests in a virtual machine with cgroup v2. Needs root. PKG and RUN=NAME select tests.
 	@hack/install-deps.sh vm
 	@$(REQUIRE_VM); \
-	$(ARM64:%=GOARCH=%) go test -tags grpcnotrace,vm -exec='$(CURDIR)/hack/vm/run.sh guest-test' -vet=off -count=1 -p 1 -timeout 20m -v -run='$(RUN)' $(or $(PKG),$(VM_PACKAGES))
+	$(ARM64:%=GOARCH=%) $(GOTEST) -tags grpcnotrace,vm -exec='$(CURDIR)/hack/vm/run.sh guest-test' -count=1 -p 1 -timeout 20m -v -run='$(RUN)' $(or $(PKG),$(VM_PACKAGES))
 
 # exec lets the program end with make.
 .PHONY: soak
@@ -191,9 +220,10 @@ release-github:
 
 ##@ Checks
 
+# With STAGE=stage-, each check is a stage.
 .PHONY: verify
 verify: build ## Run all checks.
-	@$(MAKE) --keep-going --jobs=2 --output-sync=target $(CHECKS:%=verify-%)
+	@$(MAKE) --keep-going --jobs=2 --output-sync=target $(CHECKS:%=$(STAGE)verify-%)
 
 .PHONY: update
 update: $(patsubst hack/%.sh,%,$(wildcard hack/update-*.sh)) ## Repair formatting, generated files, headers and more.
