@@ -85,12 +85,14 @@ test-stages:
 	$(MAKE) stage-test-tools || failed=1; \
 	$(MAKE) --keep-going --jobs=2 stage-test-integration test-packages && exit $$failed
 
-# Runs the quick tests, and then each unit test: with the race detector if the package starts
-# goroutines.
+# Runs make test, and then only the tests that it has left out. The packages that start goroutines
+# instead run all their tests with the race detector.
 .PHONY: test-packages
 test-packages:
 	@failed=0; $(MAKE) stage-test || failed=1; \
-	$(MAKE) stage-test-unit PKG="$$(go list ./... | grep -vxFf <(go list $(CONCURRENT)) | xargs)" || failed=1; $(MAKE) stage-test-race && exit $$failed
+	rest=$$(grep -vFf <(go list -f '{{.ImportPath}} ' $(CONCURRENT)) $(STAGES)/test.untested | sort -u) || failed=1; \
+	$(MAKE) stage-test-unit PKG="$$(cut -d' ' -f1 <<<"$$rest" | uniq | xargs)" RUN="^($$(cut -d' ' -f2 <<<"$$rest" | paste -sd'|'))\b" || failed=1; \
+	$(MAKE) stage-test-race && exit $$failed
 
 # CI compiles these programs with idle priority. This stage waits for that while no test runs,
 # because a test beside it would take all CPU time, and another one would wait for the lock.
@@ -114,8 +116,8 @@ report-stages:
 	@$(STAGES)/stages report $(STAGES)
 
 .PHONY: test-unit
-test-unit: install-deps ## Run all unit tests. Installs missing dependencies. PKG=./pkg/retention selects packages.
-	@. hack/test-env.sh stores runtimes kernels; $(GOTEST) -p 2 -parallel 4 -timeout 20m $(or $(PKG),./...)
+test-unit: install-deps ## Run all unit tests. Installs missing dependencies. PKG=./pkg/retention and RUN=NAME select tests.
+	@. hack/test-env.sh stores runtimes kernels; $(GOTEST) -p 2 -parallel 4 -timeout 20m -run='$(RUN)' $(or $(PKG),./...)
 
 # The packages below pkg that start goroutines. pkg/apiserver only runs others, for minutes.
 CONCURRENT = $(sort $(dir $(shell grep -rlE '^\s+go |\.Go.func' ./pkg --include=*.go --exclude=*_test.go --exclude-dir={testdata,generated,apiserver})))

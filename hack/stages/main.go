@@ -8,6 +8,9 @@
 //
 // Both exit with 1 if a stage has failed. Stages can run at the same time. A command finds its name
 // in COREDUMP_STAGE, and must then run "go test" with -json.
+//
+// DIR/NAME.untested gets a line "PACKAGE TEST" if a test or one of its subtests was skipped, or has
+// logged "NOT TESTED".
 package main
 
 import (
@@ -19,6 +22,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 )
 
@@ -71,9 +75,9 @@ func run(w io.Writer, dir, name string, cmd *exec.Cmd) error {
 		result.CPU = state.UserTime() + state.SystemTime()
 	}
 	data, err := json.Marshal(result)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, name+".json"), data, 0o644)
-	}
+	err = errors.Join(err,
+		os.WriteFile(filepath.Join(dir, name+".json"), data, 0o644),
+		os.WriteFile(filepath.Join(dir, name+".untested"), []byte(strings.Join(r.untested, "")), 0o644))
 	if err == nil && len(result.Failures) > 0 {
 		return errFailed
 	}

@@ -95,6 +95,21 @@ func TestReportListsTheSlowestTestsWithoutCountingTimeTwice(t *testing.T) {
 	}
 }
 
+func TestStageListsTheTestsThatDidNotRunCompletely(t *testing.T) {
+	const events = `{"Action": "pass", "Package": "shop", "Test": "TestWhole"}
+{"Action": "skip", "Package": "shop", "Test": "TestSkipped"}
+{"Action": "skip", "Package": "shop", "Test": "TestParent/skipped"}
+{"Action": "pass", "Package": "shop", "Test": "TestParent"}
+{"Action": "output", "Package": "shop", "Test": "TestPartial", "Output": "NOT TESTED: other versions"}
+{"Action": "pass", "Package": "shop", "Test": "TestPartial"}`
+	dir := t.TempDir()
+	required.NoError(t, run(io.Discard, dir, "quick", exec.CommandContext(t.Context(), "echo", events)))
+	got, err := os.ReadFile(dir + "/quick.untested")
+	if want := "shop TestSkipped\nshop TestParent\nshop TestPartial\n"; string(got) != want {
+		t.Errorf("the untested tests are %q (%v), want %q", got, err, want)
+	}
+}
+
 func TestReportWithoutStagesIsAnError(t *testing.T) {
 	if err := report(io.Discard, t.TempDir()); err == nil {
 		t.Error("report succeeds for an empty directory, want an error")

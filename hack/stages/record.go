@@ -61,6 +61,8 @@ type recorder struct {
 	// running contains the output of the builds, packages and tests that have not ended, by name.
 	running  map[string]string
 	parallel map[string]bool
+	// untested contains the lines of NAME.untested; see the package comment.
+	untested []string
 }
 
 func newRecorder(name string, progress, log io.Writer) *recorder {
@@ -113,6 +115,10 @@ func (r *recorder) endTest(e event) {
 	r.Counts[e.Action]++
 	if !strings.Contains(e.Test, "/") || r.parallel[name] {
 		r.Tests = append(r.Tests, test{name, e.Elapsed})
+	}
+	if e.Action == "skip" || strings.Contains(r.running[name], "NOT TESTED") {
+		parent, _, _ := strings.Cut(e.Test, "/")
+		r.untested = append(r.untested, e.Package+" "+parent+"\n")
 	}
 	onlySubtests := r.hasFailure(name+"/") && r.message(name) == ""
 	if e.Action == "fail" && !onlySubtests {

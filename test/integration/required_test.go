@@ -12,7 +12,7 @@ import (
 )
 
 func TestEnvironmentOfMakeSelectsAllTests(t *testing.T) {
-	if required.Quick() {
+	if required.Quick(t) {
 		t.Error("this run skips all tests that need root or other programs, want hack/test-env.sh to select them")
 	}
 }

@@ -8,16 +8,26 @@ import (
 	"testing"
 )
 
-// Quick reports whether this is a quick run: plain "go test" or "make test". It needs only Go, and
+// quick reports whether this is a quick run: plain "go test" or "make test". It needs only Go, and
 // does not change the machine, even as root. All other targets of make set COREDUMP_ALL_TESTS.
-func Quick() bool {
+func quick() bool {
 	return os.Getenv("COREDUMP_ALL_TESTS") == ""
+}
+
+// Quick reports whether this is a quick run, in which the test does less. It then logs
+// "NOT TESTED", so that "make test-all" also runs the whole test.
+func Quick(t testing.TB) bool {
+	t.Helper()
+	if quick() {
+		t.Log("NOT TESTED: a quick run leaves out a part; make test-unit runs the whole test")
+	}
+	return quick()
 }
 
 // NotQuick skips a test in a quick run, for the given reason.
 func NotQuick(t testing.TB, why string) {
 	t.Helper()
-	if Quick() {
+	if quick() {
 		t.Skipf("NOT TESTED: %s; make test-unit runs this test", why)
 	}
 }
@@ -37,7 +47,7 @@ func Missing(t testing.TB, why string) {
 // a right of root.
 func Root(t testing.TB, why string) {
 	t.Helper()
-	if Quick() || os.Geteuid() != 0 {
+	if quick() || os.Geteuid() != 0 {
 		Missing(t, why)
 	}
 }

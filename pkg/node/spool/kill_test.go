@@ -84,7 +84,7 @@ func killedCore(number int64) []byte {
 // marked, whenever the writer is killed.
 func TestKilledWriterLosesNoFinishedEntry(t *testing.T) {
 	rounds := 60
-	if required.Quick() {
+	if required.Quick(t) {
 		rounds = 10
 	}
 	dir := filepath.Join(required.MemoryDir(t), "spool") // on a disk, most kills would hit fsync
