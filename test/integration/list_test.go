@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestKubectlGetExplainAndDescribe(t *testing.T) {
@@ -86,12 +87,15 @@ func TestKubectlGetExplainAndDescribe(t *testing.T) {
 		_, err := f.kubectl(t, alice, "get", "coredump", "-n", ns, "web-0")
 		wantError(t, err, "web-0 is a pod: see coredumpendpoints")
 	})
-	t.Run("watch respects the request timeout", func(t *testing.T) {
+	t.Run("watch lasts until the request timeout", func(t *testing.T) {
+		const timeout = 5 * time.Second
 		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		defer cancel()
-		_, _ = f.cluster.Kubectl(ctx, alice, "get", "coredumps", "-n", ns, "--watch", "--request-timeout=2s")
-		if ctx.Err() != nil {
-			t.Error("kubectl get --watch --request-timeout=2s did not end")
+		began := time.Now()
+		out, err := f.cluster.Kubectl(ctx, alice, "get", "coredumps", "-n", ns, "--watch", "--request-timeout="+timeout.String())
+		if err != nil || time.Since(began) < timeout {
+			t.Errorf("kubectl get --watch ended after %v with the error %v, want no error after %v", time.Since(began), err, timeout)
 		}
+		contains(t, string(out), first.Name)
 	})
 }
