@@ -11,6 +11,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -59,14 +60,15 @@ func (f *fixture) awaitNotify(t *testing.T, texts ...string) string {
 	return string(metrics)
 }
 
-// The server skips a namespace with a damaged history like one that is too large.
+// The server skips a namespace with a damaged history like one that is too large. The test is
+// not parallel, because other tests list all namespaces.
 func TestSkippedNamespaceDoesNotSilenceOthers(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t, cluster.Options{})
+	f := &shared
 	broken := f.namespace(t, "broken")
-	shop := f.namespace(t, "shop")
+	intact := f.namespace(t, "intact")
 	key := history.Key{Namespace: broken, NamespaceUID: f.uid(t, broken), Number: 1}
 	required.NoError(t, f.store.Put(t.Context(), key.String(), []byte("damaged")))
-	f.storeCrash(t, f.newCrash(t, shop, time.Now()))
-	f.awaitNotify(t, "\ncoredump_notify_failing_namespaces 1\n", "\ncoredump_notify_watching 1\n", " crash in "+shop+"/")
+	t.Cleanup(func() { required.NoError(t, os.Remove(filepath.Join(f.store.Data(), key.String()))) })
+	f.storeCrash(t, f.newCrash(t, intact, time.Now()))
+	f.awaitNotify(t, "\ncoredump_notify_failing_namespaces 1\n", "\ncoredump_notify_watching 1\n", " crash in "+intact+"/")
 }

@@ -59,10 +59,8 @@ func TestPluginExplainsMissingPermissions(t *testing.T) {
 
 // The plugin is killed, interrupted, and suspended until kube-apiserver ends its request, and both
 // servers restart. It nevertheless resumes and completes the download.
-func TestPluginResumesAfterKillsAndRestarts(t *testing.T) {
-	t.Parallel()
-	const timeout = 3 * time.Second
-	f := newFixture(t, cluster.Options{RequestTimeout: timeout})
+func (f *fixture) testPluginResumes(t *testing.T) {
+	timeout := f.cluster.RequestTimeout
 	ns := f.namespace(t, "plugin")
 	alice := f.user(t, "plugin-alice", ns, "coredump-downloader")
 	c := core{namespace: ns, pod: "web-0", container: "app", seed: 1, size: 256 << 20}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/required"
 )
 
 // largeCore is the size of a core that is larger than all buffers between the store and kubectl. It
@@ -105,11 +106,20 @@ func TestFailuresOfTheStoreInterruptDownloads(t *testing.T) {
 	})
 }
 
-// kube-apiserver ends all requests after its timeout, except those for proxy.
+// The plugin comes first, because its test counts all bytes that the server has sent.
 func TestDownloadsLongerThanTheRequestTimeout(t *testing.T) {
 	t.Parallel()
-	const requestTimeout = 3 * time.Second
-	f := newFixture(t, cluster.Options{RequestTimeout: requestTimeout})
+	f := newFixture(t, cluster.Options{RequestTimeout: 3 * time.Second})
+	t.Run("the plugin resumes after kills and restarts", f.testPluginResumes)
+	var err error
+	f.handler, err = f.system.StartNodeHandler(t.Context(), f.handler.Dir, "--settle=1s") // that test has stopped it
+	required.NoError(t, err)
+	t.Run("other clients", f.testSlowClients)
+}
+
+// kube-apiserver ends all requests after its timeout, except those for proxy.
+func (f *fixture) testSlowClients(t *testing.T) {
+	requestTimeout := f.cluster.RequestTimeout
 	ns := f.namespace(t, "wall")
 	config := f.user(t, "alice", ns, "coredump-downloader")
 	alice := f.curl(t, "alice")
