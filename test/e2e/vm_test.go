@@ -74,8 +74,12 @@ func (f *fixture) testSnapshotWithAppArmor(t *testing.T, ns, user string) {
 		t.Skip("SKIPPED, NOT PASSED: VM=selinux has no AppArmor; the default machine runs this test")
 	}
 	profile := "files-only"
-	_, err := onNode(`echo "profile $1 flags=(attach_disconnected) { file, network, }" | apparmor_parser --replace`, profile)
-	required.NoError(t, err)
+	allow := func(rules string) {
+		_, err := onNode(`echo "profile $1 flags=(attach_disconnected) { $2 }" | apparmor_parser --replace`, profile, rules)
+		required.NoError(t, err)
+	}
+	allow("file, network,")
+	defer allow("file, network, signal,") // otherwise the kubelet could never end the pod
 	pod := hanging(ns, "confined", deadlock.image, deadlock.command...)
 	pod.Spec.SecurityContext.AppArmorProfile = &corev1.AppArmorProfile{Type: corev1.AppArmorProfileTypeLocalhost, LocalhostProfile: &profile}
 	pod = f.create(t, pipe, pod)
