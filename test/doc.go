@@ -10,6 +10,7 @@
 //	policies     with the accounts and policies of artifacts/s3
 //	released     with data and settings of the releases
 //	corpus       with crashes of packaged programs
+//	oomshapes    with recorded memory curves of programs that the kernel has killed
 //	bench        measures them
 //	soak         kills them at random during crashes, and lets the store fail
 //

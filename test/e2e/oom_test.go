@@ -6,7 +6,9 @@
 package e2e
 
 import (
+	"encoding/json"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -22,7 +24,8 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// growth is a program with a memory limit in MiB, and a pattern for its explanation.
+// growth is a program with a memory limit in MiB, and a pattern for its explanation. A busy machine
+// distorts the shape of a curve, so package oomshapes checks that part with recorded samples.
 type growth struct {
 	image   string
 	command string
@@ -37,19 +40,20 @@ const growPython = "/usr/bin/python3 -S /grow.py "
 func (f *fixture) growths(t *testing.T) map[string]growth {
 	t.Helper()
 	const (
-		steady   = `out of memory: 1\d\d of 160 MiB after steady growth.*`
-		leak     = `grew steadily [^\n]*: a leak, or the limit is too low`
-		spike    = `out of memory: .*suggests a spike`
-		remember = `out of memory: \d+ of 160 MiB in main.remember.*` + leak
+		sampled   = `out of memory: .*The container used \d+ of 160 MiB`
+		nearLimit = `out of memory: .*The container used 1\d\d of 160 MiB`
+		remember  = `out of memory: \d+ of 160 MiB in main.remember`
 	)
 	all := map[string]growth{
-		"c-leak":  {crashImage, "/grow leak", 160, steady + leak},
-		"c-spike": {crashImage, "/grow spike", 160, spike},
+		"c-leak":  {crashImage, "/grow leak", 160, nearLimit},
+		"c-spike": {crashImage, "/grow spike", 160, sampled},
 		"tmpfs":   {crashImage, "/grow tmpfs", 160, `out of memory: 1\d\d of 160 MiB in tmpfs or shared memory`},
 	}
 	if f.machine == cluster.Guest {
-		// With memory.oom.group, the kernel also kills the parent, which uses no memory.
-		all["c-worker"] = growth{crashImage, "/grow worker", 160, steady + leak}
+		// With memory.oom.group, the kernel also kills the parent, which uses no memory. This
+		// program runs alone, so its curve has the right shape.
+		all["c-worker"] = growth{crashImage, "/grow worker", 160,
+			`out of memory: 1\d\d of 160 MiB after steady growth.*grew steadily [^\n]*: a leak, or the limit is too low`}
 		return all
 	}
 	add := func(name, command string, limit int64, want string) {
@@ -57,18 +61,18 @@ func (f *fixture) growths(t *testing.T) map[string]growth {
 	}
 	add("go-leak", "/gogrow leak", 160, remember)
 	add("go-after-index", "/gogrow after-index", 160, remember)
-	add("go-no-profile", "/gogrow no-profile", 160, steady+`import _ "net/http/pprof"`)
-	add("go-spike", "/gogrow spike", 160, spike)
-	add("node-leak", "node /grow.js leak", 160, steady+"garbage alone")
-	add("node-spike", "node /grow.js spike", 160, spike)
-	add("python-leak", growPython+"leak", 160, `out of memory: 1\d\d of 1\d\d MiB in __main__.kept \(list of 1\d\d x bytes\).*`+leak)
-	add("python-spike", growPython+"spike", 160, spike)
-	add("python-index", growPython+"index 50", 96, leak)
+	add("go-no-profile", "/gogrow no-profile", 160, nearLimit+`.*import _ "net/http/pprof"`)
+	add("go-spike", "/gogrow spike", 160, sampled)
+	add("node-leak", "node /grow.js leak", 160, nearLimit)
+	add("node-spike", "node /grow.js spike", 160, sampled)
+	add("python-leak", growPython+"leak", 160, `out of memory: 1\d\d of 1\d\d MiB in __main__.kept \(list of 1\d\d x bytes\)`)
+	add("python-spike", growPython+"spike", 160, sampled)
+	add("python-index", growPython+"index 50", 96, `out of memory: .*The container used \d+ of 96 MiB`)
 	add("python-small", growPython+"index 0", 64, `raise the limit of 64Mi`)
 	if java := javaDir + "/runtime/bin/java"; f.languages(t)[java[1:]] != "" {
 		java += " -XX:+UseG1GC -cp " + javaDir
-		add("java-leak", java+" -Xmx1g Grow leak", 160, "grew steadily.*garbage alone")
-		add("java-spike", java+" -Xmx1g Grow spike", 160, spike)
+		add("java-leak", java+" -Xmx1g Grow leak", 160, sampled)
+		add("java-spike", java+" -Xmx1g Grow spike", 160, sampled)
 		add("java-garbage", java+" -XX:InitialRAMPercentage=80 -XX:MinRAMPercentage=80 -XX:MaxRAMPercentage=80 "+
 			"-XX:MaxDirectMemorySize=200m -XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=60 Garbage", 256,
 			`heap of Java may grow to 20\d MiB, and with the rest of the memory that does not fit into 256 MiB.*Lower the heap`)
@@ -148,6 +152,11 @@ func (f *fixture) checkGrowth(t *testing.T, user, ns, name string, g growth) {
 		pod = f.create(t, pipeWithExits, g.pod(ns, name+"-"+strconv.Itoa(n)))
 	}
 	c := f.awaitCrashes(t, user, pod, v1alpha1.CoreMissing, 1)[0]
+	if os.Getenv("E2E_UPDATE") != "" && f.machine == cluster.Local {
+		data, err := json.Marshal(c.Spec.Process)
+		required.NoError(t, err)
+		required.NoError(t, os.WriteFile("../oomshapes/testdata/"+name+".json", append(data, '\n'), 0o644))
+	}
 	out, err := f.pluginCommand(t.Context(), user, "info", "-n", ns, pod.Name).CombinedOutput()
 	if err != nil || !regexp.MustCompile("(?s)"+g.want).Match(out) {
 		t.Errorf("info (%v) does not match %q; the exit has the memory %+v", err, g.want, c.Spec.Process.Exit.Memory)

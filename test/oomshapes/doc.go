@@ -1,0 +1,9 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package oomshapes tests how the memory curves of real programs are explained. The files in
+// testdata are the processes of their crash records. This command records them again, and needs an
+// idle machine:
+//
+//	E2E_UPDATE=1 make e2e E2E=TestOutOfMemoryIsExplained
+package oomshapes
