@@ -188,6 +188,8 @@ podLogsDir: {{.PodLogs}}
 volumePluginDir: {{.Dir}}/kubelet/volumeplugins
 syncFrequency: 10s
 nodeStatusUpdateFrequency: 4s
+# By default, the eviction for a full volume can take two minutes.
+volumeStatsAggPeriod: {{.VolumeStats}}
 # Pods that crash on purpose need not wait for minutes.
 crashLoopBackOff: {maxContainerRestartPeriod: {{.BackOff}}}
 # Both are disabled by default before Kubernetes 1.35.
@@ -214,11 +216,12 @@ func (n *Node) startKubelet(ctx context.Context) error {
 	}
 	values := map[string]string{
 		"Address": NodeAddress, "Driver": "cgroupfs", "DNS": NodeAddress, "CA": c.ca.File, "Cert": serving.Cert, "Key": serving.Key, "PodLogs": podLogs,
-		"BackOff": cmp.Or(c.MaxBackOff, 2*time.Second).String(),
+		"BackOff": cmp.Or(c.MaxBackOff, 2*time.Second).String(), "VolumeStats": "10s",
 	}
 	if n.Machine == Guest {
 		values["Address"] = guestAddress
 		values["Driver"] = "systemd"
+		values["VolumeStats"] = "1m"
 	}
 	config, err := n.write(ctx, "kubelet.yaml", kubeletConfig, values)
 	if err != nil {
