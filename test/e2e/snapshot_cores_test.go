@@ -65,8 +65,10 @@ func (f *fixture) startDeadlock(t *testing.T, m mode, ns, name string, mib int64
 
 // The program rewrites all its memory, of which a second copy would not fit into the container. The
 // virtual machine is usually too slow to make this core exact without the annotation.
-func (f *fixture) testExactSnapshotAtMemoryLimit(t *testing.T, m mode, ns, user string) {
+func (f *fixture) testExactSnapshotAtMemoryLimit(t *testing.T, m mode) {
 	const mib = 64
+	ns := f.namespace(t, "exact") // the program keeps a CPU busy until its namespace ends
+	user := f.user(t, ns)
 	pod := f.startDeadlock(t, m, ns, "full", mib, "rewrite")
 	f.admin(t, "annotate", "pod", "-n", ns, pod.Name, "coredump.example.io/snapshot=app,1", "coredump.example.io/snapshot-exact=app,1")
 	d := f.awaitDumps(t, user, pod, 1)[0]

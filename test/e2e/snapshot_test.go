@@ -63,7 +63,7 @@ func testSnapshots(t *testing.T, m mode, programs map[string]hang) (ns, user str
 		t.Run(name, func(t *testing.T) { f.checkSnapshot(t, user, pods[name], program) })
 	}
 	t.Run("real thread IDs", func(t *testing.T) { f.checkThreadIDs(t, user, pods["cpp"]) })
-	t.Run("exact, at the memory limit", func(t *testing.T) { f.testExactSnapshotAtMemoryLimit(t, m, ns, user) })
+	t.Run("exact, at the memory limit", func(t *testing.T) { f.testExactSnapshotAtMemoryLimit(t, m) })
 	return ns, user
 }
 
