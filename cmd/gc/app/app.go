@@ -116,7 +116,8 @@ const examples = `  # Remove dumps that are older than 30 days
   gc --store=s3://coredumps --max-age=30d --dry-run
 
   # Remove one crash with its dump and its log
-  gc --store=s3://coredumps --remove-crash=shop/checkout.app.20261228t172056z-5e9adb6365`
+  gc --store=s3://coredumps \
+    --remove-crash=shop/checkout.app.20261228t172056z-5e9adb6365`
 
 // App is the program with its dependencies, which tests replace.
 type App struct {
