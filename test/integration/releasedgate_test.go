@@ -24,20 +24,23 @@ import (
 )
 
 func TestGateOfReleasePassesWhatItPassed(t *testing.T) {
-	for _, release := range []string{"5eb836a2", "6252763b"} {
-		t.Run(release, func(t *testing.T) { checkGate(t, filepath.Join(releasedPrograms(t, release), "kubectl-coredump")) })
+	for release, rule := range map[string]frames.Rule{"5eb836a2": frames.Second, "6252763b": frames.Third} {
+		t.Run(release, func(t *testing.T) {
+			checkGate(t, filepath.Join(releasedPrograms(t, release), "kubectl-coredump"), rule)
+		})
 	}
 }
 
-// checkGate checks the exit codes of gate, and the text of lists, for each kind of exit.
-func checkGate(t *testing.T, plugin string) {
+// checkGate checks the exit codes of gate, and the text of lists, for each kind of exit. The nodes
+// of the plugin's release have grouped crashes by the rule.
+func checkGate(t *testing.T, plugin string, rule frames.Rule) {
 	t.Helper()
 	type exit = v1alpha1.ContainerExit
 	uncaught := clustertest.KeyError.Trace
 	logged := &logtrace.Trace{Error: uncaught.Error, Frames: uncaught.Frames, Logged: true, Missed: true}
 	classified := exit{Code: 3, ErrorClass: "MissingSetting"}
 	for name, test := range map[string]struct {
-		// before is what a node of the release has recorded in the last version, or nil.
+		// before is what a node of 5eb836a2 has recorded in the last version, or nil.
 		before *clustertest.Death
 		exit   exit
 		trace  *logtrace.Trace
@@ -60,20 +63,26 @@ func checkGate(t *testing.T, plugin string) {
 		since := new(metav1.NewTime(clustertest.Now.Add(-30 * day)))
 		c := clustertest.New(t, nil)
 		c.RollOut(3)
+		test.exit.RecordedSince = since
+		record := func(c *v1alpha1.PodCrash) {
+			c.Spec.Process = v1alpha1.Process{Time: c.Spec.Process.Time, Exit: new(test.exit)}
+			crash.SetExit(c, test.trace)
+		}
 		gate := []string{"gate", "deployment/checkout"}
 		if test.before != nil {
 			gate = append(gate, "--exit-codes")
 			for age := time.Hour; age < 20*day; age += day {
 				c.CrashVersion("checkout-v1-a", "v1", age)
 				old := test.before.Record(&c.Crashes[len(c.Crashes)-1])
-				old.Status.Summary.Group = &v1alpha1.CrashGroupKey{Rule: 2, Signature: signature.Group(frames.Second, old)}
+				if rule > frames.Second { // later nodes also record classes and logged traces
+					record(old)
+				}
+				old.Status.Summary.Group = &v1alpha1.CrashGroupKey{Rule: int32(rule), Signature: signature.Group(rule, old)}
 			}
 		}
 		c.CrashVersion("checkout-v2-a", "v2", time.Minute)
 		last := &c.Crashes[len(c.Crashes)-1]
-		test.exit.RecordedSince = since
-		last.Spec.Process = v1alpha1.Process{Time: last.Spec.Process.Time, Exit: &test.exit}
-		crash.SetExit(last, test.trace)
+		record(last)
 		var set crashgroup.Set
 		for i := range c.Crashes {
 			set.Add(c.Crashes[i].Name, &c.Crashes[i])
