@@ -48,6 +48,8 @@ type Trace struct {
 	// Error is the name of a type, such as "KeyError", or a fixed text, such as "Go panic: index
 	// out of range". If the error wraps another one, Error and Frames describe the latter.
 	Error string
+	// Wrapper is the outermost error of Python if it wraps Error, and otherwise "".
+	Wrapper string `json:",omitempty"`
 	// Frames are at most 200 calls, the innermost one first. They are empty if the runtime names
 	// none. A frame can lack its function or its file. It lacks both if its line has an unknown
 	// format.
@@ -55,6 +57,9 @@ type Trace struct {
 	// Logged is true if the program, or one of its workers, printed the trace just before the end.
 	// It explains only an exit that the program chose itself, with a code other than 0.
 	Logged bool `json:",omitempty"`
+	// Handled is true if the trace looks fatal, but the program has continued its work. It explains
+	// nothing.
+	Handled bool `json:",omitempty"`
 	// Earlier is the trace that release 5eb836a2 found in the same log, if that was another one.
 	// Missed is true if that release found none.
 	Earlier *Trace `json:",omitempty"`
@@ -98,6 +103,7 @@ type Finder struct {
 	current search
 	earlier earlierSearch
 	logged  loggedSearch
+	sequel  sequel
 	// skimmed counts the bytes that Skim has passed to each runtime.
 	skimmed [len(runtimes)]int
 }
@@ -105,7 +111,10 @@ type Finder struct {
 // Add examines the next line of stdout (0) or stderr (1), without its time and line feed.
 // age is the time from the line to the end of the program.
 func (f *Finder) Add(stream int, content []byte, age time.Duration) {
-	f.logged.add(stream, f.add(stream, content, skipped{}), age)
+	f.current.grew = false
+	line := f.add(stream, content, skipped{})
+	f.logged.add(stream, line, age)
+	f.sequel.add(&f.current, stream, line, age)
 }
 
 // add passes a line to the searches for fatal traces, and returns its visible text.
@@ -120,7 +129,10 @@ func (f *Finder) add(stream int, content []byte, skip skipped) string {
 // that of its supervisor.
 func (f *Finder) Trace() *Trace {
 	t := traceOf(f.current.fatal)
-	unexplained := t == nil || slices.Contains(supervisors, t.Error)
+	if t != nil {
+		t.Handled = t.Language == stacktrace.Python && f.sequel.continued(f.current.fatal)
+	}
+	unexplained := t == nil || t.Handled || slices.Contains(supervisors, t.Error)
 	if unexplained && f.logged.last.isCause() {
 		t = traceOf(f.logged.last)
 		t.Logged = true

@@ -41,9 +41,9 @@ const (
 
 // pythonTrace reads a chain of tracebacks.
 type pythonTrace struct {
-	err    string
-	frames stack
-	fatal  bool
+	err, wrapper string
+	frames       stack
+	fatal        bool
 	// group contains the calls of the exception groups that contain err.
 	group stack
 
@@ -140,12 +140,14 @@ func (p *pythonTrace) end(err string) {
 	switch p.next {
 	case wraps:
 		p.frames.addCallers(frames)
+		p.wrapper = err
 	case member:
 		p.group = p.calls()
 		fallthrough
 	default:
 		p.frames = frames
 		p.err = err
+		p.wrapper = ""
 	}
 	p.current = nil
 	p.errors = nil
@@ -173,5 +175,5 @@ func (p *pythonTrace) result() (Trace, bool) {
 	if !p.fatal {
 		return Trace{}, false
 	}
-	return Trace{Language: stacktrace.Python, Error: p.err, Frames: p.calls()}, true
+	return Trace{Language: stacktrace.Python, Error: p.err, Wrapper: p.wrapper, Frames: p.calls()}, true
 }

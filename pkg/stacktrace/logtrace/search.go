@@ -10,6 +10,8 @@ type search struct {
 	// open contains the traces that can continue, for stdout and stderr.
 	open  [2][len(runtimes)]candidates
 	fatal parser
+	// grew becomes true when a line belongs to fatal.
+	grew bool
 }
 
 // candidates are the traces of a runtime in one stream.
@@ -59,9 +61,11 @@ func (s *search) add(stream int, line string, skip skipped, anywhere bool) {
 		plain := open.plain.add(&runtimes[i], line) && open.plain.fatal
 		if plain {
 			s.fatal = open.plain.parser
+			s.grew = true
 		}
 		if anywhere && open.prefixed.add(&runtimes[i], line, plain) && open.prefixed.fatal && !s.quotes(stream, i) {
 			s.fatal = open.prefixed.parser
+			s.grew = true
 		}
 	}
 }
