@@ -41,6 +41,11 @@ type Meta struct {
 	StartTime uint64 `json:"startTime,omitempty"`
 	// Parent identifies the parent process. It is zero if it is unknown.
 	Parent ProcessID `json:"parent,omitzero"`
+	// Entered is true if the process descends from one that has entered its PID namespace, as for
+	// kubectl exec, and not from the first process there. Terminal is true if it then has a
+	// terminal.
+	Entered  bool `json:"entered,omitempty"`
+	Terminal bool `json:"terminal,omitempty"`
 	// UID and GID are the real IDs in the initial user namespace (%u, %g), or -1 if unknown.
 	UID int64 `json:"uid"`
 	GID int64 `json:"gid"`

@@ -4,11 +4,14 @@
 package process
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"example.io/coredump/pkg/node/linux/procfs"
 	"example.io/coredump/pkg/node/spool"
@@ -34,6 +37,10 @@ func (p *Process) Describe(m *spool.Meta) error {
 	if m.PID == 0 {
 		m.PID = p.NamespacePID()
 	}
+	if m.PID > 1 {
+		m.Entered = hasEntered(strconv.Itoa(p.pid))
+		m.Terminal = m.Entered && p.hasTerminal()
+	}
 	if err := p.Verify(); err != nil {
 		return err
 	}
@@ -53,6 +60,43 @@ func (p *Process) parent() spool.ProcessID {
 		return spool.ProcessID{}
 	}
 	return spool.ProcessID{HostPID: pid, StartTime: start}
+}
+
+// maxAncestors limits the processes that hasEntered examines.
+const maxAncestors = 32
+
+// hasEntered reports whether a process in a PID namespace descends from one that has entered it.
+// The runtime starts both that one and the first process from outside, and from another cgroup. It
+// reports false if an ancestor cannot be read.
+func hasEntered(pid string) bool {
+	var ids []string // of the last process, in each of its PID namespaces
+	var cgroup []byte
+	for range maxAncestors {
+		status, err1 := procfs.ReadFile(unix.AT_FDCWD, "/proc/"+pid+"/status", procfs.MaxStatusFile)
+		own, err2 := procfs.ReadFile(unix.AT_FDCWD, "/proc/"+pid+"/cgroup", 8<<10)
+		current := procfs.StatusField(status, "NStgid")
+		if err1 != nil || err2 != nil || len(current) == 0 {
+			return false
+		}
+		if len(current) < len(ids) && !bytes.Equal(own, cgroup) {
+			return ids[len(ids)-1] != "1"
+		}
+		if len(current) == 1 { // in the initial namespace
+			return false
+		}
+		ids = current
+		cgroup = own
+		pid = strings.Join(procfs.StatusField(status, "PPid"), "")
+	}
+	return false
+}
+
+// hasTerminal reports whether the process has a controlling terminal.
+func (p *Process) hasTerminal() bool {
+	const terminal = 7 // tty_nr
+	stat, _ := p.Read("stat", 4<<10)
+	number, err := statField(stat, terminal)
+	return err == nil && number != 0
 }
 
 // NamespacePID returns the ID of the process in its own PID namespace, or 0 if it is unknown. It is

@@ -16,10 +16,13 @@ import (
 	"example.io/coredump/pkg/node/linux/procfs"
 )
 
-// startTime returns field 22 of /proc/<pid>/stat; see proc_pid_stat(5). It counts from the last
-// parenthesis, because the process controls the name before it.
-func startTime(stat []byte) (uint64, error) {
-	const state, number = 3, 22
+// startTime returns field 22 of /proc/<pid>/stat.
+func startTime(stat []byte) (uint64, error) { return statField(stat, 22) }
+
+// statField returns a field of /proc/<pid>/stat by its number in proc_pid_stat(5). It counts from
+// the last parenthesis, because the process controls the name before it.
+func statField(stat []byte, number int) (uint64, error) {
+	const state = 3
 	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
 	if len(fields) <= number-state {
 		return 0, fmt.Errorf("/proc/<pid>/stat has only %d fields after the name: at least %d are expected",
