@@ -25,6 +25,9 @@ const (
 	// OOMKilled is the reason that the container runtime reports for a run in which the kernel has
 	// killed any process for lack of memory.
 	OOMKilled = "OOMKilled"
+	// SharedWorkload is spec.workloadName of the plain exits of pods that run once and have no
+	// lasting name, such as those of a CI system.
+	SharedWorkload = "one-off-tasks"
 	// ReasonModeNone is status.core.reason of the exits on a node that runs in mode none.
 	ReasonModeNone = "mode-none"
 )
@@ -56,6 +59,9 @@ func ExitError(code int32, reason string) string {
 func SetExit(c *v1alpha1.PodCrash, trace *logtrace.Trace) {
 	trace = exitCause(c.Spec.Process.Exit, trace)
 	c.Spec.Process.Executable = c.Spec.ContainerName // the program is unknown after its end
+	if c.Spec.WorkloadName == SharedWorkload {
+		c.Spec.Process.Executable = SharedWorkload // the names of their containers can be random too
+	}
 	c.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CoreMissing, Reason: "exited", Message: "the container ended without a core dump"}
 	c.Status.Summary = &v1alpha1.CrashSummary{Logged: trace.Logged}
 	setTraceAndGroup(c, trace)

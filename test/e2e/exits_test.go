@@ -56,7 +56,7 @@ func deaths(withJava bool) []death {
 		{"oom", languagesImage, python("b'x' * (1 << 30)"), `^out of memory`},
 		{"service", exitsImage, sh("[ -e /data/ran ] && exec sleep 1000; : >/data/ran; exit 3"), `^exit code 3$`},
 		{"job-result", exitsImage, sh("exit 3"), `^exit code 3$`},
-		{"result", exitsImage, sh("exit 3"), ""},
+		{"result", exitsImage, sh("exit 3"), ""}, // in a terminal
 		{"missing", exitsImage, []string{"missing"}, `^exit code 128: cannot start: command not found$`},
 		{"job-bug", languagesImage, mail, `^KeyError in render`},
 		{"core", exitsImage, sh("GOTRACEBACK=crash /gocrash; exit"), ` in main.checkout`},
@@ -159,6 +159,7 @@ func (f *fixture) startDeath(t *testing.T, ns string, d death, programs string) 
 	c.Image = d.image
 	c.VolumeMounts = []corev1.VolumeMount{{Name: "in", MountPath: "/in"}, {Name: "data", MountPath: "/data"}}
 	c.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("128Mi")}
+	c.Stdin = d.name == "result"
 	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: pod.Labels}, Spec: pod.Spec}
 	client := f.client(t)
 	var err error

@@ -39,6 +39,10 @@ func endsOf(pods []corev1.Pod) map[string][]*end {
 			if t == nil {
 				continue
 			}
+			run := cluster.ContainerRun{Pod: p, Container: s.Name, Previous: s.State.Terminated == nil}
+			if run.Terminated = t; run.IsStop() {
+				continue
+			}
 			e := &end{
 				container: s.Name, imageID: s.ImageID, code: t.ExitCode, time: t.FinishedAt.Time,
 				restarted: s.State.Running != nil, failures: loopFailures(p, &s),

@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
@@ -102,8 +103,14 @@ func TestInfoExplainsAnEndWithoutARecord(t *testing.T) {
 	lacks(t, c, "out of memory")
 	ended(c, 139, "Error")
 	c.Expect(4, []string{"Exit code 139 usually follows SIGSEGV", "dropped root"}, "info", "checkout")
-	ended(c, 3, "Error").Spec.RestartPolicy = corev1.RestartPolicyNever
-	c.Expect(4, []string{"\nexit code 3, ", "a pod that runs once"}, "info", "checkout")
+	ended(c, 3, "Error").Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "app", TTY: true}}}
+	c.Expect(4, []string{"\nexit code 3, ", "no record, because the container has stdin or a terminal"}, "info", "checkout")
+	lacks(t, c, "Possible reasons")
+	ended(c, 3, "Error").Annotations = map[string]string{captureKey: "disabled"}
+	c.Expect(4, []string{"no record, because the pod or its namespace has opted out"}, "info", "checkout")
+	lacks(t, c, "Possible reasons")
+	ended(c, 3, "Error").Status.ContainerStatuses[0].LastTerminationState.Terminated.Message = "no license"
+	c.Expect(4, []string{"\nlog: termination message: no license\n"}, "info", "checkout")
 	ended(c, 0, "Completed")
 	c.Events = killing("app", 1, 3*time.Minute, 3*time.Minute)
 	c.Expect(4, []string{"\nliveness probe failed", "snapshot: app,unready"}, "info", "checkout")
@@ -134,4 +141,19 @@ func TestInfoExplainsTheEndOfAPodThatDoesNotRun(t *testing.T) {
 			c.Expect(4, []string{"job/migrate in namespace shop", outOfMemory}, "info", name)
 		}
 	}
+}
+
+func TestInfoShowsTheOutputOfAProbeForARecordWithoutALog(t *testing.T) {
+	c := clustertest.New(t, Command)
+	crash := c.Exit("pay-0", time.Minute, "")
+	crash.Spec.Process.Exit.Ending = v1alpha1.EndingLivenessProbe
+	c.Restarted(time.Minute, "listening")
+	c.Events = []corev1.Event{{
+		InvolvedObject: corev1.ObjectReference{UID: "uid-of-pay-0", FieldPath: "spec.containers{app}"},
+		Reason:         "Unhealthy", Message: "Liveness probe failed: Access denied", LastTimestamp: ago(time.Hour),
+	}}
+	c.Expect(0, []string{"\nkubelet: Liveness probe failed: Access denied\n", "from an earlier run", "snapshot"}, "info", "pay")
+	crash.Spec.Process.Exit.NeverReady = true
+	c.Expect(0, nil, "info", "pay")
+	lacks(t, c, "snapshot")
 }

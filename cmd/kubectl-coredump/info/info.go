@@ -106,13 +106,3 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	return s.App.Print(func(w io.Writer) { describe(w, s.App, r, log, notes) })
 }
-
-// removed says why the records of a target can be gone. It returns "" for a workload, because gc
-// keeps the newest records of each group.
-func removed(s *cluster.Session, t cluster.Target) string {
-	if t.Workload != "" {
-		return ""
-	}
-	return "Records are removed after 30 days, and those of frequent crashes can be removed after some hours.\n" +
-		"Their groups still count them: kubectl coredump list --group " + s.App.Scope(s.Namespace)
-}

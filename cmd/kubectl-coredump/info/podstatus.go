@@ -22,37 +22,44 @@ import (
 	"example.io/coredump/pkg/util/duration"
 )
 
-// end explains the end of a run as a node does. It reports whether the end can be a crash.
-func (d describer) end(ctx context.Context, s *cluster.Session, r *cluster.ContainerRun) bool {
-	end := *r.Terminated
+// end explains the end of a run as a node does. It returns the verdict, and whether the user can
+// expect a record.
+func (d describer) end(ctx context.Context, s *cluster.Session, r *cluster.ContainerRun) (podexit.Verdict, bool) {
+	e := r.Evidence()
 	if stop := r.Stop(); stop != "" {
-		crashed := r.DumpsCore() || end.Reason == crash.OOMKilled
+		v := e.Conclude()
+		crashed := r.DumpsCore() || v.IsCrash()
 		if !crashed {
 			stop += ", which is no crash"
 		}
 		d.lines("Pod "+r.Pod.Name+" "+stop+".",
 			cli.Enclose("The kubelet reports: ", strings.TrimSpace(r.Pod.Status.Message), ""))
-		if !crashed {
-			return false
+		if !crashed || r.Lost() {
+			return v, crashed
 		}
+		e.Status.Message = "" // it is shown above
 	}
 	if r.Lost() {
 		d.lines(fmt.Sprintf("The status of pod %s shows that container %s was removed (%s), but not when or how it ended.",
-			r.Pod.Name, r.Container, end.Reason))
-		return false
-	}
-	var remark string
-	switch signal := corefile.SignalName(int(cluster.ExitSignal(end.ExitCode).Signal)); {
-	case end.Reason == crash.OOMKilled && signal != "SIGKILL": // only a node knows when that was
-		end.Reason = ""
-		remark = "One of its processes ran out of memory at some time before."
-	case completed(r):
-		remark = "This is no crash."
-	case end.Reason != crash.OOMKilled && signal != "":
-		remark = fmt.Sprintf("Exit code %d usually follows %s.", end.ExitCode, signal)
+			r.Pod.Name, r.Container, r.Terminated.Reason))
+		return podexit.Verdict{}, false
 	}
 	text, note := runLog(ctx, s, r, r.EndTime())
-	c, words := podexit.Explain(r.Pod, r.Container, &end, events(ctx, s, string(r.Pod.UID), d.app.ErrOut), text)
+	e.SetLog(text, lastwords.Trace(text, e.Finished))
+	e.Events = readEvents(ctx, s, string(r.Pod.UID), r.Container, &e.Run, d.app.ErrOut)
+	v := e.Conclude()
+	harmless := r.Completed() && !v.IsCrash()
+	var remark string
+	switch signal := corefile.SignalName(int(cluster.ExitSignal(e.Code).Signal)); {
+	case r.Terminated.Reason == crash.OOMKilled && e.Reason == "":
+		remark = "One of its processes ran out of memory at some time before."
+	case harmless:
+		remark = "This is no crash."
+	case e.Reason != crash.OOMKilled && signal != "":
+		remark = fmt.Sprintf("Exit code %d usually follows %s.", e.Code, signal)
+	}
+	c := e.Record(r.Pod, r.Container, v)
+	words := e.Words(v)
 	memory.Set(c, nil)
 	if c.Spec.Process.Exit.Ending == v1alpha1.EndingStartFailed { // it cannot have a log
 		note = ""
@@ -66,7 +73,7 @@ func (d describer) end(ctx context.Context, s *cluster.Session, r *cluster.Conta
 		d.section(cli.Line(fmt.Sprintf("To see more of the log, run kubectl coredump logs %s -c %s %s",
 			r.Pod.Name, r.Container, d.app.Scope(s.Namespace))))
 	}
-	return !completed(r)
+	return v, !harmless
 }
 
 // ended returns a sentence that says which container has ended, and when.

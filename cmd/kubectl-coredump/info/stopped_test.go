@@ -13,7 +13,7 @@ import (
 )
 
 func TestInfoSaysWhyAPodWasEvicted(t *testing.T) {
-	const why = `Usage of EmptyDir volume "tmp" exceeds the limit "1Mi".`
+	const why = "The node was low on resource: memory."
 	for _, state := range []*corev1.ContainerStateTerminated{
 		{ExitCode: 137, Reason: "ContainerStatusUnknown"}, {ExitCode: 143, Reason: "Error", FinishedAt: ago(time.Minute)}, nil,
 	} {
@@ -32,6 +32,9 @@ func TestInfoSaysWhyAPodWasEvicted(t *testing.T) {
 		c.Pods["checkout"].Status.Message += "\x1b[2J"
 		c.Expect(0, []string{`\x1b[2J`}, "info", "checkout")
 		lacks(t, c, "\x1b")
+		const own = `Usage of EmptyDir volume "tmp" exceeds the limit "1Mi".`
+		c.Pods["checkout"].Status.Message = own
+		c.Expect(0, []string{"Pod checkout was evicted.", own, "This end has no record."}, "info", "checkout")
 	}
 }
 

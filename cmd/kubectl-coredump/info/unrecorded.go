@@ -4,15 +4,16 @@
 package info
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/plugin/cli"
@@ -33,8 +34,8 @@ func (o *options) withoutRecord(
 	switch {
 	case missing && t.OnlyDumps:
 		return fmt.Errorf("%w\nWith --facts or without --output, info also shows crashes that have no core dump", err)
-	case missing:
-		err = fmt.Errorf("%w%s", err, cli.Enclose("\n", removed(s, t), ""))
+	case missing && t.Crash != "":
+		return fmt.Errorf("%w\n%s", err, s.RemovalHint())
 	}
 	if t.OnlyDumps || t.Crash != "" || code == cli.ExitUsage {
 		return err
@@ -50,8 +51,8 @@ func (o *options) withoutRecord(
 	d.waiting(runs)
 	if end := cluster.LastEnd(runs); end == nil {
 		d.running(ctx, s, runs)
-	} else if d.end(ctx, s, end) && missing {
-		d.reasons(end)
+	} else if v, expected := d.end(ctx, s, end); expected && missing {
+		d.reasons(ctx, s, end, v, false)
 	}
 	fmt.Fprintln(d.w)
 	s.App.PrintError(ctx, err)
@@ -73,7 +74,7 @@ func warnOfLaterEnd(
 		return
 	}
 	end := cluster.LastEnd(s.Runs(ctx, t.Filter, args...))
-	if end == nil || end.IsKnownBy(newest) || completed(end) {
+	if end == nil || end.IsKnownBy(newest) || end.Completed() {
 		return
 	}
 	// A crash that keeps its core does not say whether it is part of an old crash loop.
@@ -84,41 +85,62 @@ func warnOfLaterEnd(
 	if waits && end.EndsLike(newest) {
 		d.lines(d.ended(end),
 			"If this end repeats the crash, it can wait on the node for up to 30 minutes before it is counted.")
-	} else if d.end(ctx, s, end) {
-		d.reasons(end)
+	} else if v, expected := d.end(ctx, s, end); expected {
+		d.reasons(ctx, s, end, v, newest.Spec.Process.Exit != nil)
 	}
 	fmt.Fprintln(d.w)
 }
 
-// completed reports whether a container has ended with 0, and will not start again.
-func completed(r *cluster.ContainerRun) bool {
-	final := r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways || r.Pod.DeletionTimestamp != nil
-	return final && r.Terminated.ExitCode == 0 && r.Stop() == ""
-}
+const (
+	// arrivalTime is the time within which a record usually arrives.
+	arrivalTime = 15 * time.Second
+	// captureKey is the annotation of a pod, or the label of a namespace, for opting out.
+	captureKey = coredump.GroupName + "/capture"
+)
 
-// reasons writes the reasons for which an end can lack a record.
-func (d describer) reasons(r *cluster.ContainerRun) {
-	reasons := []string{"The pod or its namespace has opted out with coredump.example.io/capture."}
-	if !r.DumpsCore() {
-		reasons = slices.Insert(reasons, 0,
-			"The setting capture.exits is off, so only crashes with a core dump are recorded.")
-	}
+// reasons writes why an end with a verdict has no record, or else the reasons that remain possible.
+// exitsOn is true if a record shows that exits are recorded.
+func (d describer) reasons(ctx context.Context, s *cluster.Session, r *cluster.ContainerRun, v podexit.Verdict, exitsOn bool) {
+	optedOut, known := optsOut(ctx, s, r.Pod)
 	switch {
-	case r.DumpsCore():
-		reasons = append(reasons,
-			"The process dropped root. Its crashes then have no record, or only administrators see them.")
-	case r.Terminated.Reason == crash.OOMKilled:
-	case r.Terminated.ExitCode == 0:
-		reasons = append(reasons, "Exit code 0 is only a crash after a failed probe, or if it repeats soon after each start.")
-	case r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways && !podexit.RoleOf(r.Pod, r.Container).MustSucceed:
-		reasons = append(reasons, "The exit code is the result of a pod that runs once, and its log has no fatal trace.")
-	case r.Pod.DeletionTimestamp != nil || r.Pod.Generation != 1: // it is 0 before Kubernetes 1.33
-		reasons = append(reasons,
-			"The kubelet stopped the container, because its pod was deleted, resized or got a new image.")
+	case optedOut:
+		v.Why = podexit.OptedOut
+	case r.DumpsCore(): // the kernel reports it in any case
+		v.Why = ""
+	}
+	if v.Why != "" {
+		d.section("This end has no record, because " + podexit.Reasons[v.Why] + ".")
+		return
 	}
 	d.section("This end has no record. Possible reasons:")
-	reasons = append(reasons, "The record has not arrived yet, has been deleted, or the node handler was not running.")
-	for _, reason := range reasons {
-		d.lines("  - " + reason)
+	for _, reason := range []struct {
+		possible bool
+		text     string
+	}{
+		{d.app.Now().Sub(r.EndTime()) < arrivalTime, "The record has not arrived yet."},
+		{!r.DumpsCore() && !exitsOn, "The setting capture.exits is off, so only crashes with a core dump are recorded."},
+		{!known, "The pod or its namespace has opted out with " + captureKey + "."},
+		{r.DumpsCore(), "The process dropped root. Its crashes then have no record, or only administrators see them."},
+		{r.Pod.Generation > 1 && !r.DumpsCore(), "The kubelet stopped the container, because its pod was resized or got a new image."},
+		{true, "The record is late or has been deleted, or the node handler was not running or did not capture this pod."},
+	} {
+		if reason.possible {
+			d.lines("  - " + reason.text)
+		}
 	}
+}
+
+// optsOut reports whether a pod or its namespace has opted out. known is false if only a node can
+// tell: for other values, or if the namespace cannot be read.
+func optsOut(ctx context.Context, s *cluster.Session, pod *corev1.Pod) (optedOut, known bool) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	own := pod.Annotations[captureKey]
+	var inherited string
+	ns, err := s.Core.CoreV1().Namespaces().Get(ctx, pod.Namespace, metav1.GetOptions{})
+	if err == nil {
+		inherited = ns.Labels[captureKey]
+	}
+	optedOut = cmp.Or(own, inherited) == "disabled"
+	return optedOut, optedOut || err == nil && own+inherited == ""
 }

@@ -228,3 +228,16 @@ func TestNamesOfTenantsStayText(t *testing.T) {
 		t.Errorf("the alert contains markup: %s", got)
 	}
 }
+
+func TestPodsWithoutALastingNameCauseNoMessage(t *testing.T) {
+	s := newShop(t)
+	s.rollOut("1.1.0")
+	s.crash("total", 2, 90*time.Second)
+	g := s.Groups[0]
+	for workload, want := range map[string]bool{"pod/nightly": true, "pod/one-off-tasks": false} {
+		g.Spec.Workload = workload
+		if _, got := eventOf(&g, nil, nil, g.Status.LastTime.Time); got != want {
+			t.Errorf("a new group of %s has an event: %t, want %t", workload, got, want)
+		}
+	}
+}

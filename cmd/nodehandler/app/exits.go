@@ -26,7 +26,10 @@ func (o *options) openExits(s *spool.Spool, p *pods) (*exits.Watcher, crashrecor
 	if err != nil {
 		return nil, nil, err
 	}
-	return exits.NewWatcher(identity.Lifecycle{CRI: p.CRI, Kubernetes: p.Kubernetes}, ledger), ledger, nil
+	w := exits.NewWatcher(identity.Lifecycle{CRI: p.CRI, Kubernetes: p.Kubernetes}, ledger)
+	w.LogDir = o.context.Logs.Root
+	w.KeepsText = o.exitLogs
+	return w, ledger, nil
 }
 
 // newSampler returns the sampler for the memory of containers, or nil if there is none.

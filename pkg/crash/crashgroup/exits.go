@@ -41,7 +41,7 @@ func variants(g *v1alpha1.CrashGroup, all []*v1alpha1.CrashGroup) (found []int) 
 		}
 		differs := s.ErrorClass != o.ErrorClass || s.Ending != o.Ending
 		sameError := isUncaught(g) && s.Reason == o.Reason && differs && sameFunction(&s.Frames[0], &o.Frames[0])
-		sameProbe := s.Ending == v1alpha1.EndingKubelet && o.Ending.ByKubelet() && !isUncaught(g) && !isUncaught(other)
+		sameProbe := s.Ending == v1alpha1.EndingKubelet && o.Ending.ByProbe() && !isUncaught(g) && !isUncaught(other)
 		if sameError || sameProbe {
 			found = append(found, i)
 		}

@@ -34,6 +34,28 @@ func kinshipOf(g, old *v1alpha1.CrashGroup) kinship {
 		return certain
 	case g.Status.Rule < int32(frames.Third): // it has a past of its own
 		return unrelated
+	}
+	return kinshipByTime(g, old)
+}
+
+// canBeCorrected reports whether release 6252763b can have put exits into a group by mistake: for a
+// handled error, an error after a stop signal, a failed hook or a guessed probe.
+func canBeCorrected(g *v1alpha1.CrashGroup) bool {
+	unnamed := g.Status.Ending == "" || g.Status.Ending == v1alpha1.EndingKubelet
+	return isUncaught(g) || isExit(g) && unnamed
+}
+
+// kinshipAfterCorrection compares g with a group of canBeCorrected that has the former error of g.
+func kinshipAfterCorrection(g, old *v1alpha1.CrashGroup) kinship {
+	if !old.Status.FirstTime.Before(&g.Status.FirstTime) {
+		return unrelated
+	}
+	return kinshipByTime(g, old)
+}
+
+// kinshipByTime compares g with a group that can contain its earlier crashes.
+func kinshipByTime(g, old *v1alpha1.CrashGroup) kinship {
+	switch {
 	case whyEnded(&old.Status, g.Status.FirstTime.Time) != "":
 		return unrelated
 	case takesOver(&g.Status, &old.Status):

@@ -25,12 +25,17 @@ import (
 func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 	groups := make([]*v1alpha1.CrashGroup, len(counted))
 	index := map[string][]int{} // by name, and by the name that an alias would have
+	corrected := map[string][]int{}
 	for i, g := range counted {
 		groups[i] = new(g.CrashGroup)
 		index[g.Name] = []int{i}
 		if alias := signature.Alias(groups[i]); alias != "" {
 			shared := name(g.Spec.Workload, alias)
 			index[shared] = append(index[shared], i)
+		}
+		if canBeCorrected(groups[i]) {
+			shared := name(g.Spec.Workload, signature.Corrected(g.Spec.Program, g.Status.Reason))
+			corrected[shared] = append(corrected[shared], i)
 		}
 	}
 	related := map[int][]*Group{}
@@ -47,6 +52,10 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 		for _, name := range g.Earlier {
 			for _, j := range index[name] {
 				k := kinshipOf(groups[i], groups[j])
+				kin[k] = append(kin[k], j)
+			}
+			for _, j := range corrected[name] {
+				k := kinshipAfterCorrection(groups[i], groups[j])
 				kin[k] = append(kin[k], j)
 			}
 		}

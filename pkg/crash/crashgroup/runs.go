@@ -3,7 +3,13 @@
 
 package crashgroup
 
-import "regexp"
+import (
+	"regexp"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+)
 
 // generated matches the end of a name that the API server has generated, with the characters of
 // k8s.io/apimachinery/pkg/util/rand.
@@ -17,6 +23,22 @@ func TaskName(labels map[string]string) string {
 	}
 	return ""
 }
+
+// ShareWorkload assigns the crash of a pod that runs once to crash.SharedWorkload, unless its task
+// or its owner has a lasting name. Otherwise each run of a CI system would have its own group.
+func ShareWorkload(c *v1alpha1.PodCrash) {
+	lasting := TaskName(c.Labels) != ""
+	if owner := c.Spec.Owner; owner != nil {
+		random := strings.ContainsAny(owner.Name, "0123456789") || generated.MatchString(owner.Name)
+		lasting = c.Spec.WorkloadName != "" || !random
+	}
+	if !lasting {
+		c.Spec.WorkloadName = crash.SharedWorkload
+	}
+}
+
+// IsShared reports whether a workload, such as pod/one-off-tasks, consists of unrelated pods.
+func IsShared(workload string) bool { return strings.HasSuffix(workload, "/"+crash.SharedWorkload) }
 
 // runs contains the names of groups that may belong to a single run, by the name that they would
 // have if all runs were one workload.

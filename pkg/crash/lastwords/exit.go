@@ -62,7 +62,7 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 
 // messageOf returns the line with the error of a trace. Both can be nil.
 func messageOf(trace *logtrace.Trace, all []*message) (found *message) {
-	if trace == nil {
+	if trace == nil || trace.Handled {
 		return nil
 	}
 	name, _, _ := strings.Cut(trace.Error, ":")

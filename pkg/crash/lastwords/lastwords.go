@@ -39,9 +39,13 @@ type Words struct {
 	Class Class
 }
 
+// FromEarlierRun follows the output of a probe in Lines, if the kubelet has omitted later output.
+const FromEarlierRun = "(This output is from an earlier run. The kubelet has omitted later Events.)"
+
 // incidental matches what differs between two reports of one error. A word with a single number,
 // such as log4js, is usually a name, and loses only that number.
 var incidental = regexp.MustCompile(strings.Join([]string{
+	"\x00" + regexp.QuoteMeta(FromEarlierRun),
 	`/tmp/\S+`, // temporary files
 	`[[:alnum:]]*\d[[:alpha:]]+\d[[:alnum:]]*`, // random IDs
 	`\b[[:xdigit:]]{4,}\b`,

@@ -1,14 +1,16 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package podexit explains why a container ended without a core, from what Kubernetes knows: the
-// spec of its pod, its exit code, the Events and the log.
+// Package podexit decides whether the end of a container is a crash, and explains it. It uses what
+// Kubernetes knows: the spec and the status of the pod, the exit code, the Events and the log.
 //
-// The node fills a Run from the container runtime, step by step. Explain does the same at once from
-// the status of a pod, for the kubectl plugin. The package reads no file and no clock.
+// Judge in judge.go is the only rule; start reading there. A node collects the Evidence from the
+// container runtime and the API, as Judge needs it. The kubectl plugin takes it from the status of
+// a pod, with FromPod. The package sends no request, and reads no file and no clock.
 package podexit
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -17,90 +19,139 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/signature"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/util/safetext"
 )
 
-// maxMessage limits the message of the runtime or the kubelet, in bytes.
-const maxMessage = 400
+const (
+	// terminationLabel begins the lines of a termination message among the lines of a log.
+	terminationLabel = "termination message: "
+	// maxTerminationLines keeps a termination message from displacing the log. The last line also
+	// contains the rest.
+	maxTerminationLines = 20
+	// maxWords is the number of lines that say why a run ended, and maxLine their length in bytes.
+	maxWords, maxLine = 3, 600
+)
 
-// Run describes a run of a container that has ended.
-type Run struct {
-	Role
-	Code int32
-	// Reason is that of the container runtime, such as Error.
-	Reason string
-	// Started is zero if the program could not start.
-	Started, Finished time.Time
-	// MemoryLimit is in bytes, or 0 without a limit.
-	MemoryLimit int64
-	Ending      v1alpha1.Ending
-	// Message is what the runtime or the kubelet says about Ending, or "". Like a log, it can
-	// contain secrets, and must not enter a record.
-	Message string
-}
-
-// NewRun returns a run with the status that the container runtime reports.
-func NewRun(code int32, reason, message string, started, finished time.Time) Run {
-	r := Run{Code: code, Reason: reason, Finished: finished}
-	if reason == "StartError" || reason == "ContainerCannotRun" { // containerd and cri-dockerd
-		r.Ending = v1alpha1.EndingStartFailed
-		r.Message = strings.Clone(safetext.Tail(message, maxMessage)) // the cause comes last
-	} else if started.Unix() > 0 {
-		r.Started = started
+// Words returns the lines that say why a crash ended, and their class. With an Ending, they come
+// from the message of the verdict. Otherwise the termination message precedes the lines of the log.
+func (e *Evidence) Words(v Verdict) (w lastwords.Words) {
+	if v.Ending != "" {
+		w.Class = e.Class
+		if line := oneLine(v.Message); line != "" {
+			w.Lines = []string{safetext.Tail(line, maxMessage)} // the output of a hook comes last
+		}
+		if v.Ending.ByProbe() && !e.Events.FailedInRun && w.Lines != nil {
+			w.Lines = append(w.Lines, lastwords.FromEarlierRun)
+		}
+		return w
 	}
-	return r
-}
-
-// Words returns the lines that say why the run ended, and their class. With an Ending, they come
-// from Message instead of the log.
-func (r *Run) Words(log []byte) (w lastwords.Words) {
-	if r.Ending == "" {
-		return lastwords.OfExit(log, r.Code, r.Finished)
-	}
-	if r.Ending == v1alpha1.EndingStartFailed {
-		w.Class = lastwords.ClassOf(r.Message)
-	}
-	if line := strings.Join(strings.Fields(r.Message), " "); line != "" {
-		w.Lines = []string{safetext.Line(line, maxMessage)}
+	w = e.Log.Words
+	if own := e.TerminationLines(); len(own) > 0 {
+		w.Lines = slices.Concat(own[:min(len(own), maxWords-1)], w.Lines)
+		w.Lines = w.Lines[:min(len(w.Lines), maxWords)]
+		w.Before = 0
+		for i, line := range w.Lines {
+			if len(line) > maxLine {
+				w.Lines[i] = strings.ToValidUTF8(line[:maxLine], "") + "..."
+			}
+		}
 	}
 	return w
 }
 
-// Facts returns spec.process.exit for crash.SetExit.
-func (r *Run) Facts(class lastwords.Class) *v1alpha1.ContainerExit {
-	e := &v1alpha1.ContainerExit{
-		Code: r.Code, Reason: r.Reason, Ending: r.Ending, Init: r.Init, ErrorClass: string(class), MemoryLimit: r.MemoryLimit,
+// TerminationLines returns the lines of the termination message, each with a label. It returns none
+// if the message repeats the log, as with the policy FallbackToLogsOnError.
+func (e *Evidence) TerminationLines() (lines []string) {
+	message := e.Status.Termination
+	if e.Log.Last != "" && strings.Contains(message, e.Log.Last) {
+		return nil
 	}
-	if !r.Started.IsZero() {
-		e.StartTime = &metav1.Time{Time: r.Started.UTC().Truncate(time.Second)}
+	for line := range strings.Lines(message) {
+		switch line = oneLine(line); {
+		case line == "":
+		case len(lines) == maxTerminationLines:
+			lines[len(lines)-1] += " " + line
+		default:
+			lines = append(lines, terminationLabel+line)
+		}
 	}
-	return e
+	return lines
 }
 
-// Explain returns the record of an end in the status of a pod, without a name, and the lines that
-// say why. events are those of EventSelector, and log is a result of lastwords.FromAPI. Both can be
-// nil. It does not decide whether the end is a crash.
-func Explain(
-	pod *corev1.Pod, container string, end *corev1.ContainerStateTerminated, events []corev1.Event, log []byte,
-) (*v1alpha1.PodCrash, lastwords.Words) {
+// Cause returns the trace that explains a crash, or nil. An error after a kill is its consequence.
+func (e *Evidence) Cause(v Verdict) *logtrace.Trace {
+	if v.Ending != "" {
+		return nil
+	}
+	return e.trace()
+}
+
+// SetRecord sets spec.process.exit, the status and the group of the record of a crash. The spec
+// must describe the pod and the container.
+func (e *Evidence) SetRecord(c *v1alpha1.PodCrash, v Verdict) {
+	exit := &v1alpha1.ContainerExit{
+		Code: e.Code, Reason: e.actualReason(), Ending: v.Ending, Init: e.Status.Role.Init,
+		ErrorClass: string(e.Words(v).Class), MemoryLimit: e.MemoryLimit,
+		NeverReady: v.Ending.ByProbe() && e.Status.NeverReady,
+	}
+	if !e.Started.IsZero() {
+		exit.StartTime = &metav1.Time{Time: e.Started.UTC().Truncate(time.Second)}
+	}
+	c.Spec.Process.Exit = exit
+	if e.isPlainTask(v) {
+		crashgroup.ShareWorkload(c)
+	}
+	crash.SetExit(c, e.Cause(v))
+	exit.Reason = e.Reason // only the summary has the actual one
+	if former := e.formerError(v); former != "" {
+		signature.AddEarlier(c.Status.Summary.Group, signature.Corrected(c.Spec.Process.Executable, former))
+	}
+}
+
+// isPlainTask reports whether a pod that runs once has failed without a trace or a fault.
+func (e *Evidence) isPlainTask(v Verdict) bool {
+	named := v.Ending.ByProbe() || e.Ending != ""
+	faulty := e.Cause(v) != nil || e.outOfMemory() || crash.IsFault(e.Code)
+	return e.Status.Role.Task && !named && !faulty
+}
+
+// formerError returns the error of the group to which release 6252763b can have assigned a crash,
+// or "" if that release had the same verdict.
+func (e *Evidence) formerError(v Verdict) string {
+	t := e.Log.Trace
+	dismissed := t != nil && !t.Logged && !e.hasStopCode() && e.Cause(v) == nil
+	unnamed := v.Ending == "" && lastwords.Signaled(e.Code) && e.canBeProbeKill() && !e.outOfMemory()
+	switch {
+	case dismissed:
+		return t.Error
+	case unnamed, v.Ending == v1alpha1.EndingPostStartHook:
+		return crash.ExitError(e.Code, "")
+	}
+	return ""
+}
+
+// Conclude returns the verdict about the evidence of FromPod, to which nothing more will be added.
+func (e *Evidence) Conclude() Verdict {
+	e.Events.Reads = len(eventTimes)
+	return Judge(e, e.Finished.Add(MaxGrace+stopTime))
+}
+
+// Record returns the record that a node would make of the evidence of FromPod, without a name. It
+// also describes an end that is no crash.
+func (e *Evidence) Record(pod *corev1.Pod, container string, v Verdict) *v1alpha1.PodCrash {
 	c := &v1alpha1.PodCrash{}
 	c.Namespace = pod.Namespace
 	c.Spec.PodName = pod.Name
 	c.Spec.PodUID = string(pod.UID)
 	c.Spec.NodeName = pod.Spec.NodeName
 	c.Spec.ContainerName = container
-	c.Spec.ContainerID = end.ContainerID
-	c.Spec.Process.Time = end.FinishedAt
-	r := NewRun(end.ExitCode, end.Reason, end.Message, end.StartedAt.Time, end.FinishedAt.Time)
-	r.Role = RoleOf(pod, container)
-	if spec, _ := find(pod, container); spec != nil {
-		c.Spec.Image = spec.Image
-		r.MemoryLimit = spec.Resources.Limits.Memory().Value()
-	}
-	r.FindProbe(container, events)
-	words := r.Words(log)
-	c.Spec.Process.Exit = r.Facts(words.Class)
-	crash.SetExit(c, lastwords.Trace(log, r.Finished))
-	return c, words
+	c.Spec.Process.Time = metav1.NewTime(e.Finished)
+	spec, _ := find(pod, container)
+	c.Spec.Image = spec.Image
+	e.SetRecord(c, v)
+	return c
 }

@@ -6,6 +6,7 @@ package podexit
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,13 +14,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
 func second(n int64) metav1.Time { return metav1.Unix(1<<30+n, 0) }
 
 func TestExplainNamesOnlyWhatTheEvidenceShows(t *testing.T) {
 	pod := &corev1.Pod{Spec: corev1.PodSpec{
+		RestartPolicy:  corev1.RestartPolicyAlways,
 		InitContainers: []corev1.Container{{Name: "migrate"}},
 		Containers:     []corev1.Container{{Name: "app", LivenessProbe: &corev1.Probe{PeriodSeconds: 10, FailureThreshold: 3}}, {Name: "plain"}},
 	}}
@@ -27,7 +34,7 @@ func TestExplainNamesOnlyWhatTheEvidenceShows(t *testing.T) {
 	const missing = `exec: "hunter2": executable file not found in $PATH`
 	killing := func(container string, at int64) []corev1.Event {
 		return []corev1.Event{
-			{Reason: "Killing", Message: "Container " + container + " failed liveness probe, will be restarted", LastTimestamp: second(at)},
+			{Reason: "Killing", Message: "Container " + container + " failed liveness probe, will be restarted", FirstTimestamp: second(at), LastTimestamp: second(at)},
 			{Reason: "Unhealthy", Message: output, LastTimestamp: second(at), InvolvedObject: corev1.ObjectReference{FieldPath: "spec.containers{app}"}},
 		}
 	}
@@ -42,17 +49,25 @@ func TestExplainNamesOnlyWhatTheEvidenceShows(t *testing.T) {
 		{"app", 1, "Error", nil, "exit code 1: connection refused", refused},
 		{"app", 137, "Error", killing("app", 30), "liveness probe failed", output},
 		{"app", 0, "Completed", killing("app", 60), "liveness probe failed", output},
-		{"app", 137, "Error", killing("app", 0), "stopped by the kubelet", ""},
-		{"app", 137, "Error", killing("app", 61), "stopped by the kubelet", ""},
-		{"app", 143, "Error", killing("my-app", 30), "stopped by the kubelet", ""},
-		{"plain", 137, "Error", nil, "exit code 137", ""},
+		{"app", 137, "Error", killing("app", 0), "stopped by the kubelet", output + lastwords.FromEarlierRun},
+		{"app", 137, "Error", killing("app", 61)[:1], "exit code 137", ""},
+		{"app", 143, "Error", killing("my-app", 30)[:1], "exit code 143", ""},
+		{"plain", 130, "Error", nil, "exit code 130: connection refused", refused},
 		{"app", 137, "OOMKilled", nil, "out of memory", ""},
 		{"app", 128, "StartError", nil, "cannot start: command not found", missing},
 		{"migrate", 1, "Error", nil, "init container migrate: exit code 1: connection refused", refused},
 	} {
 		end := &corev1.ContainerStateTerminated{ExitCode: test.code, Reason: test.reason, Message: missing, StartedAt: second(0), FinishedAt: second(60)}
 		log := end.FinishedAt.UTC().Format(time.RFC3339Nano) + " stderr " + refused + "\n"
-		c, words := Explain(pod, test.container, end, test.events, []byte(log))
+		if test.reason != "StartError" {
+			end.Message = ""
+		}
+		e := FromPod(pod, test.container, end, true)
+		e.SetLog([]byte(log), nil)
+		e.Events = ReadEvents(&e.Run, test.container, test.events)
+		v := e.Conclude()
+		c := e.Record(pod, test.container, v)
+		words := e.Words(v)
 		s := c.Status.Summary
 		if got := crash.Text("", s); got != test.title || strings.Join(words.Lines, "") != test.line || crash.CrashedIn(s) != "" {
 			t.Errorf("the end is %q in %q with %q, want %q with %q", got, crash.CrashedIn(s), words.Lines, test.title, test.line)
@@ -74,15 +89,91 @@ func TestExplainNamesOnlyWhatTheEvidenceShows(t *testing.T) {
 
 func TestSidecarsOfAJobNeedNotSucceed(t *testing.T) {
 	pod := &corev1.Pod{Spec: corev1.PodSpec{
-		InitContainers: []corev1.Container{{Name: "migrate"}, {Name: "proxy", RestartPolicy: new(corev1.ContainerRestartPolicyAlways)}},
-		Containers:     []corev1.Container{{Name: "app"}},
+		InitContainers:      []corev1.Container{{Name: "migrate"}, {Name: "proxy", RestartPolicy: new(corev1.ContainerRestartPolicyAlways)}},
+		Containers:          []corev1.Container{{Name: "app"}},
+		EphemeralContainers: []corev1.EphemeralContainer{{EphemeralContainerCommon: corev1.EphemeralContainerCommon{Name: "debugger"}}},
 	}}
 	pod.OwnerReferences = []metav1.OwnerReference{{Kind: "Job", Controller: new(true)}}
 	for name, want := range map[string]Role{
-		"migrate": {Init: true, MustSucceed: true}, "app": {MustSucceed: true}, "proxy": {Helper: true}, "debugger": {Helper: true},
+		"migrate": {Init: true, MustSucceed: true, Job: true}, "app": {MustSucceed: true, Job: true},
+		"proxy": {Helper: true, Job: true}, "debugger": {Helper: true, Ephemeral: true},
 	} {
 		if got := RoleOf(pod, name); got != want {
 			t.Errorf("the role of %s is %+v, want %+v", name, got, want)
 		}
+	}
+}
+
+func TestTerminationMessageIsShownButEntersNoRecord(t *testing.T) {
+	const message = "FATAL: hunter2 is not set"
+	stamp := second(60).UTC().Format(time.RFC3339Nano) + " stderr "
+	for log, want := range map[string][]string{
+		"":                     {"termination message: " + message},
+		stamp + "error: no\n":  {"termination message: " + message, "error: no"},
+		stamp + message + "\n": {message}, // FallbackToLogsOnError
+	} {
+		pod := &corev1.Pod{}
+		e := FromPod(pod, "app", &corev1.ContainerStateTerminated{ExitCode: 1, Message: message + "\n", FinishedAt: second(60)}, false)
+		e.SetLog([]byte(log), nil)
+		if got := e.Words(Verdict{}).Lines; !slices.Equal(got, want) {
+			t.Errorf("with the log %q, the lines are %q, want %q", log, got, want)
+		}
+		for _, stored := range []any{e.Record(pod, "app", Verdict{}), e.WithoutText()} {
+			if data, err := json.Marshal(stored); err != nil || strings.Contains(string(data), "hunter2") {
+				t.Errorf("%T (%v) contains the message: %s", stored, err, data)
+			}
+		}
+	}
+}
+
+// The old records are those of release 6252763b for the same ends.
+func TestLoopWithACorrectedVerdictIsNotNew(t *testing.T) {
+	trace := logtrace.Trace{Error: "ModuleNotFoundError", Frames: []stacktrace.Frame{{Function: "<module>", File: "/app/main.py"}}}
+	handled := trace
+	handled.Handled = true
+	for name, test := range map[string]struct {
+		old      v1alpha1.ContainerExit
+		oldTrace *logtrace.Trace
+		trace    *logtrace.Trace
+		verdict  Verdict
+		related  bool
+	}{
+		"handled error":     {v1alpha1.ContainerExit{Code: 1}, &trace, &handled, Verdict{}, true},
+		"probe that passes": {v1alpha1.ContainerExit{Code: 137, Ending: v1alpha1.EndingKubelet}, nil, nil, Verdict{}, true},
+		"hook":              {v1alpha1.ContainerExit{Code: 137}, nil, nil, Verdict{Ending: v1alpha1.EndingPostStartHook}, true},
+		"another error":     {v1alpha1.ContainerExit{Code: 1}, &trace, nil, Verdict{}, false},
+		"named probe":       {v1alpha1.ContainerExit{Code: 137, Ending: v1alpha1.EndingLivenessProbe}, nil, nil, Verdict{}, false},
+	} {
+		var set crashgroup.Set
+		add := func(hours int64, describe func(*v1alpha1.PodCrash)) {
+			c := &v1alpha1.PodCrash{}
+			c.Spec.PodName = "web"
+			c.Spec.ContainerName = "app"
+			c.Spec.Process.Time = metav1.Unix(1_800_000_000+hours*3600, 0)
+			describe(c)
+			set.Add(fmt.Sprint(hours), c)
+		}
+		for hours := int64(0); hours < 96; hours += 8 {
+			add(hours, func(c *v1alpha1.PodCrash) {
+				c.Spec.Process.Exit = new(test.old)
+				crash.SetExit(c, test.oldTrace)
+			})
+		}
+		e := Evidence{Run: NewRun(test.old.Code, "Error", "", second(0).Time, second(60).Time), Log: &Log{Trace: test.trace}}
+		e.Status = &Status{Role: Role{Always: true, ProbeAfter: 1}}
+		add(96, func(c *v1alpha1.PodCrash) { e.SetRecord(c, test.verdict) })
+		groups := crashgroup.Publish(set.Groups())
+		known := len(groups) == 2 && groups[0].Status.FirstTime.Equal(&groups[1].Status.FirstTime)
+		if len(groups) != 2 || known != test.related {
+			t.Errorf("%s: the new one of %d groups has the past of the old one: %t, want %t", name, len(groups), known, test.related)
+		}
+	}
+}
+
+func TestLongTerminationMessageHasFewLines(t *testing.T) {
+	e := Evidence{Status: &Status{Termination: strings.Repeat("x\n", 700)}, Log: &Log{}}
+	lines := e.TerminationLines()
+	if n := strings.Count(strings.Join(lines, ""), "x"); len(lines) != maxTerminationLines || n != 700 {
+		t.Errorf("%d lines contain %d of the 700 lines of the message, want %d with all", len(lines), n, maxTerminationLines)
 	}
 }

@@ -90,3 +90,9 @@ func withFrames(c *v1alpha1.PodCrash, stack []v1alpha1.CrashFrame) *v1alpha1.Pod
 	s.Frames = stack
 	return &v1alpha1.PodCrash{Spec: c.Spec, Status: v1alpha1.PodCrashStatus{Summary: &s}}
 }
+
+// Corrected returns the alias of the groups of a program's exits with an error. An exit has it
+// among its earlier signatures if release 6252763b has given that error to such exits by mistake.
+func Corrected(program, formerError string) string {
+	return alias(program, "", "corrected", formerError)
+}

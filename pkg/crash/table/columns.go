@@ -99,6 +99,9 @@ func signal(p v1alpha1.Process) string {
 
 // Reason returns the first error of a process in words, or else its signal.
 func Reason(p v1alpha1.Process, s *v1alpha1.CrashSummary) string {
+	if p.Manual {
+		return cmp.Or(crash.ReasonOf(p.SignalName, s), p.SignalName) + " (" + p.Remark() + ")"
+	}
 	if p.Remark() != "" { // no error of the program
 		return signal(p)
 	}

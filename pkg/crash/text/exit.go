@@ -18,6 +18,9 @@ var endings = map[v1alpha1.Ending]string{
 	v1alpha1.EndingLivenessProbe: "liveness probe failed",
 	v1alpha1.EndingStartupProbe:  "startup probe failed",
 	v1alpha1.EndingKubelet:       "stopped by the kubelet",
+	v1alpha1.EndingPostStartHook: "postStart hook failed",
+	v1alpha1.EndingEvicted:       "evicted for its storage limit",
+	v1alpha1.EndingDeadline:      "deadline exceeded",
 	v1alpha1.EndingStartFailed:   "cannot start",
 	v1alpha1.EndingWorkerKilled:  "worker out of memory",
 }

@@ -236,8 +236,15 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 					},
 					"ending": {
 						SchemaProps: spec.SchemaProps{
-							Description: "ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe, Kubelet, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks like a kill after a failed probe, but no Event names the probe. With WorkerKilled, the container has continued, and code is that of the killed process.",
+							Description: "ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe, Kubelet, PostStartHook, Evicted, Deadline, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks like a kill after a failed probe, but no Event names the probe. With WorkerKilled, the container has continued, and code is that of the killed process.",
 							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"neverReady": {
+						SchemaProps: spec.SchemaProps{
+							Description: "neverReady is true if a probe has ended a run that is known never to have been ready.",
+							Type:        []string{"boolean"},
 							Format:      "",
 						},
 					},
@@ -2687,6 +2694,13 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 					"stopped": {
 						SchemaProps: spec.SchemaProps{
 							Description: "stopped is true if the stop signal of the container ended the process while the kubelet was stopping it. An example is STOPSIGNAL SIGQUIT in a pod that is deleted or gets a new image. A restart after a failed probe counts as a crash.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
+					"manual": {
+						SchemaProps: spec.SchemaProps{
+							Description: "manual is true if a user has started the process with kubectl exec or kubectl debug, so that it does not belong to the workload. It is false where the node cannot be sure of that.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},

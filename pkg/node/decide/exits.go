@@ -7,40 +7,101 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"sync"
 	"time"
 
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
+	"example.io/coredump/pkg/node/pod/memoryusage"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 )
 
-// errNoCrash ends the steps of an exit that needs no record.
-var errNoCrash = errors.New("the end of the container is no further crash")
-
-// Exited returns the attempt that runs the steps for a container that has ended. It is the
-// argument of exits.Watcher.Run.
+// Exited returns the attempt for a container that has ended. It is the argument of
+// exits.Watcher.Run. It runs the steps if podexit.Judge finds a crash.
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
-	j := &job{Crash: publish.NewExit(e)}
-	j.OnlyExits = h.opts.OnlyExits
-	var first sync.Once // the counters of the kernel change while the exit waits
-	remaining := []moment{exited, described}
-	return func(ctx context.Context) error {
-		first.Do(func() { e.ActualReason = h.actualReason(ctx, e) })
-		for ; len(remaining) > 0; remaining = remaining[1:] {
-			err := h.run(ctx, remaining[0], j)
-			if errors.Is(err, errNoCrash) || errors.Is(err, errOptedOut) {
-				return nil
-			} else if err != nil {
+	e.NoCores = h.opts.OnlyExits
+	j := &job{Crash: publish.NewExit(e), pod: e.Identity}
+	verdict := podexit.Verdict{Needs: podexit.NeedsStatus}
+	return func(ctx context.Context) (err error) {
+		if verdict.Needs != "" {
+			if verdict, err = h.collect(ctx, j); err != nil {
 				return err
 			}
+			h.opts.Exits.NoteVerdict(e, verdict)
+			if verdict.IsCrash() {
+				j.SetVerdict(verdict)
+			}
 		}
+		if verdict.IsCrash() {
+			if err := h.run(ctx, exited, j); !errors.Is(err, errOptedOut) {
+				return err
+			}
+			verdict = podexit.Verdict{Why: podexit.OptedOut}
+		}
+		h.opts.Reporter.Unrecorded(verdict.Why)
 		return nil
 	}
+}
+
+// collect collects the evidence about an exit until its verdict is final, or an error occurs.
+func (h *Handler) collect(ctx context.Context, j *job) (podexit.Verdict, error) {
+	e := j.Exit
+	v := podexit.Judge(&e.Evidence, time.Now())
+	if e.Status != nil { // it is from an earlier attempt
+		v = podexit.Verdict{Needs: podexit.NeedsStatus}
+	}
+	for ; ; v = podexit.Judge(&e.Evidence, time.Now()) {
+		var err error
+		switch v.Needs {
+		case podexit.NeedsStatus:
+			err = h.observe(ctx, j)
+		case podexit.NeedsLog:
+			err = h.readExitLog(ctx, j)
+		case podexit.NeedsEvents:
+			err = h.opts.Exits.ReadEvents(ctx, e)
+		case podexit.NeedsJob:
+			err = h.opts.Exits.ReadJob(ctx, e)
+		case podexit.NeedsTime:
+			err = exits.ErrWaiting
+		default:
+			return v, nil
+		}
+		if err != nil {
+			return v, err
+		}
+	}
+}
+
+// observe identifies the pod of an exit, and updates its status. If that fails, it reads the log in
+// advance, because the kubelet can remove the log soon.
+func (h *Handler) observe(ctx context.Context, j *job) (err error) {
+	e := j.Exit
+	if e.Log == nil {
+		h.readKills(ctx, e)
+	}
+	err = h.identify(ctx, j)
+	e.Identity = j.pod
+	e.OptedOut = errors.Is(err, errOptedOut)
+	e.Unidentified = err == nil && !j.Container.Verified
+	if e.OptedOut || e.Unidentified {
+		return nil
+	}
+	if err == nil {
+		e.Dumped, err = h.hasDumped(e)
+	}
+	if err == nil && !e.Dumped {
+		err = h.opts.Exits.Observe(ctx, e)
+	}
+	if err != nil && e.Log == nil && h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) {
+		return errors.Join(err, h.readExitLog(ctx, j))
+	}
+	return err
 }
 
 // noteCrash saves that a process of a container has crashed, before the entry is removed.
@@ -48,7 +109,7 @@ func (h *Handler) noteCrash(ctx context.Context, j *job) error {
 	if h.opts.Exits == nil {
 		return nil
 	}
-	if id, at, ok := released(j.Crash); ok {
+	if id, at, ok := released(j.Crash); ok && !j.IsManual(j.pod.Exec) {
 		if err := h.opts.Exits.AddCrash(id.ContainerID, at); err != nil {
 			klog.FromContext(ctx).Error(err, "[coredump] Failed to save a crash; its container may get a second record", "dump", j.Entry)
 		}
@@ -67,17 +128,18 @@ func released(c *publish.Crash) (id cgroup.ID, at time.Time, ok bool) {
 	return id, at, err == nil && !c.Meta.Snapshot
 }
 
-// skipDumped ends the steps if the kernel has reported a crash in the container just before its
-// end. That crash has the record, which is hidden if the process was privileged.
-func (h *Handler) skipDumped(_ context.Context, j *job) error {
-	if j.Exit.Ending == v1alpha1.EndingWorkerKilled {
-		return nil
+// hasDumped reports whether the kernel has reported a crash in the container just before its end.
+// That crash has the record, which is hidden if the process was privileged. A process of kubectl
+// exec does not count.
+func (h *Handler) hasDumped(exit *exits.Exit) (dumped bool, err error) {
+	if exit.Ending == v1alpha1.EndingWorkerKilled {
+		return false, nil
 	}
-	recent := func(at time.Time) bool { return j.Exit.Finished.Sub(at) < echoTime }
+	recent := func(at time.Time) bool { return exit.Finished.Sub(at) < echoTime }
 	// In this order, an entry cannot be missed: noteCrash precedes its removal.
-	names, err := h.opts.Spool.EntriesOf(j.Exit.PodUID)
+	names, err := h.opts.Spool.EntriesOf(exit.PodUID)
 	if err != nil {
-		return err
+		return false, err
 	}
 	for _, name := range names {
 		err := h.withEntry(name, func(e *spool.Entry) error {
@@ -85,25 +147,36 @@ func (h *Handler) skipDumped(_ context.Context, j *job) error {
 			if err != nil {
 				return err
 			}
-			if id, at, ok := released(c); ok && id == j.Exit.ID && recent(at) {
-				return errNoCrash
+			if id, at, ok := released(c); ok && id == exit.ID && recent(at) && !c.IsManual(exit.Identity.Exec) {
+				dumped = true
 			}
 			return nil
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, spool.ErrRecord) {
-			return err
+			return false, err
 		}
 	}
-	if recent(h.opts.Exits.LastCrash(j.Exit.ContainerID)) {
-		return errNoCrash
-	}
-	return nil
+	return dumped || recent(h.opts.Exits.LastCrash(exit.ContainerID)), nil
 }
 
-// addMemory adds the samples of the memory to an exit.
-func (h *Handler) addMemory(_ context.Context, j *job) error {
-	j.Memory = h.opts.Memory.Usage(j.Exit.ID, j.Exit.Finished)
-	return nil
+// readKills adds what the counters of OOM kills show about an exit. They change while it waits.
+func (h *Handler) readKills(ctx context.Context, e *exits.Exit) {
+	if e.Ending != "" {
+		return
+	}
+	switch h.opts.Memory.Kill(e.ID, e.Finished, e.MemoryLimit) {
+	case memoryusage.KillRecent:
+		e.KernelReason = crash.OOMKilled
+	case memoryusage.KillInPod:
+		if e.Code == lastwords.Killed && !h.opts.Exits.OthersKilled(ctx, e, e.Finished.Add(-memoryusage.KillTime)) {
+			e.KernelReason = crash.OOMKilled
+		}
+	case memoryusage.KillEarlier:
+		e.SurvivedKills = true
+	case memoryusage.KillOnlyEarlier:
+		e.KernelReason = "Error"
+	case memoryusage.KillUnknown:
+	}
 }
 
 // reportExit reports an exit. It follows the record, after which no step can fail.

@@ -43,7 +43,7 @@ func (r *fakeRuntime) endAfter(run pastRun) {
 }
 
 func TestLoopsAndProbeKillsAreNamedAcrossRestarts(t *testing.T) {
-	const liveness, kubelet = "liveness probe failed", "stopped by the kubelet"
+	const liveness = "liveness probe failed"
 	probed := podexit.Role{ProbeAfter: 20 * time.Second}
 	quick := pastRun{0, 2, ""}
 	for name, test := range map[string]struct {
@@ -56,8 +56,8 @@ func TestLoopsAndProbeKillsAreNamedAcrossRestarts(t *testing.T) {
 		"success after a failure": {podexit.Role{}, []pastRun{{1, 2, ""}, quick}, []string{"exit code 1"}},
 		"init container":          {podexit.Role{Init: true}, []pastRun{quick, quick}, nil},
 		"probes":                  {probed, []pastRun{{137, 90, "liveness"}, {0, 90, "startup"}}, []string{liveness, "startup probe failed"}},
-		"no Event":                {probed, []pastRun{{137, 90, ""}, {0, 90, ""}}, []string{kubelet}},
-		"omitted Events":          {probed, []pastRun{{0, 90, "liveness"}, {0, 80, ""}, {0, 90, ""}}, []string{liveness, kubelet, kubelet}},
+		"no Event":                {probed, []pastRun{{137, 90, ""}, {0, 90, ""}}, []string{"exit code 137"}},
+		"omitted Events":          {probed, []pastRun{{0, 90, "liveness"}, {0, 80, ""}, {0, 90, ""}}, []string{liveness, liveness, liveness}},
 		"other end after a probe": {probed, []pastRun{{1, 90, "liveness"}, {1, 30, ""}}, []string{liveness, "exit code 1"}},
 		"error after a probe":     {probed, []pastRun{{1, 90, "liveness"}, {1, 90, ""}}, []string{liveness, "exit code 1: missing setting"}},
 		"too early for a probe":   {probed, []pastRun{{137, 5, ""}}, []string{"exit code 137"}},

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 )
 
 func TestExitWaitsUntilTheKubeletShowsWhetherItWasAStop(t *testing.T) {
@@ -70,7 +72,9 @@ func TestOnlyTheCauseOfARestartOfAllContainersIsRecorded(t *testing.T) {
 		status.FinishedAt++
 		_, status = r.end("training", "started-late", 137, "Error")
 		status.FinishedAt += int64(time.Millisecond)
-		r.runs[0].Removed = time.Now().Add(time.Second)
+		f.watch(t, time.Second)
+		r.runs[0].ContainerID = "removed"
+		r.runs[0].State = runtimeapi.ContainerState_CONTAINER_UNKNOWN
 		f.watch(t, promised)
 		r.end("training", "proxy", 3, "Error")
 		if got, want := strings.Join(f.watch(t, promised), ", "), "exit code 88, exit code 3"; got != want {

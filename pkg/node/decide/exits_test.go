@@ -37,7 +37,11 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 		task(f, r)
 		r.role.MustSucceed = true
 	}
-	deleted := func(f *fixture, _ *fakeRuntime) { f.identity.result.Terminating = true }
+	terminal := func(f *fixture, r *fakeRuntime) {
+		task(f, r)
+		r.role.Interactive = true
+	}
+	deleted := func(_ *fixture, r *fakeRuntime) { r.requested = time.Now().Add(-time.Second) }
 	evicted := func(_ *fixture, r *fakeRuntime) { r.stopped = time.Now().Add(2 * time.Second) }
 	slowSidecar := func(_ *fixture, r *fakeRuntime) {
 		r.start("proxy")
@@ -48,33 +52,41 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 		reason, logged, want string
 		change               change
 	}{
-		"success":                  {0, "OOMKilled", "KeyError", "", nil},
-		"failed start":             {128, "StartError", "", "cannot start: StartError", nil},
-		"restart of the node":      {255, "Unknown", "", "", nil},
-		"exit code":                {3, "Error", "", "exit code 3", nil},
-		"exception":                {1, "Error", "KeyError", "KeyError in render", nil},
-		"OOM kill":                 {137, "OOMKilled", "", "out of memory", nil},
-		"result of a single pod":   {3, "Error", "", "", task},
-		"Ctrl+C in a single pod":   {130, "Error", "KeyboardInterrupt", "", task},
-		"logged in a single pod":   {1, "Error", "caught KeyError", "KeyError (logged) in render", task},
-		"logged during a stop":     {1, "Error", "caught KeyError", "", deleted},
-		"failure of a Job":         {3, "Error", "", "exit code 3", job},
-		"success of a Job":         {0, "Completed", "", "", job},
-		"exception of a Job":       {1, "Error", "KeyError", "KeyError in render", job},
-		"OOM kill of a Job":        {137, "OOMKilled", "", "out of memory", job},
-		"stop":                     {143, "Error", "", "", deleted},
-		"stop with SIGINT":         {130, "Error", "KeyboardInterrupt", "", deleted},
-		"stop with SIGQUIT":        {2, "Error", "SIGQUIT", "", deleted},
-		"SIGQUIT without a stop":   {2, "Error", "SIGQUIT", "SIGQUIT in render", nil},
-		"exception during a stop":  {1, "Error", "KeyError", "KeyError in render", deleted},
-		"eviction by the kubelet":  {137, "Error", "", "", evicted},
-		"opt-out":                  {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { optOut(&f.opts) }},
-		"late identity":            {3, "Error", "", "exit code 3", func(f *fixture, _ *fakeRuntime) { f.identity.errs = []error{identity.ErrUnavailable} }},
-		"contradictory identities": {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { f.identity.err = identity.ReasonContradiction }},
-		"before the setting":       {1, "Error", "KeyError", "", func(_ *fixture, r *fakeRuntime) { r.statuses[0].FinishedAt-- }},
+		"success":                   {0, "OOMKilled", "KeyError", "", nil},
+		"failed start":              {128, "StartError", "", "cannot start: StartError", nil},
+		"restart of the node":       {255, "Unknown", "", "", nil},
+		"exit code":                 {3, "Error", "", "exit code 3", nil},
+		"exception":                 {1, "Error", "KeyError", "KeyError in render", nil},
+		"OOM kill":                  {137, "OOMKilled", "", "out of memory", nil},
+		"failure of a single pod":   {3, "Error", "", "exit code 3", task},
+		"result of kubectl run -it": {3, "Error", "", "", terminal},
+		"Ctrl+C in a single pod":    {130, "Error", "KeyboardInterrupt", "", terminal},
+		"logged in a single pod":    {1, "Error", "caught KeyError", "KeyError (logged) in render", terminal},
+		"logged during a stop":      {1, "Error", "caught KeyError", "", deleted},
+		"failure of a Job":          {3, "Error", "", "exit code 3", job},
+		"success of a Job":          {0, "Completed", "", "", job},
+		"exception of a Job":        {1, "Error", "KeyError", "KeyError in render", job},
+		"OOM kill of a Job":         {137, "OOMKilled", "", "out of memory", job},
+		"stop":                      {143, "Error", "", "", deleted},
+		"stop with SIGINT":          {130, "Error", "KeyboardInterrupt", "", deleted},
+		"stop with SIGQUIT":         {2, "Error", "SIGQUIT", "", deleted},
+		"SIGQUIT without a stop":    {2, "Error", "SIGQUIT", "SIGQUIT in render", nil},
+		"exception during a stop":   {1, "Error", "KeyError", "KeyError in render", deleted},
+		"eviction by the kubelet":   {137, "Error", "", "", evicted},
+		"opt-out":                   {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { optOut(&f.opts) }},
+		"late identity":             {3, "Error", "", "exit code 3", func(f *fixture, _ *fakeRuntime) { f.identity.errs = []error{identity.ErrUnavailable} }},
+		"contradictory identities":  {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { f.identity.err = identity.ReasonContradiction }},
+		"before the setting":        {1, "Error", "KeyError", "", func(_ *fixture, r *fakeRuntime) { r.statuses[0].FinishedAt-- }},
 		"Job that is deleted after its failure": {3, "Error", "", "exit code 3", func(f *fixture, r *fakeRuntime) {
 			job(f, r)
+			r.completed = time.Now().Add(-time.Second)
 			deleted(f, r)
+		}},
+		"Job at its deadline": {143, "Error", "", "deadline exceeded", func(f *fixture, r *fakeRuntime) {
+			job(f, r)
+			r.role.Job = true
+			r.deleted = time.Now().Add(-time.Second)
+			r.expired = true
 		}},
 		"evicted Job": {143, "Error", "", "", func(f *fixture, r *fakeRuntime) {
 			job(f, r)
@@ -112,6 +124,9 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 						t.Errorf("after %v more, the reported exits are %q, want %q", d, got, test.want)
 					}
 				}
+				if test.want == "" && len(f.unrecorded) == 0 {
+					t.Error("no end without a record is counted, want this one")
+				}
 				must(t, f.recorder.Finish(t.Context()))
 				if stored := f.store.last; (stored != nil) != (test.want != "") {
 					t.Errorf("the stored record is %+v, want one only for %q", stored, test.want)
@@ -131,6 +146,7 @@ func TestDeathWithACoreHasNoSecondRecord(t *testing.T) {
 		"privileged process":   {func(m *spool.Meta) { m.Dumpable = 2 }, 0, 0},
 		"long dump":            {func(m *spool.Meta) { m.CrashTime -= int64(time.Minute) }, time.Minute, 0},
 		"old crash of a child": {func(m *spool.Meta) { m.CrashTime -= int64(time.Minute) }, 0, 1},
+		"kubectl exec":         {func(m *spool.Meta) { m.Entered = true }, 0, 1},
 		"snapshot":             {func(m *spool.Meta) { m.Snapshot = true }, 0, 1},
 		"other container":      {func(m *spool.Meta) { m.Cgroup = strings.Replace(m.Cgroup, "/0123", "/ffff", 1) }, 0, 1},
 	} {
@@ -139,6 +155,7 @@ func TestDeathWithACoreHasNoSecondRecord(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					f := newFixture(t)
 					r := &fakeRuntime{}
+					f.identity.result.Exec = identity.ExecUsers
 					f.recordExits(t, r, "Go panic")
 					m := newMeta()
 					test.change(m)

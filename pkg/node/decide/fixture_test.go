@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/linux/cgroup"
@@ -54,6 +55,8 @@ type fixture struct {
 	offered  []upload.Dump
 	invalid  []admission.InvalidSetting
 	lost     int
+	// unrecorded contains the reasons of the ends without a record.
+	unrecorded []podexit.Why
 }
 
 func checkout() identity.Container {
@@ -134,6 +137,13 @@ func (f *fixture) CaptureFailed(context.Context, string, error) { f.lost++ }
 // Exited implements Reporter.
 func (f *fixture) Exited(ctx context.Context, c *publish.Crash) {
 	f.CaptureEnded(ctx, c, admission.Counts{})
+}
+
+// Unrecorded implements Reporter.
+func (f *fixture) Unrecorded(why podexit.Why) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.unrecorded = append(f.unrecorded, why)
 }
 
 // Add implements Recorder.

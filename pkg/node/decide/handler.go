@@ -7,7 +7,8 @@
 // During a crash, corepipe or the socket calls Decide, Opened, Traced and Ended. They decide
 // whether the dump is kept, run the steps that are possible so far, and write the copy that a pod
 // can request. Afterwards, the scans of Run find the finished entry in the spool, and run the steps
-// that are missing. A container that fails without a core enters the same steps through Exited.
+// that are missing. A container that fails without a core enters the same steps through Exited, if
+// podexit.Judge finds that its end is a crash.
 package decide
 
 import (
@@ -19,6 +20,7 @@ import (
 
 	"k8s.io/utils/lru"
 
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/capture/ipc"
@@ -52,6 +54,8 @@ type Reporter interface {
 	CaptureFailed(ctx context.Context, mode string, err error)
 	// Exited is called once for each container that has failed without a core.
 	Exited(ctx context.Context, c *publish.Crash)
+	// Unrecorded is called once for each end of a container that gets no record.
+	Unrecorded(why podexit.Why)
 }
 
 // Recorder records crashes, and removes the entries without a core. See crashrecord.Recorder.

@@ -13,73 +13,81 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/node/linux/cgroup"
+	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/pod/podcontext"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
 // logTimeout limits the time to read a log, which is usually less than a second.
 const logTimeout = 30 * time.Second
 
-// readLog finds the fatal trace in the log of the container, once: for an exit, and for a core that
-// only has the frames of a runtime. For an exit, it also keeps the end of the log. The crash is
-// also recorded without them.
+// readLog finds the fatal trace in the log of the container, once, for a core that only has the
+// frames of a runtime. The crash is also recorded without it.
 func (h *Handler) readLog(ctx context.Context, j *job) error {
-	if h.opts.Exits == nil || !j.Container.Verified || j.Suppressed() == spool.ReasonOptedOut || j.logRead {
+	if h.opts.Exits == nil || !j.Container.Verified || j.Suppressed() == spool.ReasonOptedOut {
+		return nil
+	}
+	if j.entry.Has(publish.LogTraceFile) || !crash.NeedsLogTrace(j.PodCrash().Status.Summary, j.Trace) {
 		return nil
 	}
 	id, _ := cgroup.Parse(j.Meta.Cgroup)
-	c := j.Container
-	if j.Exit != nil {
-		id = j.Exit.ID
-		c.LogPath = j.Exit.LogPath // the identity lacks it if the runtime was slow
-	} else if j.entry.Has(publish.LogTraceFile) || !crash.NeedsLogTrace(j.PodCrash().Status.Summary, j.Trace) {
-		return nil
-	}
-	limited, cancel := context.WithTimeout(ctx, logTimeout)
-	defer cancel()
-	if j.Exit == nil && j.dump == nil { // the scan and the exits of a namespace run in sequence anyway
-		defer h.awaitLogTurn(limited, c.Namespace)()
-	}
-	trace, err := h.opts.FatalTrace(limited, id, c, j.Time())
+	trace, err := h.findTrace(ctx, id, j.Container, j.Time(), j.dump == nil) // a scan runs in sequence anyway
 	if ctx.Err() != nil {
 		return ctx.Err() // the record would be in the wrong group
 	}
-	j.logRead = true
 	j.LogTrace = trace
 	j.Identify(j.Container)
-	if j.Exit == nil {
-		err = errors.Join(err, j.SaveLogTrace(j.entry))
-	} else {
-		log, logErr := h.opts.LogEnd(id, c)
-		j.SetLog(log)
-		j.logRemoved = errors.Is(logErr, podcontext.ErrLogRemoved)
-		err = cmp.Or(err, logErr)
+	logUnread(ctx, j.Container, errors.Join(err, j.SaveLogTrace(j.entry)))
+	return nil
+}
+
+// readExitLog adds the log and the memory to an exit, which is also recorded without them.
+func (h *Handler) readExitLog(ctx context.Context, j *job) error {
+	e := j.Exit
+	c := identity.Container{Namespace: e.Namespace, Pod: e.Pod, Container: e.Name, LogPath: e.LogPath}
+	text, logErr := h.opts.LogEnd(e.ID, c)
+	trace, err := h.findTrace(ctx, e.ID, c, e.Finished, true)
+	if ctx.Err() != nil {
+		return ctx.Err() // the record would be in the wrong group
 	}
-	neverRan := j.Exit != nil && j.Exit.Ending == v1alpha1.EndingStartFailed
-	if err != nil && !neverRan {
-		klog.FromContext(ctx).Info("[coredump] Failed to get the stack trace from the log of a container; the crash may lack its cause",
-			"namespace", c.Namespace, "pod", c.Pod, "container", c.Container, "err", err)
+	if trace == nil { // the kubelet can have removed the log in between
+		trace = lastwords.Trace(text, e.Finished)
+	}
+	e.SetLog(text, trace)
+	e.Log.Removed = errors.Is(logErr, podcontext.ErrLogRemoved)
+	e.Text = podcontext.Shorten(text)
+	e.Memory = h.opts.Memory.Usage(e.ID, e.Finished)
+	if e.Ending != v1alpha1.EndingStartFailed {
+		logUnread(ctx, c, cmp.Or(err, logErr))
 	}
 	return nil
 }
 
-// skipReplaced ends the steps if the kubelet has removed the log of a run, and the next run has
-// failed in the same way. That run has the record. Without its log, this one would begin a second
-// group for the same fault.
-func (h *Handler) skipReplaced(ctx context.Context, j *job) error {
-	if !j.logRemoved {
-		return nil
+// findTrace returns the fatal trace in the log of a container, or nil.
+func (h *Handler) findTrace(
+	ctx context.Context, id cgroup.ID, c identity.Container, end time.Time, inTurn bool,
+) (*logtrace.Trace, error) {
+	ctx, cancel := context.WithTimeout(ctx, logTimeout)
+	defer cancel()
+	if inTurn {
+		defer h.awaitLogTurn(ctx, c.Namespace)()
 	}
-	again, err := h.opts.Exits.FailedAgain(ctx, j.Exit)
-	if again {
-		return errNoCrash
-	}
-	return err
+	return h.opts.FatalTrace(ctx, id, c, end)
 }
 
-// awaitLogTurn waits until no other session reads a log of a namespace, or until ctx ends. So many
+// logUnread logs the error of reading a log, if there is one.
+func logUnread(ctx context.Context, c identity.Container, err error) {
+	if err != nil {
+		klog.FromContext(ctx).Info("[coredump] Failed to get the stack trace from the log of a container; the crash may lack its cause",
+			"namespace", c.Namespace, "pod", c.Pod, "container", c.Container, "err", err)
+	}
+}
+
+// awaitLogTurn waits until no other crash reads a log of a namespace, or until ctx ends. So many
 // crashes with long logs cannot use all CPUs. The caller calls the result after its turn.
 func (h *Handler) awaitLogTurn(ctx context.Context, namespace string) (done func()) {
 	own := make(chan struct{})

@@ -40,7 +40,11 @@ type fakeRuntime struct {
 	silent bool
 	// completed is the time at which the status shows that a pod has ended by itself, or zero.
 	completed time.Time
-	role      podexit.Role
+	// role lacks Always, which is Restarts of identity.
+	role     podexit.Role
+	identity *identity.Container
+	// expired is true if the Job has reached its deadline.
+	expired bool
 	// log is the last line of each container, or "".
 	log           string
 	events        []corev1.Event
@@ -83,13 +87,16 @@ func (r *fakeRuntime) SandboxStopped(context.Context, string) (bool, error) {
 }
 
 // End reports an end after a second. Like the kubelet, it reports none while the pod is stopping.
-func (r *fakeRuntime) End(_ exits.Container, finished time.Time) identity.End {
-	return identity.End{
+func (r *fakeRuntime) End(_ exits.Container, finished time.Time) podexit.Status {
+	role := r.role
+	role.Always = r.identity != nil && r.identity.Restarts
+	return podexit.Status{
 		Requested:   !r.requested.IsZero() && time.Now().After(r.requested),
 		Reported:    !r.silent && time.Since(finished) > time.Second && time.Now().After(r.stopped) && time.Now().After(r.completed),
 		Deleting:    !r.deleted.IsZero() && time.Now().After(r.deleted),
 		Undisturbed: !r.completed.IsZero() && time.Now().After(r.completed),
-		Role:        r.role,
+		Role:        role,
+		Principal:   true,
 		Grace:       5 * time.Minute,
 	}
 }
@@ -106,7 +113,9 @@ func (*fakeRuntime) RestartsAll(c exits.Container, code int32) bool {
 	return c.Namespace == "training" && code != 0
 }
 
-func (*fakeRuntime) KeepRemoved(context.Context) {}
+func (r *fakeRuntime) JobExpired(context.Context, exits.Container) (bool, error) {
+	return r.expired, nil
+}
 
 // start adds a container that has run for an hour.
 func (r *fakeRuntime) start(name string) {
@@ -119,6 +128,7 @@ func (r *fakeRuntime) start(name string) {
 // recordExits restarts the Handler with --capture-exits. Each log ends with the error, if any.
 func (f *fixture) recordExits(t *testing.T, r *fakeRuntime, logged string, changes ...func(*Options)) {
 	t.Helper()
+	r.identity = &f.identity.result
 	ledger, err := exits.OpenLedger(f.spool)
 	must(t, err)
 	recorder, err := crashrecord.New(ledger, f.store)

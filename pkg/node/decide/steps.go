@@ -28,11 +28,9 @@ const (
 	repeated
 	// scanned is when a scan finds the finished entry.
 	scanned
-	// exited is when the container runtime reports a failed container. There is no entry.
+	// exited is when podexit.Judge has found that the end of a container is a crash. There is no
+	// entry.
 	exited
-	// described follows when the steps of exited have succeeded. They are not repeated while the
-	// exit waits for the API server, because their sources disappear.
-	described
 )
 
 // steps completes a crash after the decision, in this order. A crash runs each step as early as it
@@ -47,24 +45,18 @@ var steps = []struct {
 	run func(*Handler, context.Context, *job) error
 	at  moment
 }{
+	{(*Handler).identify, dropped | kept | traced | repeated | scanned}, // identity.json
 	{(*Handler).noteCrash, scanned},
-	{(*Handler).skipDumped, exited},
-	{(*Handler).identify, dropped | kept | traced | repeated | scanned | exited}, // identity.json
-	{(*Handler).skipSuccess, exited},
 	{(*Handler).applyLimits, scanned},
 	{(*Handler).gatherContext, kept | scanned}, // context/pod.json and others
 	{(*Handler).identifyCluster, traced | scanned | exited},
-	{(*Handler).loadStacks, traced | repeated | scanned},       // context/stacks.json
-	{(*Handler).readLog, traced | repeated | scanned | exited}, // logtrace.json
-	{(*Handler).skipReplaced, exited},
-	{(*Handler).classify, exited},
+	{(*Handler).loadStacks, traced | repeated | scanned}, // context/stacks.json
+	{(*Handler).readLog, traced | repeated | scanned},    // logtrace.json
 	{(*Handler).linkSnapshot, traced | repeated | scanned | exited},
-	{(*Handler).addMemory, exited},
-	{(*Handler).confirm, traced | described}, // in a scan, identify runs it
-	{(*Handler).findProbe, described},
-	{(*Handler).report, scanned},                      // told
-	{(*Handler).record, traced | scanned | described}, // recorded
-	{(*Handler).reportExit, described},
+	{(*Handler).confirm, traced | exited},          // in a scan, identify runs it
+	{(*Handler).report, scanned},                   // told
+	{(*Handler).record, traced | scanned | exited}, // recorded
+	{(*Handler).reportExit, exited},
 	{(*Handler).offer, scanned},
 }
 
@@ -84,10 +76,6 @@ type job struct {
 	// again is true if a step has failed, but the upload must not wait for it. The next scan tries
 	// again.
 	again bool
-	// logRead is true if LogTrace is the result of the search in the log.
-	logRead bool
-	// logRemoved is true if the kubelet had already removed the log of an exit.
-	logRemoved bool
 }
 
 // runSteps runs the steps of a moment for an entry, until one fails.

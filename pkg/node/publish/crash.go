@@ -19,10 +19,10 @@ import (
 	"strconv"
 	"time"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -50,10 +50,8 @@ type Crash struct {
 	// Exit is set if a container has failed without a core. Meta then only has the time, and Entry
 	// does not exist.
 	Exit *exits.Exit
-	// OnlyExits is true if the node runs in mode none.
-	OnlyExits bool
-	// Memory is the memory of the container before Exit, or nil.
-	Memory *v1alpha1.MemoryUsage
+	// Verdict is the verdict about Exit.
+	Verdict podexit.Verdict
 	// LogTrace is the fatal trace in the log of the container, or nil.
 	LogTrace *logtrace.Trace
 	// Log is the end of the log of an Exit, at most v1alpha1.MaxLogBytes. Words are its lines that

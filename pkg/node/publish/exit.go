@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +15,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/podcontext"
 	"example.io/coredump/pkg/node/spool"
@@ -31,35 +33,45 @@ func NewExit(e *exits.Exit) *Crash {
 // exitRecord completes the record of a crash with Exit.
 func (c *Crash) exitRecord(p *v1alpha1.PodCrash) {
 	e := c.Exit
-	p.Spec.Process.Exit = e.Facts(c.Words.Class)
-	p.Spec.Process.Exit.Reason = cmp.Or(e.ActualReason, e.Reason)
+	e.SetRecord(p, c.Verdict)
 	p.Spec.Process.Exit.RecordedSince = &metav1.Time{Time: e.RecordedSince.UTC().Truncate(time.Second)}
 	if !e.Started.IsZero() {
-		p.Spec.Process.Exit.RunMilliseconds = max(e.Finished.Sub(e.Started).Milliseconds(), 1)
+		p.Spec.Process.Exit.RunMilliseconds = max(e.Length().Milliseconds(), 1)
 	}
-	crash.SetExit(p, c.LogTrace)
-	if c.OnlyExits {
+	if e.NoCores {
 		p.Status.Core.Reason = crash.ReasonModeNone
 		p.Status.Core.Message = "the node handler runs in mode none, which captures no cores"
 	}
-	p.Spec.Process.Exit.Reason = e.Reason // only the summary has the actual one
 	p.Spec.Process.LastSnapshot = c.LastSnapshot.Name
 	p.Status.Summary.Hang = c.LastSnapshot.Hang
 	p.Status.Summary.HangTitle = c.LastSnapshot.HangTitle
-	if p.Spec.Process.Exit.Ending.ByKubelet() {
+	if p.Spec.Process.Exit.Ending.ByProbe() {
 		crash.SetDetails(p.Status.Summary, cmp.Or(c.LastSnapshot.HangTitle, c.LastSnapshot.Location))
 	}
-	memory.Set(p, c.Memory)
+	memory.Set(p, e.Memory)
 }
 
-// SetLog sets Words and Log of an exit from the end of its log. If that is empty, the message of
-// the runtime or the kubelet replaces it, because Words is only stored with a log.
-func (c *Crash) SetLog(log []byte) {
-	c.Words = c.Exit.Words(log)
-	c.Log = podcontext.Shorten(log)
-	if len(log) == 0 && len(c.Words.Lines) > 0 {
-		c.Log = fmt.Appendf(nil, "%s stderr %s\n", c.Time().Format(time.RFC3339Nano), c.Words.Lines[0])
+// SetVerdict sets Verdict, LogTrace, Words and Log of an exit that is a crash. The termination
+// message follows the log. If both are empty, the message of the runtime or the kubelet replaces
+// them, because Words is only stored with a log.
+func (c *Crash) SetVerdict(v podexit.Verdict) {
+	e := c.Exit
+	c.Verdict = v
+	c.LogTrace = e.Cause(v)
+	c.Identify(c.Container)
+	c.Words = e.Words(v)
+	var added []string
+	if e.Ending == "" {
+		added = e.TerminationLines()
 	}
+	if len(e.Text)+len(added) == 0 {
+		added = c.Words.Lines[:min(len(c.Words.Lines), 1)]
+	}
+	log := slices.Clip(e.Text)
+	for _, line := range added {
+		log = fmt.Appendf(log, "%s stderr %s\n", c.Time().Format(time.RFC3339Nano), line)
+	}
+	c.Log = podcontext.Shorten(log)
 }
 
 // SaveLogTrace adds LogTrace to an entry.

@@ -13,6 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -71,7 +72,23 @@ func (c *Crash) process() v1alpha1.Process {
 	}
 	p.Echo = c.Echo
 	p.Stopped = c.stopped()
+	p.Manual = c.IsManual(c.Container.Exec)
 	return p
+}
+
+// IsManual reports whether a user has started the crashed process, with kubectl exec or debug. use
+// describes its container.
+func (c *Crash) IsManual(use identity.ExecUse) bool {
+	switch {
+	case c.Exit != nil, c.Meta.Snapshot:
+		return false
+	case use == identity.ExecKubelet:
+		return c.Meta.Entered && c.Meta.Terminal
+	case use == identity.ExecUsers:
+		return c.Meta.Entered
+	default:
+		return use == identity.ExecDebug
+	}
 }
 
 // stopped reports whether the stop signal of its terminating container ended the process. Except

@@ -39,3 +39,24 @@ func TestOnlyTheStopSignalOfATerminatingPodIsAStop(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyProcessesOfUsersAreManual(t *testing.T) {
+	for _, test := range []struct {
+		use               identity.ExecUse
+		entered, terminal bool
+		want              bool
+	}{
+		{identity.ExecUsers, false, false, false},
+		{identity.ExecUsers, true, false, true},
+		{identity.ExecKubelet, true, false, false},
+		{identity.ExecKubelet, true, true, true},
+		{identity.ExecDebug, false, false, true},
+		{"", true, true, false},
+	} {
+		c := &Crash{Meta: &spool.Meta{Signal: 11, Entered: test.entered, Terminal: test.terminal}}
+		c.Container.Exec = test.use
+		if p := c.PodCrash().Spec.Process; p.Manual != test.want || p.HasGroup() == test.want {
+			t.Errorf("%+v: the process is manual: %t, and has a group: %t", test, p.Manual, p.HasGroup())
+		}
+	}
+}

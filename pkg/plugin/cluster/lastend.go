@@ -4,7 +4,6 @@
 package cluster
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
 )
 
@@ -39,9 +39,9 @@ func LastEnd(runs []ContainerRun) *ContainerRun {
 			failed = append(failed, r)
 		case r.Terminated == nil:
 		case r.Terminated.ExitCode == 0 && r.Init:
-		case r.stoppedWithPod():
+		case r.IsStop():
 			stopped = append(stopped, r)
-		case r.Terminated.ExitCode == 0 && r.Pod.Spec.RestartPolicy != corev1.RestartPolicyAlways:
+		case r.Completed():
 			completed = append(completed, r)
 		default:
 			failed = append(failed, r)
@@ -55,19 +55,27 @@ func LastEnd(runs []ContainerRun) *ContainerRun {
 	return nil
 }
 
-// stoppedWithPod reports whether a run has ended because its pod was deleted, as in a rollout, or
-// is that of a sidecar after the end of the other containers.
-func (r *ContainerRun) stoppedWithPod() bool {
-	p := r.Pod
-	if r.Previous || r.DumpsCore() || r.Terminated.Reason == crash.OOMKilled {
-		return false
+// Evidence returns what the pod shows about the end of a run, for podexit.Judge.
+func (r *ContainerRun) Evidence() *podexit.Evidence {
+	end := *r.Terminated
+	end.FinishedAt.Time = r.EndTime()
+	if end.Reason == crash.OOMKilled && end.ExitCode != lastwords.Killed { // only a node knows when that was
+		end.Reason = ""
 	}
-	grace := time.Duration(*cmp.Or(p.DeletionGracePeriodSeconds, new(int64))) * time.Second
-	if p.DeletionTimestamp != nil && !r.EndTime().Before(p.DeletionTimestamp.Add(-grace)) {
-		return true
-	}
-	done := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
-	return done && r.Init && podexit.RoleOf(p, r.Container).Helper
+	return podexit.FromPod(r.Pod, r.Container, &end, r.Previous)
+}
+
+// IsStop reports whether a run has ended because its pod was deleted, as in a rollout, or is the
+// run of a sidecar after the end of the other containers.
+func (r *ContainerRun) IsStop() bool {
+	return r.Evidence().Conclude().Why == podexit.Stopped && r.Stop() == "" && !r.DumpsCore()
+}
+
+// Completed reports whether a run has ended with 0, and its container will not start again.
+func (r *ContainerRun) Completed() bool {
+	e := r.Evidence()
+	final := !e.Status.Role.Restarts() || r.Pod.DeletionTimestamp != nil
+	return final && e.Code == 0 && r.Stop() == ""
 }
 
 // Lost reports whether the kubelet has not seen the end of a run that has ended. The status then
@@ -117,5 +125,5 @@ func (r *ContainerRun) Follows(c *v1alpha1.PodCrash) bool {
 	if c == nil {
 		return true
 	}
-	return r.Terminated.ExitCode != 0 && !r.stoppedWithPod() && !r.IsKnownBy(c) && !r.canRepeat(c)
+	return r.Terminated.ExitCode != 0 && !r.IsStop() && !r.IsKnownBy(c) && !r.canRepeat(c)
 }

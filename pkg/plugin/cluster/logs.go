@@ -50,6 +50,12 @@ func (s *Session) ReadLog(ctx context.Context, r Record, timeout time.Duration) 
 	}
 	log, podErr := read(s.podLog)
 	if podErr == nil {
+		// The kubelet keeps its messages for a short time, but the node has stored one.
+		if e := r.Spec.Process.Exit; e != nil && e.Ending.ByKubelet() && log.Words.Lines == nil && r.Status.Log == v1alpha1.LogSkipped {
+			if other, err := read(s.nearestLog); err == nil && other.ByKubelet {
+				return other, nil
+			}
+		}
 		return log, nil
 	}
 	// Without a state, the node stores no logs of exits. No other log replaces an empty one.
@@ -61,7 +67,7 @@ func (s *Session) ReadLog(ctx context.Context, r Record, timeout time.Duration) 
 	if replaceable && cli.ExitCode(ctx, err) == cli.ExitNotFound {
 		other, otherErr := read(s.nearestLog)
 		if otherErr == nil {
-			other.Note += fmt.Sprintf(" That of this run is missing: %v.", err)
+			other.Note += fmt.Sprintf(" The log of this run is missing: %v.", err)
 			return other, nil
 		}
 		if errors.Is(otherErr, errExpired) || cli.ExitCode(ctx, otherErr) != cli.ExitNotFound {

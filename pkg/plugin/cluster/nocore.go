@@ -32,8 +32,9 @@ func (s *Session) noDumpsError(t Target) error {
 	objects := "core dumps"
 	if t.noCrashes {
 		objects = "recorded crashes"
-		advice = "Records expire, and with retention.maxRecordsPerGroup those of older pods are thinned out. " +
-			"Their groups still count them.\n" + advice
+		if t.Workload == "" { // gc keeps the newest records of each group
+			advice = s.RemovalHint() + "\n" + advice
+		}
 	}
 	return cli.NotFoundf("%s in namespace %s has no %s%s\n%s %s", &t, s.Namespace, objects, filters, advice, s.App.Scope(s.Namespace))
 }
@@ -82,4 +83,10 @@ func (s *Session) otherDumps(ctx context.Context, group string) string {
 		verb = s.command
 	}
 	return strings.Join(append(lines, fmt.Sprintf("To %s the newest one, run kubectl coredump %[1]s %s %s", verb, t.Name(), s.App.Scope(s.Namespace))), "\n")
+}
+
+// RemovalHint says why the record of a crash can be gone.
+func (s *Session) RemovalHint() string {
+	return "Records expire, and those of frequent crashes are thinned out: they can be removed after some hours.\n" +
+		"Their groups still count them: kubectl coredump list --group " + s.App.Scope(s.Namespace)
 }

@@ -61,8 +61,8 @@ func (s *Session) logOfRun(ctx context.Context, r Record, run *ContainerRun, rep
 		note = otherRun(r, r.Spec.PodName, p.Time.Time)
 	}
 	if p.Exit != nil && p.Exit.Ending == v1alpha1.EndingStartFailed && run.Terminated != nil {
-		_, words := podexit.Explain(run.Pod, run.Container, run.Terminated, nil, nil)
-		return crashlog.Log{Words: words, ByKubelet: true, Note: note}, nil
+		e := run.Evidence()
+		return crashlog.Log{Words: e.Words(e.Conclude()), ByKubelet: true, Note: note}, nil
 	}
 	text, err := s.RunLog(ctx, run, p.Time.Time)
 	if err != nil {
@@ -73,21 +73,50 @@ func (s *Session) logOfRun(ctx context.Context, r Record, run *ContainerRun, rep
 		if repeat && !run.hasErrorOf(r.PodCrash, text) {
 			return crashlog.Log{}, errRunGone
 		}
-		if p.Exit.Ending != "" { // the program did not end itself
-			log.Words = lastwords.Words{}
-		}
-		log = crashlog.OfExit(p.Exit, text, log.Words)
+		log = crashlog.OfExit(p.Exit, text, s.wordsOfRun(ctx, &p, run, text))
 	}
-	if log.Note = note; len(text) == 0 {
+	if log.Note = note; len(text)+len(log.Words.Lines) == 0 {
 		log.Note = "The container has logged nothing before this crash."
 	}
 	return log, nil
 }
 
+// wordsOfRun returns the lines that say why a run with a log has ended in the way of an exit.
+func (s *Session) wordsOfRun(ctx context.Context, p *v1alpha1.Process, run *ContainerRun, log []byte) lastwords.Words {
+	own := *run
+	if own.Terminated == nil { // the status is late
+		own.Terminated = &corev1.ContainerStateTerminated{ExitCode: p.Exit.Code, FinishedAt: p.Time}
+	}
+	e := own.Evidence()
+	e.SetLog(log, nil)
+	v := podexit.Verdict{Ending: p.Exit.Ending}
+	if v.Ending.ByProbe() {
+		events, _ := s.PodEvents(ctx, run.Pod.Namespace, string(run.Pod.UID)) // the log is useful without them
+		e.Events = podexit.ReadEvents(&e.Run, run.Container, events)
+		v.Message = e.Events.Output
+	} else if v.Ending == e.Status.Ending {
+		v.Message = e.Status.Message
+	}
+	return e.Words(v)
+}
+
+// PodEvents returns the Events of a pod, also if it has been deleted.
+func (s *Session) PodEvents(ctx context.Context, namespace, podUID string) ([]corev1.Event, error) {
+	ctx, cancel := context.WithTimeout(ctx, DetailTimeout)
+	defer cancel()
+	list, err := s.Core.CoreV1().Events(namespace).List(ctx, metav1.ListOptions{FieldSelector: podexit.EventSelector(podUID)})
+	if err != nil {
+		return nil, err
+	}
+	return list.Items, nil
+}
+
 // hasErrorOf reports whether a run with a log has ended with the error of an exit. Records of
 // release 5eb836a2 have no class.
 func (r *ContainerRun) hasErrorOf(c *v1alpha1.PodCrash, log []byte) bool {
-	own, _ := podexit.Explain(r.Pod, r.Container, r.Terminated, nil, log)
+	e := podexit.FromPod(r.Pod, r.Container, r.Terminated, r.Previous)
+	e.SetLog(log, lastwords.Trace(log, e.Finished))
+	own := e.Record(r.Pod, r.Container, podexit.Verdict{Ending: c.Spec.Process.Exit.Ending})
 	class := own.Spec.Process.Exit.ErrorClass
 	sameClass := cmp.Or(c.Spec.Process.Exit.ErrorClass, class) == class
 	return sameClass && c.Status.Summary != nil && c.Status.Summary.Code == own.Status.Summary.Code

@@ -62,11 +62,17 @@ func Advice(c *v1alpha1.PodCrash) []string {
 		return []string{"The kernel killed a process of the container for lack of memory, and the container continued."}
 	case c.Status.Core.Reason == crash.ReasonModeNone:
 		return modeAdvice(c)
-	case p.Exit.Ending.ByKubelet() && p.LastSnapshot == "":
+	case canHang(p.Exit) && p.LastSnapshot == "":
 		return []string{fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
 			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)}
 	}
 	return nil
+}
+
+// canHang reports whether a probe has ended a container that had worked before. A snapshot can then
+// show where it hangs. Otherwise, the probe itself is usually wrong.
+func canHang(e *v1alpha1.ContainerExit) bool {
+	return e.Ending.ByProbe() && e.Ending != v1alpha1.EndingStartupProbe && !e.NeverReady
 }
 
 // modeAdvice says what mode pipe would add to an exit of mode none, if anything.
@@ -75,7 +81,7 @@ func modeAdvice(c *v1alpha1.PodCrash) []string {
 	switch e := c.Spec.Process.Exit; {
 	case crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory:
 		return []string{adds + "heap profiles for some languages."}
-	case e.Ending.ByKubelet():
+	case canHang(e):
 		return []string{adds + "snapshots, which show where a program hangs."}
 	case crash.IsFault(e.Code):
 		return []string{adds + "the stack trace and the core."}

@@ -21,16 +21,19 @@ func (d *CoreDump) PodCrash() *PodCrash {
 }
 
 // HasGroup reports whether the record of the process counts as a crash: in crash groups, metrics
-// and rollouts. Snapshots, echoes and ordinary stops do not.
-func (p *Process) HasGroup() bool { return !p.Snapshot && !p.Echo && !p.Stopped }
+// and rollouts. Snapshots, echoes, ordinary stops and manual processes do not.
+func (p *Process) HasGroup() bool { return !p.Snapshot && p.Remark() == "" }
 
-// Remark returns echo or stop for a process that a signal ended without a crash, and otherwise "".
+// Remark returns echo, stop or manual for a process that a signal ended without a crash of its
+// workload, and otherwise "".
 func (p *Process) Remark() string {
 	switch {
 	case p.Echo:
 		return "echo"
 	case p.Stopped:
 		return "stop"
+	case p.Manual:
+		return "manual"
 	}
 	return ""
 }

@@ -142,6 +142,10 @@ type Process struct {
 	// restart after a failed probe counts as a crash.
 	// +optional
 	Stopped bool `json:"stopped,omitempty"`
+	// manual is true if a user has started the process with kubectl exec or kubectl debug, so that
+	// it does not belong to the workload. It is false where the node cannot be sure of that.
+	// +optional
+	Manual bool `json:"manual,omitempty"`
 	// exit is set if the container ended without a core dump. The signal is then empty, and
 	// executable is the name of the container. Nodes record such exits only with capture.exits.
 	// +optional

@@ -16,11 +16,15 @@ type ContainerExit struct {
 	// +optional
 	Reason string `json:"reason,omitempty"`
 	// ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe,
-	// Kubelet, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks
-	// like a kill after a failed probe, but no Event names the probe. With WorkerKilled, the
-	// container has continued, and code is that of the killed process.
+	// Kubelet, PostStartHook, Evicted, Deadline, StartFailed or WorkerKilled. More can be added.
+	// Kubelet means that the end looks like a kill after a failed probe, but no Event names the
+	// probe. With WorkerKilled, the container has continued, and code is that of the killed
+	// process.
 	// +optional
 	Ending Ending `json:"ending,omitempty"`
+	// neverReady is true if a probe has ended a run that is known never to have been ready.
+	// +optional
+	NeverReady bool `json:"neverReady,omitempty"`
 	// init is true for an init container that must succeed before the other containers start.
 	// +optional
 	Init bool `json:"init,omitempty"`
@@ -49,12 +53,20 @@ type ContainerExit struct {
 type Ending string
 
 const (
-	// EndingLivenessProbe means that the kubelet has reported a kill after a failed liveness probe.
+	// EndingLivenessProbe means that the kubelet has reported a kill after a failed liveness probe,
+	// for this run or for an earlier one that has ended in the same way.
 	EndingLivenessProbe Ending = "LivenessProbe"
-	// EndingStartupProbe means that the kubelet has reported a kill after a failed startup probe.
+	// EndingStartupProbe is like EndingLivenessProbe, for a startup probe.
 	EndingStartupProbe Ending = "StartupProbe"
 	// EndingKubelet means that the end looks like one of those, but no Event names the probe.
 	EndingKubelet Ending = "Kubelet"
+	// EndingPostStartHook means that the kubelet has killed the container after its postStart hook
+	// had failed.
+	EndingPostStartHook Ending = "PostStartHook"
+	// EndingEvicted means that the kubelet has evicted the pod for one of its own storage limits.
+	EndingEvicted Ending = "Evicted"
+	// EndingDeadline means that the Job or the pod has exceeded its activeDeadlineSeconds.
+	EndingDeadline Ending = "Deadline"
 	// EndingStartFailed means that the container runtime could not start the program.
 	EndingStartFailed Ending = "StartFailed"
 	// EndingWorkerKilled means that the container has survived the OOM kill of one of its
@@ -62,7 +74,13 @@ const (
 	EndingWorkerKilled Ending = "WorkerKilled"
 )
 
-// ByKubelet reports whether the kubelet has stopped the container because of its health.
+// ByKubelet reports whether the kubelet has stopped the container because it has failed: a
+// probe, a hook or a limit.
 func (e Ending) ByKubelet() bool {
+	return e.ByProbe() || e == EndingPostStartHook || e == EndingEvicted || e == EndingDeadline
+}
+
+// ByProbe reports whether a failed probe has ended the container, or probably has.
+func (e Ending) ByProbe() bool {
 	return e == EndingLivenessProbe || e == EndingStartupProbe || e == EndingKubelet
 }

@@ -8,61 +8,100 @@ import (
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
+	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/node/pod/identity"
 )
 
-// The reasons of an Exit.
-const (
-	Error     = "Error"
-	OOMKilled = "OOMKilled"
-)
-
-// Killed is the exit code after SIGKILL.
-const Killed = 137
-
-// Exit describes a container that has ended, or has lost a worker.
+// Exit describes a container that has ended, or has lost a worker. It is saved as JSON while it
+// waits.
 type Exit struct {
-	Container
-	// Run lacks its Role until Watcher.FindRole, and a probe until Watcher.FindProbe.
-	podexit.Run
-	// ActualReason is Error or OOMKilled if the counters of the kernel show the reason, or else "".
-	ActualReason string
-	// SurvivedKills is true if the container has survived all OOM kills that its counter has shown.
-	SurvivedKills bool
-	LogPath       string
-	// RecordedSince is the time since which this node records exits.
-	RecordedSince time.Time
-	// found is when the Watcher has found the exit.
-	found time.Time
-	// outlived is true if the pod was not being deleted at watchTime after found.
-	outlived bool
-	// kills is the counter oom_kill after the kill of a worker, and 0 for the end of a container.
-	kills int64
-	// eventRequests is the number of requests for Events.
-	eventRequests int
+	Container        `json:"container"`
+	podexit.Evidence `json:"evidence"`
+	LogPath          string `json:"logPath,omitempty"`
+	// Kills is the counter oom_kill after the kill of a worker, and 0 for the end of a container.
+	Kills int64 `json:"kills,omitempty"`
+
+	// The Attempt sets the remaining fields, because their sources disappear.
+
+	// Identity is empty until the pod is identified.
+	Identity identity.Container `json:"identity,omitzero"`
+	// Text is the end of the log, at most v1alpha1.MaxLogBytes.
+	Text []byte `json:"text,omitempty"`
+	// Memory is the memory of the container before the end, or nil.
+	Memory *v1alpha1.MemoryUsage `json:"memory,omitempty"`
 }
 
-// newExit returns the exit of a container that has ended since a time, or nil. It also returns nil
-// after a restart of the node, for which runtimes report the reason Unknown.
+// newExit returns the exit of a container. since is the time since which exits are recorded.
 func newExit(c Container, s *runtimeapi.ContainerStatus, since time.Time) *Exit {
-	r := podexit.NewRun(s.ExitCode, s.Reason, s.Message, time.Unix(0, s.StartedAt), time.Unix(0, s.FinishedAt))
-	r.MemoryLimit = max(0, s.GetResources().GetLinux().GetMemoryLimitInBytes())
-	ran := s.StartedAt > 0 && slices.Contains([]string{"Completed", Error, OOMKilled}, s.Reason)
-	known := ran || r.Ending == v1alpha1.EndingStartFailed
-	if !known || r.Finished.Before(since) {
-		return nil
-	}
-	return &Exit{Container: c, Run: r, LogPath: s.LogPath, RecordedSince: since, found: time.Now()}
+	e := &Exit{Container: c, LogPath: s.LogPath}
+	e.Run = podexit.NewRun(s.ExitCode, s.Reason, s.Message, time.Unix(0, s.StartedAt), time.Unix(0, s.FinishedAt))
+	e.MemoryLimit = max(0, s.GetResources().GetLinux().GetMemoryLimitInBytes())
+	e.Found = time.Now()
+	e.RecordedSince = since
+	// After a restart of the node, runtimes report the reason Unknown.
+	ran := s.StartedAt > 0 && slices.Contains([]string{"Completed", "Error", crash.OOMKilled}, s.Reason)
+	e.Unseen = !ran && e.Ending != v1alpha1.EndingStartFailed
+	return e
 }
 
-// FindRole sets the role of an exit. Call it after its pod has been identified.
-func (w *Watcher) FindRole(e *Exit) { e.Role = w.runtime.End(e.Container, e.Finished).Role }
+// isOld reports whether an exit has happened before the node could record it.
+func (e *Exit) isOld() bool { return e.Unseen || e.Finished.Before(e.RecordedSince) }
 
-// age returns the time since an exit, also after the clock has been set back.
-func (e *Exit) age() time.Duration { return max(time.Since(e.Finished), time.Since(e.found)) }
+// Observe updates the status of an exit, and the facts about the other runs in its pod. Call it
+// after the pod has been identified.
+func (w *Watcher) Observe(ctx context.Context, e *Exit) error {
+	status := w.runtime.End(e.Container, e.Finished) // before the sandbox, because it is reported after a stop, too
+	others := w.othersOf(e)
+	others.Continued = slices.ContainsFunc(w.others(e), func(c Container) bool { return c.Created.After(e.Finished) })
+	if undecided := !others.Continued && !status.Undisturbed && !status.Requested; undecided {
+		var err error
+		if others.SandboxStopped, err = w.runtime.SandboxStopped(ctx, e.Sandbox); err != nil {
+			return err
+		}
+	}
+	e.Observe(status, others, time.Now())
+	return nil
+}
+
+// ReadEvents requests the Events of an exit. It returns an error only if ctx has ended.
+func (w *Watcher) ReadEvents(ctx context.Context, e *Exit) error {
+	all, err := w.runtime.Events(ctx, e.Container)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	reads := e.Events.Reads + 1
+	if err == nil {
+		e.Events = podexit.ReadEvents(&e.Run, e.Name, all)
+	} else {
+		w.eventWarning.Do(func() {
+			klog.FromContext(ctx).Info("Failed to read Events; kills after failed probes may not name the probe", "err", err)
+		})
+	}
+	e.Events.Reads = reads
+	e.Events.Unreadable = err != nil
+	e.Events.Forbidden = apierrors.IsForbidden(err)
+	return nil
+}
+
+// ReadJob requests the Job of an exit. It returns an error only if ctx has ended.
+func (w *Watcher) ReadJob(ctx context.Context, e *Exit) error {
+	expired, err := w.runtime.JobExpired(ctx, e.Container)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		klog.FromContext(ctx).V(2).Info("Failed to read a Job; the end of its pod counts as a stop", "err", err)
+	}
+	e.JobExpired = &expired
+	return nil
+}
 
 // OthersKilled reports whether another run in the pod of an exit may have had an OOM kill since a
 // time.
@@ -73,26 +112,17 @@ func (w *Watcher) OthersKilled(ctx context.Context, e *Exit, since time.Time) bo
 			return true
 		}
 		ran := s.FinishedAt <= 0 || s.FinishedAt >= since.UnixNano()
-		killed := s.Reason == OOMKilled || s.ExitCode == Killed
+		killed := s.Reason == crash.OOMKilled || s.ExitCode == lastwords.Killed
 		return ran && killed
 	})
 }
 
-// FailedAgain reports whether only its log could explain an exit, and a later run of the container
-// has failed with the same code. It returns an error while it waits for that, for some seconds.
-func (w *Watcher) FailedAgain(ctx context.Context, e *Exit) (bool, error) {
-	if e.Ending != "" || e.Reason != Error || e.ActualReason == OOMKilled {
-		return false, nil
-	}
-	again := slices.ContainsFunc(w.others(e), func(c Container) bool {
-		if c.Name != e.Name || !c.Created.After(e.Created) {
-			return false
+// others returns the other runs in the sandbox of an exit, oldest first.
+func (w *Watcher) others(e *Exit) (runs []Container) {
+	for _, c := range *w.listed.Load() {
+		if c.Sandbox == e.Sandbox && c.ID != e.ID {
+			runs = append(runs, c)
 		}
-		s, err := w.runtime.Status(ctx, c.ContainerID)
-		return err == nil && s.Reason == Error && s.ExitCode == e.Code
-	})
-	if !again && time.Since(e.found) < watchTime {
-		return false, errTooEarly
 	}
-	return again, nil
+	return runs
 }

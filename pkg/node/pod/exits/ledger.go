@@ -90,12 +90,10 @@ func (l *Ledger) correctSince() {
 	}
 }
 
-// RemoveLedger removes the ledger from a spool, because exits are no longer recorded.
+// RemoveLedger removes the ledger and the waiting exits from a spool, because exits are no longer
+// recorded.
 func RemoveLedger(s *spool.Spool) error {
-	if err := os.Remove(filepath.Join(s.Path(), ledgerFile)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
+	return errors.Join(os.RemoveAll(filepath.Join(s.Path(), waitingDir)), os.RemoveAll(filepath.Join(s.Path(), ledgerFile)))
 }
 
 // Since returns the time since which exits are recorded.
@@ -111,8 +109,8 @@ func (e *Exit) Entry() string { return entryPrefix + e.Key() }
 
 // Key identifies an exit: by the ID of the container, and for a worker also by the number of kills.
 func (e *Exit) Key() string {
-	if e.kills > 0 {
-		return fmt.Sprintf("%s+%d", e.ContainerID, e.kills)
+	if e.Kills > 0 {
+		return fmt.Sprintf("%s+%d", e.ContainerID, e.Kills)
 	}
 	return e.ContainerID
 }

@@ -26,7 +26,7 @@ func TestExitsCountAfterTheClockWasSetBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.state.Since = l.state.Since.Add(24 * time.Hour)
-	if _, err := NewWatcher(emptyRuntime{}, l).list(t.Context()); err != nil || l.Since().After(time.Now()) {
+	if err := NewWatcher(emptyRuntime{}, l).list(t.Context()); err != nil || l.Since().After(time.Now()) {
 		t.Errorf("after a list with the error %v, exits count since %v, want no time in the future", err, l.Since())
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/pod/memoryusage"
 )
 
@@ -17,7 +19,7 @@ import (
 // whether the container has survived it. It omits a kill of which the time is unknown.
 func (w *Watcher) nextKill(c Container) (memoryusage.Increase, bool) {
 	for _, k := range w.Memory.Increases(c.ID) {
-		dated := !k.Undated || k.Time.Sub(c.Created) < shortRun
+		dated := !k.Undated || k.Time.Sub(c.Created) < podexit.ShortRun
 		if dated && time.Since(k.Time) > memoryusage.KillTime && k.Count > w.finishedKills(c.ContainerID) {
 			return k, true
 		}
@@ -29,17 +31,15 @@ func (w *Watcher) nextKill(c Container) (memoryusage.Increase, bool) {
 // the kill explains the end of the container, which has the record then. s must be newer than k.
 func workerExit(c Container, s *runtimeapi.ContainerStatus, k memoryusage.Increase, since time.Time) *Exit {
 	endedSoon := s.FinishedAt > 0 && time.Unix(0, s.FinishedAt).Sub(k.Time) <= memoryusage.KillTime
-	if endedSoon && crash.ExitError(s.ExitCode, OOMKilled) == crash.OutOfMemory {
+	if endedSoon && crash.ExitError(s.ExitCode, crash.OOMKilled) == crash.OutOfMemory {
 		return nil
 	}
 	e := newExit(c, &runtimeapi.ContainerStatus{
-		ExitCode: Killed, Reason: OOMKilled, StartedAt: s.StartedAt, FinishedAt: k.Time.UnixNano(),
+		ExitCode: lastwords.Killed, Reason: crash.OOMKilled, StartedAt: s.StartedAt, FinishedAt: k.Time.UnixNano(),
 		LogPath: s.LogPath, Resources: s.Resources,
 	}, since)
-	if e != nil {
-		e.Ending = v1alpha1.EndingWorkerKilled
-		e.kills = k.Count
-	}
+	e.Ending = v1alpha1.EndingWorkerKilled
+	e.Kills = k.Count
 	return e
 }
 

@@ -33,6 +33,19 @@ const (
 	FromAPI Source = "api"
 )
 
+// ExecUse describes the sources of further processes in a container. It is "" if that is unknown,
+// or if they cannot be recognized because the container shares its PID namespace.
+type ExecUse string
+
+const (
+	// ExecUsers means that kubectl exec is the only source.
+	ExecUsers ExecUse = "users"
+	// ExecKubelet means that probes and hooks are another source. They have no terminal.
+	ExecKubelet ExecUse = "kubelet"
+	// ExecDebug means that a user has started the whole container, with kubectl debug.
+	ExecDebug ExecUse = "debug"
+)
+
 // Node is the node that this program runs on.
 type Node struct {
 	NodeName    string `json:"nodeName,omitempty"`
@@ -78,9 +91,10 @@ type Container struct {
 	// Terminating is true if the kubelet had to stop the container at the time of the crash: its
 	// pod was being deleted or past its deadline, or a new image or size needed a restart.
 	Terminating bool `json:"terminating,omitempty"`
-	// Restarts is true if the container is known to have the restart policy Always. Its exit code
-	// is then a failure, and not the result of a task.
+	// Restarts is true if the container is known to have the restart policy Always.
 	Restarts bool `json:"restarts,omitempty"`
+	// Exec describes the sources of further processes in the container.
+	Exec ExecUse `json:"exec,omitempty"`
 	// StopSignal is the signal with which the runtime stops the container, such as SIGQUIT, or ""
 	// if it is unknown.
 	StopSignal string `json:"stopSignal,omitempty"`

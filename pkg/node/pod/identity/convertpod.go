@@ -6,6 +6,7 @@ package identity
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -19,8 +20,9 @@ import (
 // Any user who can create pods can set it.
 const annotationMirror = "kubernetes.io/config.mirror"
 
-// maxGrace limits the grace period of a pod, for which the record of an exit can wait.
-const maxGrace = time.Hour
+// maxMessage limits a message in the status of a pod, in bytes. It is the kubelet's limit for a
+// termination message.
+const maxMessage = 4 << 10
 
 // Containers returns the containers of all types. Their names are unique.
 func Containers(s *corev1.PodSpec) (list []*corev1.Container) {
@@ -43,9 +45,15 @@ func convertPod(p *corev1.Pod) *pod {
 		UID:         string(p.UID),
 		Created:     p.CreationTimestamp.Time,
 		Terminating: p.DeletionTimestamp != nil,
+		Halted:      p.Status.Reason != "",
+		Succeeded:   p.Status.Phase == corev1.PodSucceeded,
+		Failure:     podexit.Failure(p),
 		StaticUID:   p.Annotations[annotationMirror],
 		Labels:      limitEntries(p.Labels, false),
 		Annotations: limitEntries(p.Annotations, true),
+	}
+	if converted.Failure != "" {
+		converted.failureMessage = limitMessage(p.Status.Message)
 	}
 	if p.Status.StartTime != nil {
 		converted.Started = p.Status.StartTime.Time
@@ -54,7 +62,7 @@ func convertPod(p *corev1.Pod) *pod {
 		}
 	}
 	if seconds := p.Spec.TerminationGracePeriodSeconds; seconds != nil {
-		converted.Grace = time.Duration(min(*seconds, int64(maxGrace/time.Second))) * time.Second
+		converted.Grace = time.Duration(min(*seconds, int64(podexit.MaxGrace/time.Second))) * time.Second
 	}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.ContainersReady && c.Status == corev1.ConditionFalse {
@@ -69,16 +77,16 @@ func convertPod(p *corev1.Pod) *pod {
 	if end, grace := p.DeletionTimestamp, p.DeletionGracePeriodSeconds; end != nil && grace != nil {
 		converted.TerminatingSince = end.Add(-time.Duration(*grace) * time.Second)
 	}
-	for i, c := range Containers(&p.Spec) {
-		converted.Containers = append(converted.Containers, convertContainer(p, i, c))
+	for _, c := range Containers(&p.Spec) {
+		converted.Containers = append(converted.Containers, convertContainer(p, c))
 	}
 	for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses, p.Status.EphemeralContainerStatuses) {
 		if c := converted.container(s.Name); c != nil {
 			c.ImageID = s.ImageID
 			c.Running = s.State.Running != nil
 			c.Ready = s.Ready
-			c.Instances = append(instancesOf(s.State, s.ContainerID), instancesOf(s.LastTerminationState, "")...)
-			if end := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); end != nil && !isDisturbed(p) {
+			c.Instances = instancesOf(&s)
+			if end := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); end != nil && !podexit.Disturbs(p, &c.Role) {
 				c.Undisturbed = withoutScheme(end.ContainerID)
 			}
 		}
@@ -86,40 +94,53 @@ func convertPod(p *corev1.Pod) *pod {
 	return converted
 }
 
-// isDisturbed reports whether a pod is deleted, evicted, preempted or past its deadline, or whether
-// its node shuts down. The status of a pod whose containers have ended by themselves has no reason.
-func isDisturbed(p *corev1.Pod) bool {
-	disrupted := slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue
-	})
-	return disrupted || p.DeletionTimestamp != nil || p.Status.Reason != ""
-}
+func limitMessage(s string) string { return strings.Clone(s[:min(len(s), maxMessage)]) }
 
-// convertContainer converts the spec of the container with the index i in the result of Containers.
-func convertContainer(p *corev1.Pod, i int, c *corev1.Container) container {
+// convertContainer converts the spec of a container of a pod.
+func convertContainer(p *corev1.Pod, c *corev1.Container) container {
 	converted := container{Name: c.Name, Image: c.Image, Unprobed: c.ReadinessProbe == nil, RestartAll: restartAllCodes(c.RestartPolicyRules)}
 	converted.Role = podexit.RoleOf(p, c.Name)
-	if i >= len(p.Spec.InitContainers)+len(p.Spec.Containers) {
-		return converted // ephemeral containers never restart
-	}
-	always := c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways
-	if p.Spec.RestartPolicy == corev1.RestartPolicyAlways { // Jobs cannot have this policy
-		converted.Restarts = always || c.RestartPolicy == nil
-	}
-	if always || i >= len(p.Spec.InitContainers) { // other init containers run to their end
+	converted.Restarts = converted.Role.Always
+	converted.Exec = execUse(p, c, converted.Role.Ephemeral)
+	if !converted.Role.Init && !converted.Role.Ephemeral { // those run to their end
 		converted.Wanted = definitionOf(p, c)
 		converted.Applied = converted.Wanted
 	}
 	return converted
 }
 
-// instancesOf returns the instance that a container state describes, if any.
-func instancesOf(s corev1.ContainerState, id string) []instance {
+// execUse returns the sources of further processes in a container.
+func execUse(p *corev1.Pod, c *corev1.Container, ephemeral bool) ExecUse {
+	probes := func(probe *corev1.Probe) bool { return probe != nil && probe.Exec != nil }
+	sharesPIDs := p.Spec.HostPID || p.Spec.ShareProcessNamespace != nil && *p.Spec.ShareProcessNamespace
 	switch {
-	case s.Running != nil:
-		return []instance{{id, s.Running.StartedAt.Time}}
-	case s.Terminated != nil && s.Terminated.ContainerID != "":
-		return []instance{{s.Terminated.ContainerID, s.Terminated.StartedAt.Time}}
+	case ephemeral:
+		return ExecDebug
+	case sharesPIDs:
+		return ""
+	case c.Lifecycle != nil, probes(c.LivenessProbe), probes(c.ReadinessProbe), probes(c.StartupProbe):
+		return ExecKubelet
 	}
-	return nil
+	return ExecUsers
+}
+
+// instancesOf returns the instances that the status of a container describes, newest first.
+func instancesOf(s *corev1.ContainerStatus) (all []instance) {
+	if r := s.State.Running; r != nil {
+		all = append(all, instance{ID: s.ContainerID, Started: r.StartedAt.Time, Ran: true, WasReady: s.Ready, Unready: !s.Ready})
+	}
+	for _, end := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
+		if end == nil || end.ContainerID == "" {
+			continue
+		}
+		run := instance{ID: end.ContainerID, Started: end.StartedAt.Time}
+		if end.ExitCode != 0 {
+			run.termination = limitMessage(end.Message)
+		}
+		if w := s.State.Waiting; w != nil && w.Reason == podexit.HookError {
+			run.hookError = limitMessage(cmp.Or(w.Message, w.Reason))
+		}
+		all = append(all, run)
+	}
+	return all
 }

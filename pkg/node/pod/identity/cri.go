@@ -19,6 +19,7 @@ import (
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 	cri "k8s.io/cri-client/pkg"
 	"k8s.io/klog/v2"
+	"k8s.io/utils/lru"
 )
 
 // DefaultCRIEndpoints are the sockets of common container runtimes. CRI uses the first one that
@@ -34,6 +35,8 @@ const (
 	criTimeout = 10 * time.Second
 	// criRetryInterval is the pause between attempts to connect to a runtime.
 	criRetryInterval = 3 * time.Second
+	// maxEnded limits CRI.ended.
+	maxEnded = 256
 )
 
 var (
@@ -46,7 +49,9 @@ var (
 // CRI is a client for the container runtime of this node. It is safe for concurrent use.
 type CRI struct {
 	endpoints []string
-	ended     endedRuns
+	// ended contains the last statuses of ended containers, by ID. The kubelet can remove a
+	// container within a second, while its exit still needs its identity.
+	ended *lru.Cache
 
 	mu       sync.Mutex
 	service  internalapi.RuntimeService // nil until Run has connected
@@ -56,7 +61,7 @@ type CRI struct {
 
 // NewCRI returns a client for the runtime at the first endpoint that responds. Endpoints have the
 // format unix:///path.
-func NewCRI(endpoints []string) *CRI { return &CRI{endpoints: endpoints} }
+func NewCRI(endpoints []string) *CRI { return &CRI{endpoints: endpoints, ended: lru.New(maxEnded)} }
 
 // Run connects to the runtime and keeps the connection until ctx ends. The connection is restored
 // when the runtime restarts.
@@ -126,11 +131,18 @@ func (c *CRI) Status(ctx context.Context, id string) (*runtimeapi.ContainerStatu
 		return nil, ErrNoRuntime
 	}
 	got, err := service.ContainerStatus(klog.NewContext(ctx, logr.Discard()), id, false)
-	if err == nil && got.GetStatus() != nil {
-		return got.Status, nil
+	if s := got.GetStatus(); err == nil && s != nil {
+		if s.State == runtimeapi.ContainerState_CONTAINER_EXITED {
+			c.ended.Add(id, &runtimeapi.ContainerStatus{ // tenants control the size of the other fields
+				Id: id, State: s.State, Labels: s.Labels, Image: &runtimeapi.ImageSpec{Image: imageName(s.Image)}, ImageRef: s.ImageRef,
+				LogPath: s.LogPath, CreatedAt: s.CreatedAt, StartedAt: s.StartedAt, FinishedAt: s.FinishedAt,
+				ExitCode: s.ExitCode, Reason: s.Reason, StopSignal: s.StopSignal,
+			})
+		}
+		return s, nil
 	}
-	if removed := c.ended.status(id); removed != nil {
-		return removed, nil
+	if removed, ok := c.ended.Get(id); ok {
+		return removed.(*runtimeapi.ContainerStatus), nil
 	}
 	if err != nil {
 		return nil, criError(id, err)

@@ -22,8 +22,6 @@ type fakeRuntime struct {
 	runtimeapi.UnimplementedRuntimeServiceServer
 	endpoint string
 	images   fakeImages
-	// receivers gets the stream of each client that wants events.
-	receivers chan runtimeapi.RuntimeService_GetContainerEventsServer
 
 	mu         sync.Mutex
 	containers map[string]*runtimeapi.ContainerStatus
@@ -93,7 +91,7 @@ func newRuntime(t *testing.T) *fakeRuntime {
 	listener, err := net.Listen("unix", socket)
 	must(t, err)
 	f := &fakeRuntime{endpoint: "unix://" + socket, containers: map[string]*runtimeapi.ContainerStatus{},
-		sandboxes: map[string]*runtimeapi.PodSandboxStatus{}, receivers: make(chan runtimeapi.RuntimeService_GetContainerEventsServer, 1)}
+		sandboxes: map[string]*runtimeapi.PodSandboxStatus{}}
 	server := grpc.NewServer()
 	runtimeapi.RegisterRuntimeServiceServer(server, f)
 	runtimeapi.RegisterImageServiceServer(server, &f.images)
@@ -142,4 +140,25 @@ func TestCRIReconnectsAfterARestartOfTheRuntime(t *testing.T) {
 	t.Cleanup(serve().Stop)
 	eventually(t, "the runtime has restarted",
 		func() bool { _, err := cri.Status(t.Context(), ctr1); return err == nil })
+}
+
+func TestEndedContainerKeepsItsIdentityAfterItsRemoval(t *testing.T) {
+	f := newRuntime(t)
+	c := f.client(t)
+	f.add(ctr1, "team", "web-0", uid1, "app")
+	f.add(ctr2, "team", "web-0", uid1, "proxy")
+	f.containers[ctr1].State = runtimeapi.ContainerState_CONTAINER_EXITED
+	for _, id := range []string{ctr1, ctr2} {
+		_, err := c.Status(t.Context(), id)
+		must(t, err)
+	}
+	f.mu.Lock()
+	clear(f.containers)
+	f.mu.Unlock()
+	if found, _, err := c.container(t.Context(), ctr1); err != nil || found.Container != "app" || found.Image != "web:1" {
+		t.Errorf("the removed container is %+v (%v), want app with its image", found, err)
+	}
+	if s, err := c.Status(t.Context(), ctr2); err == nil {
+		t.Errorf("a container that had not ended has the status %v after its removal, want an error", s)
+	}
 }

@@ -10,13 +10,17 @@ import (
 	"io"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/rest"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/podexit"
 )
 
-// maxEventBytes limits the Events of a pod, of which tenants can create any number.
-const maxEventBytes = 1 << 20
+// maxResponse limits a Job, and the Events of a pod, of which tenants can create any number.
+const maxResponse = 1 << 20
 
 // Lifecycle describes the runs of the containers of this node. It is safe for concurrent use.
 type Lifecycle struct {
@@ -25,50 +29,93 @@ type Lifecycle struct {
 	Kubernetes *Kubernetes
 }
 
-// End is what the Kubernetes API shows about the end of a run. It is zero for an unknown pod.
-type End struct {
-	// Requested is like Container.Terminating.
-	Requested bool
-	// Deleting is true if the deletion of the pod has begun, perhaps after the end.
-	Deleting bool
-	// Reported is true if the status of the pod shows that the run has ended.
-	Reported bool
-	// Undisturbed is true if it has shown that while nothing stopped the pod. A later deletion,
-	// which follows at once for some Jobs, does not change it.
-	Undisturbed bool
-	Role        podexit.Role
-	// Grace is the termination grace period of the pod.
-	Grace time.Duration
-}
-
-// End describes a run that has ended at a time. It sends no request.
-func (l Lifecycle) End(r Run, finished time.Time) End {
+// End returns what the API shows about a run that has ended at a time. It sends no request.
+func (l Lifecycle) End(r Run, finished time.Time) podexit.Status {
 	p, c := l.find(r)
 	if c == nil {
-		return End{}
+		return podexit.Status{Unknown: true}
 	}
-	return End{
-		Requested:   p.stopsAt(r.ContainerID, finished),
-		Reported:    p.containerByID(r.ContainerID) != "" && c.runningID() != r.ContainerID,
-		Undisturbed: c.Undisturbed == r.ContainerID && c.Replaced != r.ContainerID,
+	id := r.ContainerID
+	s := podexit.Status{
 		Role:        c.Role,
-		Deleting:    p.Terminating,
 		Grace:       p.Grace,
+		Requested:   p.stopsAt(id, finished),
+		Deleting:    p.Terminating || !p.Deleted.IsZero(),
+		Halted:      p.Halted,
+		Succeeded:   p.Succeeded,
+		Undisturbed: c.Undisturbed == id && c.Replaced != id,
+		Principal:   p.Principal == c.Name,
 	}
+	s.Role.Always = c.Restarts // the files of earlier releases lack it
+	if run := c.instance(id); run != nil {
+		s.Reported = c.runningID() != id
+		s.Ran = run.Ran
+		s.NeverReady = run.Ran && !run.WasReady
+		s.Unready = run.Unready
+		s.Termination = run.termination
+		if s.Message = run.hookError; s.Message != "" {
+			s.Ending = v1alpha1.EndingPostStartHook
+		}
+	}
+	if s.Principal && p.Failure != "" {
+		s.Ending = p.Failure
+		s.Message = p.failureMessage
+	}
+	return s
+}
+
+// JobExpired requests the Job of a run, and reports whether it had reached its deadline when its
+// pod was deleted. It reports false if the Job no longer exists.
+func (l Lifecycle) JobExpired(ctx context.Context, r Run) (bool, error) {
+	p, _ := l.find(r)
+	if p == nil || p.Owner == nil {
+		return false, nil
+	}
+	var job batchv1.Job
+	err := getJSON(ctx, l.Kubernetes.client.RESTClient().Get().AbsPath("/apis/batch/v1").
+		Namespace(r.Namespace).Resource("jobs").Name(p.Owner.Name), &job)
+	if apierrors.IsNotFound(err) {
+		return false, nil
+	} else if err != nil {
+		return false, fmt.Errorf("get the Job of pod %s/%s: %w", r.Namespace, r.Pod, err)
+	}
+	return string(job.UID) == p.Owner.UID && expired(&job, p.TerminatingSince), nil
+}
+
+// expired reports whether a Job has failed at its deadline, or had reached it at a time of the API
+// server. The controller deletes the pods before it updates the Job.
+func expired(job *batchv1.Job, deleted time.Time) bool {
+	for _, c := range job.Status.Conditions {
+		if c.Status == corev1.ConditionTrue {
+			return c.Reason == batchv1.JobReasonDeadlineExceeded
+		}
+	}
+	seconds := job.Spec.ActiveDeadlineSeconds
+	suspended := job.Spec.Suspend != nil && *job.Spec.Suspend
+	if seconds == nil || job.Status.StartTime == nil || suspended {
+		return false
+	}
+	return deleted.Unix()-job.Status.StartTime.Unix() >= *seconds
+}
+
+// getJSON sends a request, and decodes at most maxResponse bytes of its response.
+func getJSON(ctx context.Context, r *rest.Request, to any) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	body, err := r.SetHeader("Accept", "application/json").Stream(ctx)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	return json.NewDecoder(io.LimitReader(body, maxResponse)).Decode(to)
 }
 
 // Events requests the Events of the pod of a run, which needs the verb list for events. Call it
 // only if End knows the pod.
 func (l Lifecycle) Events(ctx context.Context, r Run) ([]corev1.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
 	var list corev1.EventList
-	body, err := l.Kubernetes.client.RESTClient().Get().Namespace(r.Namespace).Resource("events").
-		Param("fieldSelector", podexit.EventSelector(r.PodUID)).SetHeader("Accept", "application/json").Stream(ctx)
-	if err == nil {
-		defer body.Close()
-		err = json.NewDecoder(io.LimitReader(body, maxEventBytes)).Decode(&list)
-	}
+	err := getJSON(ctx, l.Kubernetes.client.RESTClient().Get().Namespace(r.Namespace).Resource("events").
+		Param("fieldSelector", podexit.EventSelector(r.PodUID)), &list)
 	if err != nil {
 		return nil, fmt.Errorf("list the Events of pod %s/%s: %w", r.Namespace, r.Pod, err)
 	}

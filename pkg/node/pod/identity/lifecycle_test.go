@@ -4,12 +4,15 @@
 package identity
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/linux/cgroup"
 )
 
@@ -64,8 +67,13 @@ func TestChangesOfAPodThatStopARun(t *testing.T) {
 		restarted := Lifecycle{Kubernetes: NewKubernetes(nil, "n1")}
 		must(t, restarted.Kubernetes.cache.decode(saved))
 		must(t, restarted.Kubernetes.cache.Update(p))
-		want := End{Requested: tc.requested, Reported: tc.reported, Undisturbed: tc.reported && !tc.requested, Grace: time.Minute}
-		if got := restarted.End(runOf(tc.id), at(150).Time); got != want {
+		got := restarted.End(runOf(tc.id), at(150).Time)
+		want := got
+		want.Requested = tc.requested
+		want.Reported = tc.reported
+		want.Undisturbed = tc.reported && !tc.requested
+		want.Grace = time.Minute
+		if got != want {
 			t.Errorf("%s: the end is %+v, want %+v", name, got, want)
 		}
 	}
@@ -90,6 +98,79 @@ func TestEndIsUndisturbedOnlyIfItIsReportedBeforeAStop(t *testing.T) {
 			if got := l.End(runOf(ctr1), at(150).Time).Undisturbed; got != before {
 				t.Errorf("the end was reported before the %s: %t, but Undisturbed is %t", name, before, got)
 			}
+		}
+	}
+}
+
+func TestEndKeepsWhatEarlierStatusesHaveShown(t *testing.T) {
+	const secret = "hunter2 is wrong"
+	for _, readiness := range [][]bool{{false}, {false, true}, {true, false}} {
+		l := Lifecycle{Kubernetes: NewKubernetes(nil, "n1")}
+		for _, ready := range readiness {
+			p := livePod(uid1, ctr1)
+			p.Status.ContainerStatuses[0].Ready = ready
+			must(t, l.Kubernetes.cache.Add(p))
+		}
+		p := livePod(uid1, ctr2, ctr1)
+		end := p.Status.ContainerStatuses[0].LastTerminationState.Terminated
+		end.ExitCode = 1
+		end.Message = secret
+		must(t, l.Kubernetes.cache.Add(p))
+		got := l.End(runOf(ctr1), at(150).Time)
+		if !got.Ran || got.NeverReady != (len(readiness) == 1) || got.Unready == readiness[len(readiness)-1] || got.Termination != secret {
+			t.Errorf("after the readiness %v, the status is %+v, want that and the termination message", readiness, got)
+		}
+		if saved, err := l.Kubernetes.cache.encode(); err != nil || strings.Contains(string(saved), secret) {
+			t.Errorf("the saved pods (%v) contain the termination message: %s", err, saved)
+		}
+	}
+}
+
+func TestOneContainerStandsForAnEvictedPod(t *testing.T) {
+	for message, want := range map[string]string{
+		`Usage of EmptyDir volume "work" exceeds the limit "5Mi". `:               "app",
+		`Container proxy exceeded its local ephemeral storage limit "1Mi". `:      "proxy",
+		`The node was low on resource: memory. Container app exceeds its request`: "",
+	} {
+		l := Lifecycle{Kubernetes: NewKubernetes(nil, "n1")}
+		p := livePod(uid1, ctr1)
+		p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "proxy"})
+		must(t, l.Kubernetes.cache.Add(p))
+		p.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: message}
+		must(t, l.Kubernetes.cache.Add(p))
+		for _, name := range []string{"app", "proxy"} {
+			run := runOf(ctr1)
+			run.Name = name
+			got := l.End(run, at(150).Time)
+			if failed := got.Ending == v1alpha1.EndingEvicted && got.Message == message; failed != (name == want) || !got.Halted {
+				t.Errorf("after %q, the status of %s is %+v, want an eviction only for %q", message, name, got, want)
+			}
+		}
+	}
+}
+
+func TestJobExpiresOnlyAtItsDeadline(t *testing.T) {
+	condition := func(reason string) func(*batchv1.Job) {
+		return func(j *batchv1.Job) {
+			j.Status.Conditions = []batchv1.JobCondition{{Status: corev1.ConditionTrue, Reason: reason}}
+		}
+	}
+	for name, test := range map[string]struct {
+		deleted int
+		change  func(*batchv1.Job)
+		want    bool
+	}{
+		"at the deadline":  {40, func(*batchv1.Job) {}, true},
+		"before it":        {39, func(*batchv1.Job) {}, false},
+		"reported":         {39, condition("DeadlineExceeded"), true},
+		"another failure":  {40, condition("BackoffLimitExceeded"), false},
+		"suspended":        {40, func(j *batchv1.Job) { j.Spec.Suspend = new(true) }, false},
+		"without deadline": {40, func(j *batchv1.Job) { j.Spec.ActiveDeadlineSeconds = nil }, false},
+	} {
+		job := &batchv1.Job{Spec: batchv1.JobSpec{ActiveDeadlineSeconds: new(int64(40))}, Status: batchv1.JobStatus{StartTime: new(at(0))}}
+		test.change(job)
+		if got := expired(job, at(test.deleted).Time); got != test.want {
+			t.Errorf("%s: the Job has expired: %t, want %t", name, got, test.want)
 		}
 	}
 }

@@ -29,9 +29,18 @@ type pod struct {
 	Terminating bool      `json:"terminating,omitempty"`
 	// TerminatingSince is the time of the deletion by the clock of the API server, or zero.
 	TerminatingSince time.Time `json:"terminatingSince,omitzero"`
+	// Halted is true if the kubelet reports that it has stopped the pod. Failure is the result of
+	// podexit.Failure, and failureMessage the message of the kubelet about it.
+	Halted         bool            `json:"halted,omitempty"`
+	Failure        v1alpha1.Ending `json:"failure,omitempty"`
+	failureMessage string
+	// Succeeded is true if the pod has that phase.
+	Succeeded bool `json:"succeeded,omitempty"`
+	// Principal is the name of the container that stands for a pod that has stopped.
+	Principal string `json:"principal,omitempty"`
 	// Deadline is the end of activeDeadlineSeconds by the clock of this node, or zero.
 	Deadline time.Time `json:"deadline,omitzero"`
-	// Grace is the termination grace period, up to maxGrace.
+	// Grace is the termination grace period, up to podexit.MaxGrace.
 	Grace time.Duration `json:"grace,omitempty"`
 	// WorkloadName is the name that a pod without an owner shares with other runs, or "".
 	WorkloadName string `json:"workloadName,omitempty"`
@@ -55,8 +64,9 @@ type container struct {
 	Name    string `json:"name"`
 	Image   string `json:"image,omitempty"`
 	ImageID string `json:"imageID,omitempty"`
-	// Restarts is that of Container.
-	Restarts bool `json:"restarts,omitempty"`
+	// Restarts is Container.Restarts, and Exec is Container.Exec.
+	Exec     ExecUse `json:"exec,omitempty"`
+	Restarts bool    `json:"restarts,omitempty"`
 	// Role is zero in the files of release 5eb836a2, until the watch reports the pod.
 	Role podexit.Role `json:"role,omitzero"`
 	// Undisturbed is the ID of the last instance that ended while nothing stopped the pod, or "".
@@ -80,6 +90,23 @@ type container struct {
 type instance struct {
 	ID      string    `json:"id"`
 	Started time.Time `json:"started"`
+	// Ran is true if a status has shown the instance as running, and WasReady as ready. Unready is
+	// true if it was not ready in the last such status.
+	Ran      bool `json:"ran,omitempty"`
+	WasReady bool `json:"wasReady,omitempty"`
+	Unready  bool `json:"unready,omitempty"`
+	// termination is the termination message after a failure, and hookError the message about a
+	// failed postStart hook. They can contain secrets, so they are not saved.
+	termination, hookError string
+}
+
+// instance returns the instance with an ID that has no scheme, or nil.
+func (c *container) instance(id string) *instance {
+	i := slices.IndexFunc(c.Instances, func(i instance) bool { return withoutScheme(i.ID) == id })
+	if i < 0 {
+		return nil
+	}
+	return &c.Instances[i]
 }
 
 // container returns the container with the given name, or nil.
@@ -104,7 +131,7 @@ func (c container) instanceAt(t time.Time) string {
 
 // size returns the approximate memory usage in bytes.
 func (p *pod) size() int {
-	n := 512 + len(p.Namespace) + len(p.Name)
+	n := 512 + len(p.Namespace) + len(p.Name) + len(p.failureMessage)
 	for _, m := range []map[string]string{p.Labels, p.Annotations} {
 		for k, v := range m {
 			n += len(k) + len(v) + 32
@@ -113,7 +140,7 @@ func (p *pod) size() int {
 	for _, c := range p.Containers {
 		n += 256 + len(c.Name) + len(c.Image) + len(c.ImageID) + len(c.Wanted.Image) + len(c.Applied.Image)
 		for _, i := range c.Instances {
-			n += 48 + len(i.ID)
+			n += 96 + len(i.ID) + len(i.termination) + len(i.hookError)
 		}
 	}
 	return n
@@ -122,10 +149,8 @@ func (p *pod) size() int {
 // containerByID returns the name of the container with the given ID (without scheme), or "".
 func (p *pod) containerByID(id string) string {
 	for _, c := range p.Containers {
-		for _, i := range c.Instances {
-			if withoutScheme(i.ID) == id {
-				return c.Name
-			}
+		if c.instance(id) != nil {
+			return c.Name
 		}
 	}
 	return ""

@@ -111,11 +111,13 @@ func (c *podCache) addFetched(p *pod) {
 // put adds or replaces a pod, which is immutable from then on.
 func (c *podCache) put(p *pod) {
 	if old := c.pods[p.UID]; old != nil {
-		p.noteReplaced(old)
+		p.follow(old)
 		p.NS = cmp.Or(p.NS, old.NS)
 		if reflect.DeepEqual(old, p) {
 			return
 		}
+	} else {
+		p.Principal = p.principalAfter(p)
 	}
 	c.pods[p.UID] = p
 	c.changed = true

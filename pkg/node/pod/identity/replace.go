@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -48,9 +49,10 @@ func (d definition) differs(other definition) bool {
 	return differ(d.Image, other.Image) || differ(d.Resources, other.Resources)
 }
 
-// noteReplaced sets Applied, Replaced and Undisturbed from the previous version of the pod.
-// It needs no clock, because the API server orders the changes of the spec and the status.
-func (p *pod) noteReplaced(previous *pod) {
+// follow adds what only the previous version of the pod shows. It needs no clock, because the API
+// server orders the changes of the spec and the status.
+func (p *pod) follow(previous *pod) {
+	p.Principal = cmp.Or(previous.Principal, p.principalAfter(previous))
 	p.Containers = slices.Clone(p.Containers) // p can be a shallow copy of previous
 	for i := range p.Containers {
 		c := &p.Containers[i]
@@ -60,6 +62,7 @@ func (p *pod) noteReplaced(previous *pod) {
 		}
 		c.Replaced = old.Replaced
 		c.Undisturbed = cmp.Or(c.Undisturbed, old.Undisturbed)
+		c.followInstances(old)
 		id := old.runningID()
 		if id == "" || old.Applied == (definition{}) {
 			continue
@@ -73,6 +76,38 @@ func (p *pod) noteReplaced(previous *pod) {
 			c.Replaced = ""
 		}
 	}
+}
+
+// followInstances keeps the facts about runs that a later status no longer shows.
+func (c *container) followInstances(previous *container) {
+	c.Instances = slices.Clone(c.Instances)
+	for i := range c.Instances {
+		run := &c.Instances[i]
+		if old := previous.instance(withoutScheme(run.ID)); old != nil {
+			run.Unready = run.Unready || old.Unready && !run.Ran
+			run.Ran = run.Ran || old.Ran
+			run.WasReady = run.WasReady || old.WasReady
+			run.hookError = cmp.Or(run.hookError, old.hookError)
+		}
+	}
+}
+
+// principalAfter returns the container that stands for a pod if it has just been stopped, or else
+// "". That is the one that the kubelet blames, or the first one that was running.
+func (p *pod) principalAfter(previous *pod) string {
+	if !p.Halted && !p.Terminating && !p.Succeeded {
+		return ""
+	}
+	for _, fits := range []func(container) bool{
+		func(c container) bool { return strings.HasPrefix(p.failureMessage, "Container "+c.Name+" ") },
+		func(c container) bool { return c.Running && !c.Role.Helper },
+		func(c container) bool { return !c.Role.Init && !c.Role.Helper },
+	} {
+		if i := slices.IndexFunc(previous.Containers, fits); i >= 0 {
+			return previous.Containers[i].Name
+		}
+	}
+	return ""
 }
 
 // runningID returns the ID of the running instance without its scheme, or "".

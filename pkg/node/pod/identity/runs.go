@@ -24,12 +24,9 @@ type Run struct {
 	Sandbox string
 	Created time.Time
 	State   runtimeapi.ContainerState
-	// Removed is zero unless an event has reported the removal; see Lifecycle.KeepRemoved.
-	Removed time.Time
 }
 
-// Runs returns the containers that the kubelet has created and not removed yet, and those of
-// Lifecycle.KeepRemoved.
+// Runs returns the containers that the kubelet has created and not removed yet.
 func (c *CRI) Runs(ctx context.Context) ([]Run, error) {
 	service, _ := c.get()
 	if service == nil {
@@ -42,28 +39,18 @@ func (c *CRI) Runs(ctx context.Context) ([]Run, error) {
 	runs := make([]Run, 0, len(all))
 	for _, r := range all {
 		if r.Labels[labelPodUID] != "" {
-			runs = append(runs, newRun(r, r.PodSandboxId))
+			runs = append(runs, newRun(r))
 		}
 	}
-	if len(runs) == 0 {
-		return nil, nil // callers recognize a wrong answer by its emptiness
-	}
-	return c.ended.complete(runs), nil
+	return runs, nil
 }
 
-// criContainer is a container in a list of the runtime, or its status.
-type criContainer interface {
-	GetId() string
-	GetLabels() map[string]string
-	GetCreatedAt() int64
-	GetState() runtimeapi.ContainerState
-}
-
-func newRun(c criContainer, sandbox string) Run {
-	labels := c.GetLabels()
+func newRun(c *runtimeapi.Container) Run {
+	labels := c.Labels
 	return Run{
-		ID: cgroup.ID{PodUID: labels[labelPodUID], ContainerID: c.GetId()}, Sandbox: sandbox, Created: createdAt(c.GetCreatedAt()), State: c.GetState(),
+		ID:        cgroup.ID{PodUID: labels[labelPodUID], ContainerID: c.Id},
 		Namespace: labels[labelPodNamespace], Pod: labels[labelPodName], Name: labels[labelContainerName],
+		Sandbox: c.PodSandboxId, Created: createdAt(c.CreatedAt), State: c.State,
 	}
 }
 

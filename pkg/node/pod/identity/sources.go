@@ -160,6 +160,7 @@ func (c *Container) setPod(p *pod, id string) {
 	}
 	c.Image = known.Image
 	c.Restarts = known.Restarts
+	c.Exec = known.Exec
 	for _, i := range known.Instances {
 		if withoutScheme(i.ID) == id {
 			c.ContainerID = i.ID

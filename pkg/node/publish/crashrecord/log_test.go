@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
@@ -44,6 +45,8 @@ func exitNow() *publish.Crash {
 	e := &exits.Exit{}
 	e.Code = 1
 	e.Finished = time.Now()
+	e.Status = &podexit.Status{}
+	e.Log = &podexit.Log{}
 	c := publish.NewExit(e)
 	c.Container = identity.Container{Namespace: "shop", NamespaceUID: "ns-1", Pod: "web-0", PodUID: "p-1", Container: "app", Verified: true}
 	c.Log = []byte("starting\n" + lineAt(e.Finished) + "\n")

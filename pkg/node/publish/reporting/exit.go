@@ -10,6 +10,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -28,7 +30,9 @@ func (r *Reporter) Exited(ctx context.Context, c *publish.Crash) {
 		reason = exitReasons[uncaughtKind(c, s)]
 	}
 	l := crashLabels{c.Container.Namespace, p.Workload(), reason}
-	if contains, _ := series.add(l); !contains {
+	if crashgroup.IsShared(l.workload) { // these pods must neither use up the series nor cause an alert
+		l = crashLabels{other, other, l.signal}
+	} else if contains, _ := series.add(l); !contains {
 		l = crashLabels{other, other, l.signal}
 	}
 	counter.WithLabelValues(l.namespace, l.workload, l.signal).Inc()
@@ -41,15 +45,22 @@ func (r *Reporter) Exited(ctx context.Context, c *publish.Crash) {
 	}
 }
 
+// Unrecorded counts an end of a container that gets no record.
+func (*Reporter) Unrecorded(why podexit.Why) { unrecordedTotal.WithLabelValues(string(why)).Inc() }
+
 // otherFailure returns the reason of an exit for otherFailuresTotal. It returns "" for the exits
 // that release 5eb836a2 has recorded, so that alerts for exitsTotal keep their meaning.
 func otherFailure(c *publish.Crash, s *v1alpha1.CrashSummary) string {
-	switch e := c.Exit; {
-	case e.Ending == v1alpha1.EndingWorkerKilled:
+	switch ending := c.Verdict.Ending; {
+	case ending == v1alpha1.EndingEvicted:
+		return failureEvicted
+	case ending == v1alpha1.EndingDeadline:
+		return failureDeadline
+	case ending == v1alpha1.EndingWorkerKilled:
 		return failureWorker
-	case e.Ending == v1alpha1.EndingStartFailed:
+	case ending == v1alpha1.EndingStartFailed:
 		return failureStart
-	case e.Code == 0:
+	case c.Exit.Code == 0:
 		return failureCodeZero
 	case !c.Container.Restarts && uncaughtKind(c, s) == v1alpha1.ErrorExit:
 		return failureTask

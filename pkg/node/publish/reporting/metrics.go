@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/metrics"
 	"example.io/coredump/pkg/node/pod/admission"
@@ -35,9 +36,14 @@ var (
 	otherFailuresTotal = metrics.Counters("other_failures_total",
 		"Failures without a core dump (--capture-exits) that exits_total does not count, by namespace, workload and reason: "+
 			"exit-code-0 (in a loop, or after a failed probe), task (the restart policy is not Always, as in a Job), failed-start, "+
-			"worker-out-of-memory. Only the first 200 combinations have their own series; the others share _other.",
+			"worker-out-of-memory, evicted (for a storage limit of the pod), deadline. Only the first 200 combinations have their own "+
+			"series; the others share _other, as do pods that run once and have no lasting name.",
 		metrics.Label("namespace", other), metrics.Label("workload", other),
-		metrics.Label("reason", failureCodeZero, failureTask, failureStart, failureWorker))
+		metrics.Label("reason", failureCodeZero, failureTask, failureStart, failureWorker, failureEvicted, failureDeadline))
+	unrecordedTotal = metrics.Counters("unrecorded_ends_total",
+		"Ends of containers that got no record (--capture-exits), by reason: succeeded, stopped, interactive, ephemeral, has-core, "+
+			"opted-out, unidentified, log-removed, unseen, earlier. The rules for exits explain them.",
+		metrics.Label("reason", slices.Collect(maps.Keys(podexit.Reasons))...))
 	groupCrashesTotal = metrics.Counters("group_crashes_total",
 		"Crashes of identified pods, by namespace, workload and crash group. Only the first 200 groups have their own series; the others share _other.",
 		metrics.Label("namespace", other), metrics.Label("workload", other), metrics.Label("group", other))
@@ -95,6 +101,8 @@ const (
 	failureTask     = "task"
 	failureStart    = "failed-start"
 	failureWorker   = "worker-out-of-memory"
+	failureEvicted  = "evicted"
+	failureDeadline = "deadline"
 )
 
 // exitReasons contains the values of the label reason of exitsTotal.

@@ -1,0 +1,177 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package podexit
+
+import (
+	"strings"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/stacktrace/logtrace"
+	"example.io/coredump/pkg/util/safetext"
+)
+
+// maxMessage limits the message of the runtime or the kubelet, in bytes.
+const maxMessage = 400
+
+// Run describes a run of a container that has ended, as the container runtime reports it.
+type Run struct {
+	Code int32 `json:"code"`
+	// Reason is the reason of the runtime, such as Error.
+	Reason string `json:"reason,omitempty"`
+	// Started is zero if the program could not start.
+	Started  time.Time `json:"started,omitzero"`
+	Finished time.Time `json:"finished"`
+	// MemoryLimit is in bytes, or 0 without a limit.
+	MemoryLimit int64 `json:"memoryLimit,omitempty"`
+	// Ending is StartFailed, WorkerKilled or "".
+	Ending v1alpha1.Ending `json:"ending,omitempty"`
+	// Message says why the start has failed, and Class is the class of that error.
+	Message string          `json:"message,omitempty"`
+	Class   lastwords.Class `json:"class,omitempty"`
+}
+
+// NewRun returns a run with the status that the container runtime reports.
+func NewRun(code int32, reason, message string, started, finished time.Time) Run {
+	r := Run{Code: code, Reason: reason, Finished: finished}
+	if reason == "StartError" || reason == "ContainerCannotRun" { // containerd and cri-dockerd
+		r.Ending = v1alpha1.EndingStartFailed
+		r.Message = strings.Clone(safetext.Tail(message, maxMessage)) // the cause comes last
+		r.Class = lastwords.ClassOf(r.Message)
+	} else if started.Unix() > 0 {
+		r.Started = started
+	}
+	return r
+}
+
+// Length returns the duration of the run. It is very long if the program could not start.
+func (r *Run) Length() time.Duration { return r.Finished.Sub(r.Started) }
+
+// Evidence is all that is known about the end of a run. A nil pointer is evidence that has not been
+// read yet. Nodes save it as JSON while it waits.
+//
+// Its messages are text of a log: they can contain secrets, and must not enter a record.
+type Evidence struct {
+	Run `json:"run"`
+	// Found is the time at which the end was found. RecordedSince is the time since which the node
+	// records exits.
+	Found         time.Time `json:"found"`
+	RecordedSince time.Time `json:"recordedSince,omitzero"`
+	// Unseen is true if the runtime has not seen the end, as after a restart of the node.
+	Unseen bool `json:"unseen,omitempty"`
+	// Dumped is true if the kernel has reported a crash in the container just before its end.
+	Dumped bool `json:"dumped,omitempty"`
+	// NoCores is true if the kernel reports no crashes to the node.
+	NoCores bool `json:"noCores,omitempty"`
+	// OptedOut and Unidentified are the results of identifying the pod.
+	OptedOut     bool `json:"optedOut,omitempty"`
+	Unidentified bool `json:"unidentified,omitempty"`
+	// KernelReason is Error or OOMKilled if the counters of the kernel show the reason, or else "".
+	KernelReason string `json:"kernelReason,omitempty"`
+	// SurvivedKills is true if the container has survived all OOM kills that its counter has shown.
+	SurvivedKills bool `json:"survivedKills,omitempty"`
+
+	Status *Status `json:"status,omitempty"`
+	Others Others  `json:"others,omitzero"`
+	Log    *Log    `json:"log,omitempty"`
+	Events Events  `json:"events,omitzero"`
+	// JobExpired says whether the Job of the pod has reached its deadline.
+	JobExpired *bool `json:"jobExpired,omitempty"`
+	// StayedAlive is true if the pod was not being deleted for some seconds after Found.
+	StayedAlive bool `json:"stayedAlive,omitempty"`
+}
+
+// Others is what the container runtime shows about the other runs in the pod.
+type Others struct {
+	// Continued is true if the kubelet has created a container in the pod after the end.
+	Continued bool `json:"continued,omitempty"`
+	// SandboxStopped is true if the sandbox of the pod has been stopped or removed.
+	SandboxStopped bool `json:"sandboxStopped,omitempty"`
+	// RestartedAll is true if another container has ended just before, with the action
+	// RestartAllContainers. The kubelet then kills the remaining ones.
+	RestartedAll bool `json:"restartedAll,omitempty"`
+	// Previous is the previous run of the container, or zero.
+	Previous Past `json:"previous,omitzero"`
+	// FailedAgain is true if a later run of the container has ended with the same exit code.
+	FailedAgain bool `json:"failedAgain,omitempty"`
+}
+
+// Past is what the next run of a container needs to know about an end.
+type Past struct {
+	Time   time.Time     `json:"time"`
+	Length time.Duration `json:"length"`
+	Code   int32         `json:"code"`
+	// Pending is true until the end has its Verdict, which has the remaining fields.
+	Pending  bool            `json:"pending,omitempty"`
+	Ending   v1alpha1.Ending `json:"ending,omitempty"`
+	Message  string          `json:"message,omitempty"`
+	Inferred bool            `json:"inferred,omitempty"`
+}
+
+// Past returns what the next run needs to know about an end with a verdict.
+func (e *Evidence) Past(v Verdict) Past {
+	return Past{e.Finished, e.Length(), e.Code, v.Needs != "", v.Ending, v.Message, v.Inferred}
+}
+
+// Log is what the log of a run shows.
+type Log struct {
+	// Trace is the stack trace at its end, or nil.
+	Trace *logtrace.Trace `json:"trace,omitempty"`
+	// Words are the lines that say why the program ended.
+	Words lastwords.Words `json:"words,omitzero"`
+	// Last is its last line, or "".
+	Last string `json:"last,omitempty"`
+	// Removed is true if the kubelet had already removed the log.
+	Removed bool `json:"removed,omitempty"`
+}
+
+// SetLog sets Log from the end of a log in the format of package lastwords, and from its trace.
+func (e *Evidence) SetLog(text []byte, trace *logtrace.Trace) {
+	e.Log = &Log{Trace: trace, Words: lastwords.OfExit(text, e.Code, e.Finished)}
+	if end := lastwords.End(text); len(end) > 0 {
+		e.Log.Last = strings.Clone(end[len(end)-1][:min(len(end[len(end)-1]), maxMessage)])
+	}
+}
+
+// Observe sets Status and Others at a time. It keeps the earlier facts that their sources can
+// forget, such as the status of a run after two more runs.
+func (e *Evidence) Observe(s Status, o Others, now time.Time) {
+	if before := e.Status; before != nil && s.Unknown {
+		s = *before
+	} else if before != nil {
+		s.keep(before)
+	}
+	o.Continued = o.Continued || e.Others.Continued
+	o.RestartedAll = o.RestartedAll || e.Others.RestartedAll
+	if o.Previous.Time.IsZero() {
+		o.Previous = e.Others.Previous
+	}
+	e.Status = &s
+	e.Others = o
+	if !s.Deleting && now.Sub(e.Found) >= watchTime {
+		e.StayedAlive = true
+	}
+}
+
+// WithoutText returns a copy without the lines of the log and without messages. Its verdict differs
+// only in the message.
+func (e *Evidence) WithoutText() Evidence {
+	c := *e
+	c.Message = ""
+	c.Events.Output = ""
+	c.Events.FailureMessage = ""
+	c.Others.Previous.Message = ""
+	if e.Status != nil {
+		c.Status = new(*e.Status)
+		c.Status.Message = ""
+		c.Status.Termination = ""
+	}
+	if e.Log != nil {
+		c.Log = new(*e.Log)
+		c.Log.Words.Lines = nil
+		c.Log.Last = ""
+	}
+	return c
+}
