@@ -54,6 +54,11 @@
 //	test/e2e/testdata/tickets/build-image.sh /tmp/tickets.tar
 //	COREDUMP_TICKETS=/tmp/tickets.tar make e2e E2E=TestTickets
 //
+// With COREDUMP_BACKOFF=1, the kubelet uses its default back-off of five minutes. This command
+// checks the counts of 312 quick deaths on an idle node:
+//
+//	COREDUMP_ROUNDS=24 make e2e E2E=TestQuickDeaths
+//
 // In "make e2e-vm", only the node runs in the virtual machine of hack/vm/run.sh, whose image of 1
 // GiB is built once from the apt sources of this machine. VM_TESTS in the Makefile selects the
 // tests, which must use onNode for the files and processes of the node. Package snapshots also

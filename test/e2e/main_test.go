@@ -161,7 +161,12 @@ func (f *fixture) start(ctx context.Context) (err error) {
 	step := func(what string) {
 		fmt.Fprintf(os.Stderr, "%6.1fs %s\n", time.Since(began).Seconds(), what)
 	}
-	if f.cluster, err = cluster.Start(ctx, cluster.Options{Dir: dir, Assets: controlplane, Node: true}); err != nil {
+	options := cluster.Options{Dir: dir, Assets: controlplane, Node: true}
+	if os.Getenv("COREDUMP_BACKOFF") != "" { // the kubelet's default, with which ten restarts need 20 minutes
+		options.MaxBackOff = 5 * time.Minute
+		waitTimeout += options.MaxBackOff
+	}
+	if f.cluster, err = cluster.Start(ctx, options); err != nil {
 		return err
 	}
 	step("the control plane is ready")

@@ -11,7 +11,7 @@ ln -s usr/{bin,sbin,lib,lib64} "$root"
 
 apt-get -qq install --yes --download-only --no-install-recommends -o Debug::NoLocking=1 -o APT::Sandbox::User="$(id -un)" \
   -o Dir::State::status=/dev/null -o Dir::Cache="$work" -o Dir::Cache::archives=. \
-  dash coreutils curl libstdc++6 gunicorn python3-{uvicorn,flask,fastapi} nginx \
+  bash dash coreutils grep hostname sed curl libstdc++6 gunicorn python3-{uvicorn,flask,fastapi} nginx mariadb-server \
   openjdk-17-jre-headless libspring-{context,aop,expression}-java liblogback-java libslf4j-java
 for package in "$work"/*.deb; do
   dpkg --fsys-tarfile "$package" | tar -x -C "$root" --keep-directory-symlink --exclude=./usr/share/{doc,info,locale,man}
@@ -19,6 +19,7 @@ done
 printf '%s\n' root:x:0:0::/:/bin/sh app:x:1000:1000::/tmp:/bin/sh >"$root/etc/passwd"
 chroot "$root" python3 -m compileall -qq /usr/lib/python3.11 /usr/lib/python3 || true # only saves time
 
+ln -s ../sbin/mariadbd "$root/usr/bin" # the PATH of the image lacks sbin
 cp /usr/bin/node "$root/usr/bin"
 cp -a /usr/lib/node_modules/npm "$root/usr/lib/node_modules"
 ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/bin/npm"
