@@ -19,7 +19,6 @@ import (
 	"example.io/coredump/pkg/node/pod/podcontext"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
-	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
 // logTimeout limits the time to read a log, which is usually less than a second.
@@ -35,7 +34,12 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 		return nil
 	}
 	id, _ := cgroup.Parse(j.Meta.Cgroup)
-	trace, err := h.findTrace(ctx, id, j.Container, j.Time(), j.dump == nil) // a scan runs in sequence anyway
+	limited, cancel := context.WithTimeout(ctx, logTimeout)
+	defer cancel()
+	if j.dump == nil { // a scan runs in sequence anyway
+		defer h.awaitLogTurn(limited, j.Container.Namespace)()
+	}
+	trace, err := h.opts.FatalTrace(limited, id, j.Container, j.Time())
 	if ctx.Err() != nil {
 		return ctx.Err() // the record would be in the wrong group
 	}
@@ -49,8 +53,11 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 func (h *Handler) readExitLog(ctx context.Context, j *job) error {
 	e := j.Exit
 	c := identity.Container{Namespace: e.Namespace, Pod: e.Pod, Container: e.Name, LogPath: e.LogPath}
-	text, logErr := h.opts.LogEnd(e.ID, c)
-	trace, err := h.findTrace(ctx, e.ID, c, e.Finished, true)
+	text, logErr := h.opts.LogEnd(e.ID, c) // before the turn, because the kubelet can remove the log
+	limited, cancel := context.WithTimeout(ctx, logTimeout)
+	defer cancel()
+	defer h.awaitLogTurn(limited, c.Namespace)()
+	trace, err := h.opts.FatalTrace(limited, e.ID, c, e.Finished)
 	if ctx.Err() != nil {
 		return ctx.Err() // the record would be in the wrong group
 	}
@@ -65,18 +72,6 @@ func (h *Handler) readExitLog(ctx context.Context, j *job) error {
 		logUnread(ctx, c, cmp.Or(err, logErr))
 	}
 	return nil
-}
-
-// findTrace returns the fatal trace in the log of a container, or nil.
-func (h *Handler) findTrace(
-	ctx context.Context, id cgroup.ID, c identity.Container, end time.Time, inTurn bool,
-) (*logtrace.Trace, error) {
-	ctx, cancel := context.WithTimeout(ctx, logTimeout)
-	defer cancel()
-	if inTurn {
-		defer h.awaitLogTurn(ctx, c.Namespace)()
-	}
-	return h.opts.FatalTrace(ctx, id, c, end)
 }
 
 // logUnread logs the error of reading a log, if there is one.

@@ -65,8 +65,8 @@ type container struct {
 	Image   string `json:"image,omitempty"`
 	ImageID string `json:"imageID,omitempty"`
 	// Restarts is Container.Restarts, and Exec is Container.Exec.
-	Exec     ExecUse `json:"exec,omitempty"`
 	Restarts bool    `json:"restarts,omitempty"`
+	Exec     ExecUse `json:"exec,omitempty"`
 	// Role is zero in the files of release 5eb836a2, until the watch reports the pod.
 	Role podexit.Role `json:"role,omitzero"`
 	// Undisturbed is the ID of the last instance that ended while nothing stopped the pod, or "".
