@@ -4,7 +4,8 @@
 # README.md contains these comments as a table: run "make update-manifests" after a change.
 
 # Turns on capture.storeModules, capture.exits and capture.exitLogs, also if they are false, and
-# replaces a retention.maxRecordsPerGroup of 0 by 20. It omits what capture.mode does not support.
+# replaces a retention.maxRecordsPerGroup of 0 by 20. In mode file, it turns on nothing, and in mode
+# none, it stores no modules.
 recommended: false
 
 store:
@@ -64,9 +65,13 @@ capture:
   # Directory on the nodes for the program that the kernel runs for each crash. It must not be
   # mounted with noexec.
   hostDir: /opt/coredump
-  # Socket of the container runtime on the nodes: /run/crio/crio.sock for CRI-O,
-  # /run/k3s/containerd/containerd.sock for k3s and RKE2, /run/cri-dockerd.sock for Docker.
+  # Socket of the container runtime on the nodes. With the default, the node handler also tries the
+  # sockets of k3s, RKE2, k0s, CRI-O and cri-dockerd, and mounts /run for that. With any other
+  # value, it mounts only the directory of that socket.
   runtimeSocket: /run/containerd/containerd.sock
+  # Directory on the nodes with the logs of Docker's containers, which the preset docker.yaml sets.
+  # The node handler mounts it read-only.
+  dockerLogs: ""
   # Lets the node handler use file systems that the host mounts over dumpDir while it runs. This
   # requires shared mounts on the host, which is the default of systemd.
   mountPropagation: false
@@ -75,8 +80,8 @@ capture:
   # Stores the executables and libraries of crashed processes, which debuggers need
   # (docs/operations.md).
   storeModules: false
-  # Also records containers that fail without a core dump, except in mode file. Update the kubectl
-  # plugin first (docs/exits.md).
+  # Also records containers that fail without a core dump. Update the kubectl plugin first
+  # (docs/exits.md).
   exits: false
   # With exits, also stores the end of the log of these containers, which users with the role view
   # can read. Update gc first (docs/operations.md).
