@@ -169,6 +169,11 @@ func (t *tracer) describe(f unwind.Frame, functions []stacktrace.Frame) []stackt
 		location.BuildID = m.BuildID
 		location.Offset = m.FileOffset(f.LookupAddress())
 	}
+	if f.PC == 0 && f.SP == 0 { // a snapshot lacks the registers of such a thread
+		t.gap("threads got no CPU time during the pause, so their stacks are unknown: " +
+			"take another snapshot, or raise the CPU request and limit of the container")
+		return []stacktrace.Frame{{Function: "<did not pause in time>"}}
+	}
 	if f.Signal {
 		location.Function = stacktrace.SignalFrame
 		return []stacktrace.Frame{location}
