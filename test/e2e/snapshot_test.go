@@ -17,6 +17,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
@@ -136,6 +137,8 @@ func testSnapshotOfOptedOutPod(t *testing.T, ns, user string) {
 func hanging(ns, name, image string, command ...string) *corev1.Pod {
 	pod := distroless(crashing(ns, name, command...))
 	pod.Spec.Containers[0].Image = image
+	// Without a request, a thread that spins can wait two seconds for the CPU beside other tests.
+	pod.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("20m")}
 	pod.Spec.Containers[0].ReadinessProbe = &corev1.Probe{
 		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Port: intstr.FromInt32(8080)}},
 		PeriodSeconds: 1, FailureThreshold: 1, TimeoutSeconds: 60, // only /stop must make it fail
