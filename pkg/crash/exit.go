@@ -30,6 +30,9 @@ const (
 	SharedWorkload = "one-off-tasks"
 	// ReasonModeNone is status.core.reason of the exits on a node that runs in mode none.
 	ReasonModeNone = "mode-none"
+	// ReasonNotCapturing is status.core.reason of a death by a fault in mode file, or on a node
+	// that refuses cores.
+	ReasonNotCapturing = "not-capturing"
 )
 
 // IsFault reports whether an exit code stands for a signal that a bug raises, and that dumps core:

@@ -122,12 +122,14 @@ func (d describer) reasons(ctx context.Context, s *cluster.Session, r *cluster.C
 		{!known, "The pod or its namespace has opted out with " + captureKey + "."},
 		{r.DumpsCore(), "The process dropped root. Its crashes then have no record, or only administrators see them."},
 		{r.Pod.Generation > 1 && !r.DumpsCore(), "The kubelet stopped the container, because its pod was resized or got a new image."},
+		{!exitsOn, "The node handler has not found the container runtime of its node."},
 		{true, "The record is late or has been deleted, or the node handler was not running or did not capture this pod."},
 	} {
 		if reason.possible {
 			d.lines("  - " + reason.text)
 		}
 	}
+	d.lines("An administrator can check the installation with: helm test coredump -n coredump-system --logs")
 }
 
 // optsOut reports whether a pod or its namespace has opted out. known is false if only a node can

@@ -71,7 +71,7 @@ those of at most 32 crashes wait. The next crash stores the rest.
 Probes:
   /startupz  succeeds after the first scan of DIRECTORY, or while another node handler still uses it, so that an update with maxSurge can finish.
   /livez     succeeds while scans and uploads make progress.
-  /readyz    fails with the reason if a component or the last upload has failed, the store rejects the credentials, or the pods of the node cannot be listed. Dumps are still captured.
+  /readyz    fails with the reason if a component or the last upload has failed, the store rejects the credentials, or the pods of the node cannot be listed. Dumps are still captured. In mode none, it also fails without the container runtime.
 
 nodehandler exits with 0 after SIGTERM or SIGINT, and with 1 after an error.
 

@@ -8,18 +8,20 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/node/health"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/pod/memoryusage"
 	"example.io/coredump/pkg/node/publish/crashrecord"
+	"example.io/coredump/pkg/node/publish/reporting"
 	"example.io/coredump/pkg/node/spool"
 )
 
 // openExits returns the watcher of failed containers, or nil if they are not recorded. It also
 // returns the spool as the recorder must use it.
 func (o *options) openExits(s *spool.Spool, p *pods) (*exits.Watcher, crashrecord.Spool, error) {
-	if !o.exits || p.CRI == nil {
+	if !o.exits {
 		return nil, s, exits.RemoveLedger(s)
 	}
 	ledger, err := exits.OpenLedger(s)
@@ -28,8 +30,20 @@ func (o *options) openExits(s *spool.Spool, p *pods) (*exits.Watcher, crashrecor
 	}
 	w := exits.NewWatcher(identity.Lifecycle{CRI: p.CRI, Kubernetes: p.Kubernetes}, ledger)
 	w.LogDir = o.context.Logs.Root
+	w.DockerLogDir = o.context.Logs.Docker
 	w.KeepsText = o.exitLogs
 	return w, ledger, nil
+}
+
+// newRuntimeCheck returns the observer of the container runtime, which exits need.
+func (o *options) newRuntimeCheck(p *pods, reporter *reporting.Reporter) *health.Runtime {
+	lacksDockerLogs := o.context.Logs.Enabled() && o.context.Logs.Docker == ""
+	return &health.Runtime{Missing: reporter.RuntimeMissing, Check: func(ctx context.Context) error {
+		if lacksDockerLogs && p.CRI.IsDocker() {
+			reporter.DockerLogsUnreadable(ctx)
+		}
+		return p.CRI.Check(ctx)
+	}}
 }
 
 // newSampler returns the sampler for the memory of containers, or nil if there is none.

@@ -6,6 +6,7 @@ package app
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -28,12 +29,15 @@ import (
 type eventRecorder struct {
 	mu   sync.Mutex
 	list []string
+	// notes contains the texts of all Events.
+	notes string
 }
 
-func (r *eventRecorder) Eventf(_, _ runtime.Object, _, reason, _, _ string, _ ...any) {
+func (r *eventRecorder) Eventf(_, _ runtime.Object, _, reason, _, note string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.list = append(r.list, reason)
+	r.notes += fmt.Sprintf(note, args...) + "\n"
 }
 
 func (r *eventRecorder) has(reason reporting.EventReason) bool {

@@ -90,7 +90,7 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	fs.StringVar(&o.kernel.Mode, "capture", spool.ModePipe, "How dumps get to nodehandler: pipe (the kernel runs corepipe, which writes them to DIRECTORY), socket (the kernel sends them to nodehandler) or file (pods write core files to DIRECTORY). "+
 		"With none, nodehandler changes no kernel settings, and records only what --capture-exits describes.")
 	fs.BoolVar(&o.exits, "capture-exits", false, "Also record containers that fail without a core dump: panics and uncaught exceptions from their log, OOM kills, failed probes and starts, and exit codes. "+
-		"It has no effect in mode file. Update the kubectl plugin first: the command gate of older versions fails for each new exit code.")
+		"It needs the socket of the container runtime. Update the kubectl plugin first: the command gate of older versions fails for each new exit code.")
 	fs.BoolVar(&o.exitLogs, "capture-exit-logs", false, "With --capture-exits, also store the last 32 KiB of the log of these containers. "+
 		"Users with the role view can read it. Update gc first, because older versions never remove logs.")
 	fs.StringVar(&o.cgroupRoot, "cgroup-root", "/host/sys/fs/cgroup", "Path at which the host's /sys/fs/cgroup is mounted. With --capture-exits, "+
@@ -125,8 +125,10 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	fs.StringVar((*string)(&o.admission.OptedOutAction), "opted-out-action", string(capture.Drop), "Action for the dumps of pods that opted out: drop, or forward to the previous core handler of the host.")
 
 	fs = nfs.FlagSet("crash context")
-	fs.StringVar(&o.criEndpoint, "cri-endpoint", "", "Socket of the container runtime (unix:///...). By default, the sockets of containerd, CRI-O and cri-dockerd are tried.")
+	fs.StringVar(&o.criEndpoint, "cri-endpoint", "", "Socket of the container runtime (unix:///...). By default, the sockets of containerd, k3s, RKE2, k0s, CRI-O and cri-dockerd are tried, "+
+		"also below /host. In a pod, the runtime must then list that pod.")
 	fs.StringVar(&o.context.Logs.Root, "pod-logs", "/var/log/pods", "Directory of the pod logs. If empty, no logs are stored.")
+	fs.StringVar(&o.context.Logs.Docker, "docker-logs", "", "Directory of the containers of Docker, such as /var/lib/docker/containers. If set, logs are read there, and not in --pod-logs.")
 	fs.IntVar(&o.context.Logs.Lines, "log-lines", 500, "Maximum number of log lines of the container that are stored with a dump, or by --capture-exit-logs. 0 means none.")
 	fs.BoolVar(&o.context.Cmdline, "include-cmdline", false, "Store the command line of the process and the commands of the pod spec.")
 	fs.BoolVar(&o.includeEnviron, "include-environ", false, "Store the names of the environment variables of the process.")

@@ -65,10 +65,13 @@ func (o *options) newPods() (*pods, error) {
 		}
 		p.Kubernetes = identity.NewKubernetes(p.core, p.Node.NodeName)
 	}
-	if o.kernel.Mode != setup.ModeFile {
+	if o.kernel.Mode != setup.ModeFile || o.exits {
 		p.CRI = identity.NewCRI(identity.DefaultCRIEndpoints)
 		if o.criEndpoint != "" {
 			p.CRI = identity.NewCRI([]string{o.criEndpoint})
+		}
+		if inPod := config != nil && o.kubeconfig == ""; inPod {
+			p.CRI.OwnPod = identity.OwnPodUID()
 		}
 	}
 	p.resolver = identity.NewResolver(p.Lookup, time.Now())

@@ -86,6 +86,10 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		Store: bucket, Synced: pods.synced, ComponentErr: components.Err, Stopping: ctx.Done(),
 		StoreUnavailable: reporter.StoreUnavailable, Address: o.listen, File: o.checkFile,
 	}
+	runtime := o.newRuntimeCheck(pods, reporter)
+	if o.kernel.Mode == setup.ModeNone {
+		probes.Runtime = runtime
+	}
 	servicesCtx, stopServices := context.WithCancel(context.WithoutCancel(ctx))
 	var services sync.WaitGroup
 	defer func() { stopServices(); services.Wait(); log.Info("Stopped node handler") }()
@@ -94,6 +98,9 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 	services.Go(func() { probes.WatchStore(servicesCtx) })
 	services.Go(func() { pods.run(servicesCtx) })
 	services.Go(func() { modules.Run(servicesCtx) })
+	if o.exits {
+		services.Go(func() { runtime.Watch(servicesCtx) })
+	}
 
 	// The dump directory, with the core files of other programs. Only one node handler can use it.
 	root, err := dumpdir.OpenRoot(o.dir)
@@ -159,7 +166,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		Copier: copier, Trace: decide.NewTracer(corestack.PathFor(o.kernel.Corepipe)).Trace, Reporter: reporter, Recorder: recorder,
 		Offer: pool.Offer, StoreModules: modules.Add, DecideTest: kernel.DecideTest, Interval: spoolInterval,
 		Exits: watcher, Memory: sampler, FatalTrace: o.context.Logs.FatalTrace, LogEnd: o.context.Logs.End,
-		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize, OnlyExits: o.kernel.Mode == setup.ModeNone,
+		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize, LacksCores: kernel.LacksCores, ModeNone: o.kernel.Mode == setup.ModeNone,
 	})
 	probes.Observe(pool, append(sources, crashes)...)
 	loops.Go(func() error {

@@ -25,7 +25,8 @@ import (
 // Exited returns the attempt for a container that has ended. It is the argument of
 // exits.Watcher.Run. It runs the steps if podexit.Judge finds a crash.
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
-	e.NoCores = h.opts.OnlyExits
+	e.NoCores = e.NoCores || h.opts.LacksCores()
+	e.ModeNone = h.opts.ModeNone
 	j := &job{Crash: publish.NewExit(e), pod: e.Identity}
 	verdict := podexit.Verdict{Needs: podexit.NeedsStatus}
 	return func(ctx context.Context) (err error) {

@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -276,4 +278,29 @@ func TestLogExplainsCoresOfARuntimeWithAndWithoutADump(t *testing.T) {
 			t.Errorf("before a scan, crash %d (%s) is %q, want the exception in the log", i, o.Suppressed, got)
 		}
 	}
+}
+
+func TestLimitComesFromThePodIfTheRuntimeReportsNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		r := &fakeRuntime{memoryLimit: 48 << 20}
+		f.recordExits(t, r, "")
+		r.end("shop", "app", 137, crash.OOMKilled)
+		if got := f.watch(t, promised); len(got) != 1 || f.reports[0].PodCrash().Spec.Process.Exit.MemoryLimit != r.memoryLimit {
+			t.Errorf("the reported exits are %q, want one with the limit of 48 MiB", got)
+		}
+	})
+}
+
+// The exit code of an interactive container usually says nothing.
+func TestFaultIsRecordedOnANodeThatRefusesCores(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		r := &fakeRuntime{role: podexit.Role{Interactive: true}}
+		f.recordExits(t, r, "", func(o *Options) { o.LacksCores = func() bool { return true } })
+		r.end("shop", "app", 139, "Error")
+		if got := f.watch(t, promised); len(got) != 1 || f.reports[0].PodCrash().Status.Core.Reason != crash.ReasonNotCapturing {
+			t.Errorf("the reported exits are %q, want one that says why it has no core", got)
+		}
+	})
 }

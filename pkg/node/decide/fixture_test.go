@@ -87,7 +87,7 @@ func (f *fixture) restart(t *testing.T, changes ...func(*Options)) {
 	o := Options{
 		Spool: f.spool, Node: identity.Node{NodeName: "n1", ClusterName: "c"}, Resolver: identity.NewResolver(f.identity.lookup, started),
 		Admitter: f.admitter, Reporter: f, Recorder: f, Trace: f.tracer.Trace, Interval: time.Minute,
-		Confirm: f.identity.confirm, CutSize: 64 << 20,
+		Confirm: f.identity.confirm, CutSize: 64 << 20, LacksCores: func() bool { return false },
 		ClusterUID: func(context.Context) (string, error) { return "cluster-1", nil },
 		Offer:      func(d upload.Dump) bool { f.offered = append(f.offered, d); return true },
 		Copier:     podcopy.New(podcopy.Limits{MaxSize: 1 << 30, FreePercent: 0, Preparing: 2, Writing: 2}),

@@ -80,8 +80,10 @@ type Options struct {
 	Gather func(ctx context.Context, id cgroup.ID, c identity.Container) ([]contextarchive.File, error)
 	// Exits is nil if failed containers are not recorded. Logs are then read only by Gather.
 	Exits *exits.Watcher
-	// OnlyExits is true in mode none, in which the kernel reports no crashes.
-	OnlyExits bool
+	// LacksCores reports whether the kernel passes no crashes to the node handler, as with
+	// ModeNone.
+	LacksCores func() bool
+	ModeNone   bool
 	// Memory has the memory of containers before their exit.
 	Memory *memoryusage.Sampler
 	// FatalTrace returns the last fatal trace in the log of a container, or nil.

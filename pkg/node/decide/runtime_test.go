@@ -44,7 +44,8 @@ type fakeRuntime struct {
 	role     podexit.Role
 	identity *identity.Container
 	// expired is true if the Job has reached its deadline.
-	expired bool
+	expired     bool
+	memoryLimit int64
 	// log is the last line of each container, or "".
 	log           string
 	events        []corev1.Event
@@ -112,6 +113,9 @@ func (r *fakeRuntime) Events(context.Context, exits.Container) ([]corev1.Event, 
 func (*fakeRuntime) RestartsAll(c exits.Container, code int32) bool {
 	return c.Namespace == "training" && code != 0
 }
+
+// MemoryLimit is the limit in the spec of each pod.
+func (r *fakeRuntime) MemoryLimit(exits.Container) int64 { return r.memoryLimit }
 
 func (r *fakeRuntime) JobExpired(context.Context, exits.Container) (bool, error) {
 	return r.expired, nil

@@ -38,7 +38,7 @@ type uploads interface {
 //     to the last ping and accepted the last upload, and the program is not about to stop. The node
 //     handler receives no traffic. Readiness informs users and stops a faulty rollout.
 //
-// The exported fields are required, except Address and File.
+// The exported fields are required, except Runtime, Address and File.
 type Health struct {
 	Store storage.Bucket
 	// Synced reports whether the pods of the node are known.
@@ -47,6 +47,8 @@ type Health struct {
 	Stopping <-chan struct{}
 	// ComponentErr returns the current errors of components that uploads do not need.
 	ComponentErr func() error
+	// Runtime is nil unless the node records nothing without it. Readiness then needs it.
+	Runtime *Runtime
 	// StoreUnavailable is called after each failed ping when the store has been unavailable for
 	// storeEventDelay. It must not block.
 	StoreUnavailable func(ctx context.Context, problem string)
@@ -109,6 +111,9 @@ func (h *Health) ready() error {
 	}
 	if err := h.ComponentErr(); err != nil {
 		return err
+	}
+	if err := h.Runtime.Err(); err != nil {
+		return fmt.Errorf("this node records nothing without its container runtime: %w", err)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -6,7 +6,9 @@ package health
 import "example.io/coredump/pkg/node/metrics"
 
 var (
-	storeReachable    = metrics.Gauge("store_reachable", "1 if the object store responds and accepts the credentials, 0 if not.")
+	storeReachable = metrics.Gauge("store_reachable", "1 if the object store responds and accepts the credentials, 0 if not.")
+	runtimeMissing = metrics.Gauge("runtime_missing",
+		"1 if the node should record exits (--capture-exits), but lacks the container runtime that the kubelet uses. Otherwise 0.")
 	componentFailures = metrics.Counters("component_failures_total",
 		"Failures of parts of the node handler, which are restarted while uploads continue, by component: spool (dumps on the node), "+
 			"kernel-settings (core_pattern), verdicts (decisions whether dumps are kept), core-socket (--capture=socket), http (probes and metrics), check-file (the file for exec probes).",

@@ -38,9 +38,12 @@ func (c *Crash) exitRecord(p *v1alpha1.PodCrash) {
 	if !e.Started.IsZero() {
 		p.Spec.Process.Exit.RunMilliseconds = max(e.Length().Milliseconds(), 1)
 	}
-	if e.NoCores {
+	if e.ModeNone {
 		p.Status.Core.Reason = crash.ReasonModeNone
 		p.Status.Core.Message = "the node handler runs in mode none, which captures no cores"
+	} else if e.NoCores && crash.IsFault(e.Code) {
+		p.Status.Core.Reason = crash.ReasonNotCapturing
+		p.Status.Core.Message = "the kernel does not pass cores to the node handler"
 	}
 	p.Spec.Process.LastSnapshot = c.LastSnapshot.Name
 	p.Status.Summary.Hang = c.LastSnapshot.Hang

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -66,6 +67,20 @@ type Capturer struct {
 	snapshots sync.WaitGroup
 	// applied is true after the kernel settings have been applied once.
 	applied bool
+	// failing is true if the last attempt to apply them has failed.
+	failing atomic.Bool
+}
+
+// LacksCores reports whether the kernel is known to pass no crashes to the node handler.
+func (c *Capturer) LacksCores() bool { return !c.ChangesKernel() || c.failing.Load() }
+
+func (c *Capturer) setCapturing(capturing bool) {
+	c.failing.Store(!capturing)
+	if capturing {
+		Capturing.Set(1)
+	} else {
+		Capturing.Set(0)
+	}
 }
 
 // Run captures crashes until ctx ends. It retries after failures.
@@ -92,13 +107,9 @@ func (c *Capturer) maintainSettings(ctx context.Context, apply func(context.Cont
 	c.Components.Retry(ctx, health.ComponentSettings, func(ctx context.Context, works func()) error {
 		return wait.PollUntilContextCancel(ctx, c.Interval, true, func(ctx context.Context) (bool, error) {
 			err := apply(ctx)
-			if err == nil {
-				Capturing.Set(1)
-				works()
-				return false, nil
-			}
-			Capturing.Set(0)
+			c.setCapturing(err == nil)
 			switch {
+			case err == nil, errors.Is(err, errUnverified):
 			case errors.Is(err, selfcheck.ErrFailed):
 				c.Reporter.SettingsRefused(ctx, err.Error())
 			case errors.Is(err, ErrForbidden), errors.Is(err, ErrOtherInstallation), errors.Is(err, ErrSocket):
@@ -113,34 +124,33 @@ func (c *Capturer) maintainSettings(ctx context.Context, apply func(context.Cont
 	c.RestoreAtEnd(ctx)
 }
 
-// applySettings applies the kernel settings, and reports whether any of them was changed.
+// applySettings applies the kernel settings.
 //
 // From the second time on, a difference means that another program has changed them, which is
 // reported. The kernel then no longer starts earlier versions of corepipe, which are removed.
-func (c *Capturer) applySettings(ctx context.Context, settings *Settings, pattern string) (changed bool, err error) {
+func (c *Capturer) applySettings(ctx context.Context, settings *Settings, pattern string) (Report, error) {
 	want := Values{CorePattern: pattern, CorePipeLimit: strconv.Itoa(c.PipeLimit)}
 	if c.SuidDumpable != "keep" {
 		if _, err := os.Stat(filepath.Join(settings.ProcSys, string(SuidDumpable))); err != nil {
-			return false, fmt.Errorf("--suid-dumpable=%s: --proc-sys does not contain fs/suid_dumpable: %w", c.SuidDumpable, err)
+			return Report{}, fmt.Errorf("--suid-dumpable=%s: --proc-sys does not contain fs/suid_dumpable: %w", c.SuidDumpable, err)
 		}
 		want[SuidDumpable] = c.SuidDumpable
 	}
 	report, err := settings.Apply(want, c.Force)
 	if err != nil {
-		return false, err
+		return report, err
 	}
-	changed = len(report.Written) > 0
-	if changed {
+	if len(report.Written) > 0 {
 		klog.FromContext(ctx).Info("Applied kernel settings", "values", report.Written, "original", report.Original.Values)
 	}
 	if !c.applied {
 		c.applied = true
-		return changed, nil
+		return report, nil
 	}
 	for _, d := range report.Drift {
 		c.Reporter.SettingsRestored(ctx, path.Base(string(d.Sysctl)), d.String())
 	}
-	return changed, settings.Prune(pattern)
+	return report, settings.Prune(pattern)
 }
 
 // RestoreAtEnd restores the original kernel settings if --restore-on-exit is set, unless ctx

@@ -15,6 +15,7 @@ import (
 
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/ipc"
+	"example.io/coredump/pkg/node/pod/identity"
 )
 
 // serveCorepipe sends corepipe a decision for each dump, until ctx ends.
@@ -50,11 +51,11 @@ func (c *Capturer) installCorepipe(ctx context.Context) {
 		if err := c.ensureInstalled(settings, last); err != nil {
 			return err
 		}
-		changed, err := c.applySettings(ctx, settings, last.pattern)
+		report, err := c.applySettings(ctx, settings, last.pattern)
 		if err != nil {
 			return err
 		}
-		return verifier.verify(ctx, last.pattern, changed)
+		return verifier.verify(ctx, last.pattern, report)
 	})
 }
 
@@ -89,7 +90,7 @@ func (c *Capturer) ensureInstalled(settings *Settings, last *installation) error
 	}
 	config := c.Config
 	config.Forward = original.Handler()
-	config.PodUID = ownPodUID()
+	config.PodUID = identity.OwnPodUID()
 	data, err := config.Encode()
 	if err != nil {
 		return err

@@ -32,6 +32,7 @@ const waitTimeout = 10 * time.Second
 // captureFromSocket captures dumps in mode socket until ctx ends. It listens on the socket before
 // it changes the kernel settings.
 func (c *Capturer) captureFromSocket(ctx context.Context, works func()) error {
+	defer c.setCapturing(false)
 	settings := c.settings()
 	supported, err := settings.SupportsSockets()
 	if err != nil {
@@ -69,7 +70,6 @@ func (c *Capturer) captureFromSocket(ctx context.Context, works func()) error {
 		},
 	}
 	works()
-	defer Capturing.Set(0)
 	loops, ctx := errgroup.WithContext(ctx)
 	loops.Go(func() error { return server.Serve(ctx, l) })
 	loops.Go(func() error { return c.watchSocket(ctx, c.Socket) })

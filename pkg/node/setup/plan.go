@@ -65,6 +65,12 @@ func (s *state) original() (o Original, changed bool) {
 		// Another program has made the pattern of this installation persistent across the boot.
 		// Each of the other values can be from this installation or from the host.
 		return s.merged(), true
+	case s.saved.Lost && !installed:
+		// The saved values are a guess, and the host has set real ones since. With nodes that share
+		// a kernel, another node had set the pattern, and has restored the original.
+		o = s.merged()
+		o.Lost = false
+		return o, true
 	case s.saved.Restoring && installed:
 		o = s.saved.clone()
 		o.Restoring = false

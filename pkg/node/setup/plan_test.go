@@ -231,6 +231,19 @@ func TestRestoreUsesDefaultsOfKernelIfOriginalIsLost(t *testing.T) {
 	}
 }
 
+// Nodes that are containers share the kernel, and each has its own saved settings.
+func TestGuessDoesNotReplaceTheOriginalThatAnotherNodeHasRestored(t *testing.T) {
+	first := applied(t, before, want)
+	second := &fakeHost{current: first.current}
+	second.apply(want, false)
+	first.restore()
+	second.apply(want, false)
+	second.restore()
+	if !maps.Equal(second.current, before) {
+		t.Errorf("settings = %v, want %v", second.current, before)
+	}
+}
+
 func TestOurPatternIsNotAnOriginalAfterReboot(t *testing.T) {
 	h := applied(t, before, want)
 	h.boot++

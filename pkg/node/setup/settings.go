@@ -44,6 +44,8 @@ type Report struct {
 	Original Original
 	// Written contains the new values of the settings that were changed.
 	Written Values
+	// Replaced is true if Apply has replaced a core_pattern of the host.
+	Replaced bool
 	// Drift contains the settings that another program had changed since the last Apply.
 	Drift []Drift
 }
@@ -94,6 +96,7 @@ func (s *Settings) Apply(want Values, force bool) (Report, error) {
 		}
 		report.Original = p.original
 		report.Drift = p.drift
+		report.Replaced = st.ownerOf(st.current[CorePattern]) != thisInstallation
 		if p.save {
 			if err := s.save(p.original); err != nil {
 				return err

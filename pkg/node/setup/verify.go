@@ -4,9 +4,9 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -24,8 +24,15 @@ const (
 	retryFactor = 30
 )
 
+// errUnverified means that the host has its settings again until the next test of corepipe.
+var errUnverified = errors.New("corepipe has not passed its test yet")
+
 // corepipeVerifier checks that corepipe can store dumps, after each change of core_pattern. If it
 // cannot, the original core_pattern is restored, so that the previous core handler gets the dumps.
+//
+// Until corepipe has passed one test, the host keeps its core handler between the tests. Nodes that
+// are containers share the settings with each other and with their machine, and can be deleted at
+// any time.
 type corepipeVerifier struct {
 	capturer *Capturer
 	settings *Settings
@@ -34,6 +41,8 @@ type corepipeVerifier struct {
 	failures int    // since the last success
 	err      error  // if corepipe is broken
 	retry    time.Time
+	// onTrial is true if corepipe has passed no test since it has replaced the handler of the host.
+	onTrial bool
 }
 
 // broken returns an error while corepipe is broken and must not be tested again yet.
@@ -44,11 +53,14 @@ func (v *corepipeVerifier) broken() error {
 	return nil
 }
 
-// verify tests corepipe if that is necessary. changed is true if core_pattern was just written. It
-// returns an error that wraps selfcheck.ErrFailed if corepipe is broken.
-func (v *corepipeVerifier) verify(ctx context.Context, pattern string, changed bool) error {
-	if v.pattern == pattern && !changed {
+// verify tests corepipe if that is necessary, after the settings have been applied. It returns
+// errUnverified, or an error that wraps selfcheck.ErrFailed if corepipe is broken.
+func (v *corepipeVerifier) verify(ctx context.Context, pattern string, applied Report) error {
+	if v.pattern == pattern && len(applied.Written) == 0 {
 		return nil
+	}
+	if applied.Replaced && v.pattern == "" {
+		v.onTrial = true
 	}
 	err := v.capturer.tests.verify(ctx, &selfcheck.Test{
 		Program: v.capturer.Corepipe, Pattern: pattern, Dir: v.settings.Dir, Spool: v.capturer.Spool.Path(),
@@ -56,30 +68,36 @@ func (v *corepipeVerifier) verify(ctx context.Context, pattern string, changed b
 	switch {
 	case err == nil:
 		klog.FromContext(ctx).Info("[coredump] Verified that corepipe can store core dumps")
-		v.pattern = pattern
-		v.failures = 0
-		v.err = nil
+		*v = corepipeVerifier{capturer: v.capturer, settings: v.settings, pattern: pattern}
 		return nil
-	case ctx.Err() != nil:
-		return nil
-	case !errors.Is(err, selfcheck.ErrFailed), v.capturer.isCapturing():
+	case ctx.Err() != nil, !errors.Is(err, selfcheck.ErrFailed), v.capturer.isCapturing():
 		klog.FromContext(ctx).V(2).Info("Failed to test corepipe; trying again", "err", err)
-		if v.err == nil {
-			return nil
-		}
 	default:
 		v.pattern = ""
 		if v.failures++; v.failures < maxFailedTests {
 			klog.FromContext(ctx).Info("[coredump] Test crash was not captured; trying again", "err", err, "attempt", v.failures)
-			return nil
+		} else {
+			v.err = err
 		}
-		v.err = fmt.Errorf("%w; a security policy of the node, such as SELinux, may forbid it", err)
 	}
-	v.retry = time.Now().Add(retryFactor * v.capturer.Interval)
-	if _, err := v.settings.Restore(); err != nil {
-		return errors.Join(v.err, err)
+	switch {
+	case v.err != nil:
+		v.retry = time.Now().Add(retryFactor * v.capturer.Interval)
+		return errors.Join(v.err, v.restore(applied))
+	case v.onTrial && v.failures > 0:
+		return cmp.Or(v.restore(applied), errUnverified)
 	}
-	return v.err
+	return nil
+}
+
+// restore restores the original settings, unless they are a guess. Another node on the same kernel
+// can then have set the pattern, and only that node knows the original.
+func (v *corepipeVerifier) restore(applied Report) error {
+	if applied.Original.Lost {
+		return nil
+	}
+	_, err := v.settings.Restore()
+	return err
 }
 
 // isCapturing reports whether corepipe is capturing dumps. It then works, even if the kernel had no

@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -34,6 +35,9 @@ var errExpired = cli.NotFoundf("the stored log has expired")
 func (s *Session) storedLog(ctx context.Context, r Record) (crashlog.Log, error) {
 	if r.Spec.Process.Exit == nil {
 		return s.dumpLog(ctx, r)
+	}
+	if r.Status.Log == v1alpha1.LogEmpty && strings.HasPrefix(r.Spec.ContainerID, "docker://") {
+		return crashlog.Log{}, cli.NotFoundf("%s (it reads the logs of Docker only with the preset docker.yaml)", notStored[r.Status.Log])
 	}
 	if r.Status.Log != v1alpha1.LogStored {
 		return crashlog.Log{}, cli.NotFoundf("%s", cmp.Or(notStored[r.Status.Log], "none was stored"))

@@ -62,6 +62,9 @@ func Advice(c *v1alpha1.PodCrash) []string {
 		return []string{"The kernel killed a process of the container for lack of memory, and the container continued."}
 	case c.Status.Core.Reason == crash.ReasonModeNone:
 		return modeAdvice(c)
+	case c.Status.Core.Reason == crash.ReasonNotCapturing:
+		return []string{"This record has no core. Either the node runs in mode file, which stores cores separately, " +
+			"or it could not capture cores, and an Event of the node says why."}
 	case canHang(p.Exit) && p.LastSnapshot == "":
 		return []string{fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
 			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)}

@@ -94,6 +94,7 @@ func (t *Test) prepare() (*os.File, error) {
 
 // result returns nil if corepipe has called Pass and could write to the spool.
 func (t *Test) result() error {
+	const policy = "a security policy of the node, such as SELinux, may forbid it"
 	if _, err := os.Lstat(filepath.Join(t.Spool, resultFile)); err == nil {
 		return nil
 	}
@@ -104,7 +105,7 @@ func (t *Test) result() error {
 	case string(b) == passed:
 		return nil
 	case string(b) == "started":
-		return fmt.Errorf("%w: the kernel cannot run it, or it cannot write any file", ErrFailed)
+		return fmt.Errorf("%w: it cannot write any file; "+policy, ErrFailed)
 	}
-	return fmt.Errorf("%w: %.200s", ErrFailed, b)
+	return fmt.Errorf("%w: %.200s; "+policy, ErrFailed, b)
 }

@@ -14,8 +14,15 @@ import (
 	"time"
 )
 
-// ErrFailed is wrapped if a process crashed, but corepipe did not write to the spool.
-var ErrFailed = errors.New("corepipe cannot store core dumps")
+var (
+	// ErrFailed is wrapped if a process crashed, but corepipe did not write to the spool.
+	ErrFailed = errors.New("corepipe cannot store core dumps")
+	// errNotStarted is the failure if the kernel has not started corepipe. The kernel looks for it
+	// in the file system of the machine, and not in a container.
+	errNotStarted = fmt.Errorf("%w: the kernel cannot start it. If this node is a container, as with kind, k3d or minikube, "+
+		"the kernel looks for corepipe outside of the node: use capture.mode=none, or share the directories as in examples/kind.yaml. "+
+		"On other nodes, the kernel starts no core handlers, or a security policy forbids this one", ErrFailed)
+)
 
 const (
 	// patternFile shows the core_pattern of the host in each container.
@@ -55,7 +62,8 @@ func (t *Test) Run(ctx context.Context) error {
 	if cmd.ProcessState == nil {
 		return fmt.Errorf("start test crash: %w", err)
 	}
-	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); !ok || status.Signal() != syscall.SIGABRT {
+	status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus)
+	if !ok || status.Signal() != syscall.SIGABRT {
 		return fmt.Errorf("the process for the test did not crash: %w", errors.Join(err, ctx.Err()))
 	}
 	result := t.result()
@@ -64,6 +72,9 @@ func (t *Test) Run(ctx context.Context) error {
 	}
 	if err := t.checkPattern(); err != nil {
 		return err
+	}
+	if !status.CoreDump() { // the kernel sets this flag also if the core handler reads nothing
+		return errNotStarted
 	}
 	return result
 }

@@ -28,6 +28,9 @@ type Exit struct {
 	// Kills is the counter oom_kill after the kill of a worker, and 0 for the end of a container.
 	Kills int64 `json:"kills,omitempty"`
 
+	// ModeNone is true if the node handler runs in mode none.
+	ModeNone bool `json:"-"`
+
 	// The Attempt sets the remaining fields, because their sources disappear.
 
 	// Identity is empty until the pod is identified.
@@ -38,13 +41,16 @@ type Exit struct {
 	Memory *v1alpha1.MemoryUsage `json:"memory,omitempty"`
 }
 
-// newExit returns the exit of a container. since is the time since which exits are recorded.
-func newExit(c Container, s *runtimeapi.ContainerStatus, since time.Time) *Exit {
+// newExit returns the exit of a container.
+func (w *Watcher) newExit(c Container, s *runtimeapi.ContainerStatus) *Exit {
 	e := &Exit{Container: c, LogPath: s.LogPath}
 	e.Run = podexit.NewRun(s.ExitCode, s.Reason, s.Message, time.Unix(0, s.StartedAt), time.Unix(0, s.FinishedAt))
 	e.MemoryLimit = max(0, s.GetResources().GetLinux().GetMemoryLimitInBytes())
+	if s.Resources == nil { // cri-dockerd reports none
+		e.MemoryLimit = w.runtime.MemoryLimit(c)
+	}
 	e.Found = time.Now()
-	e.RecordedSince = since
+	e.RecordedSince = w.Since()
 	// After a restart of the node, runtimes report the reason Unknown.
 	ran := s.StartedAt > 0 && slices.Contains([]string{"Completed", "Error", crash.OOMKilled}, s.Reason)
 	e.Unseen = !ran && e.Ending != v1alpha1.EndingStartFailed

@@ -64,9 +64,9 @@ type logDir struct {
 
 // watchLogs sends a value to closed whenever a log below root has been closed, until ctx ends. It
 // does not block for that. Where a watch fails, only the interval of repeat remains.
-func watchLogs(ctx context.Context, root string, closed chan<- struct{}) {
+func watchLogs(ctx context.Context, root logDir, closed chan<- struct{}) {
 	warn := func(err error) {
-		klog.FromContext(ctx).Info("Failed to watch the logs of containers; quick exits can be missed", "path", root, "err", err)
+		klog.FromContext(ctx).Info("Failed to watch the logs of containers; quick exits can be missed", "path", root.path, "err", err)
 	}
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
@@ -77,7 +77,7 @@ func watchLogs(ctx context.Context, root string, closed chan<- struct{}) {
 	defer events.Close()
 	defer context.AfterFunc(ctx, func() { _ = events.SetReadDeadline(time.Now()) })()
 	w := logWatch{fd: fd, dirs: map[int32]logDir{}}
-	w.add(logDir{path: root})
+	w.add(root)
 	warned := false
 	for buffer := make([]byte, 16<<10); ; {
 		if w.err != nil && !warned {
@@ -127,7 +127,7 @@ func (w *logWatch) add(dir logDir) {
 }
 
 // handle follows the events of one read, and reports whether a log can have been closed.
-func (w *logWatch) handle(events []byte, root string) (closed bool) {
+func (w *logWatch) handle(events []byte, root logDir) (closed bool) {
 	for len(events) >= unix.SizeofInotifyEvent {
 		var e unix.InotifyEvent
 		_, _ = binary.Decode(events, binary.NativeEndian, &e) // the length is sufficient
@@ -136,7 +136,7 @@ func (w *logWatch) handle(events []byte, root string) (closed bool) {
 		switch dir, known := w.dirs[e.Wd]; {
 		case e.Mask&unix.IN_Q_OVERFLOW != 0:
 			clear(w.dirs)
-			w.add(logDir{path: root})
+			w.add(root)
 			closed = true
 		case e.Mask&unix.IN_IGNORED != 0:
 			delete(w.dirs, e.Wd)

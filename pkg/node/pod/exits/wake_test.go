@@ -28,7 +28,7 @@ func TestOnlyAClosedLogWakes(t *testing.T) {
 		t.Helper()
 		events := make([]byte, 16<<10)
 		n, _ := unix.Read(fd, events)
-		if got := w.handle(events[:max(n, 0)], root); got != want || w.err != nil {
+		if got := w.handle(events[:max(n, 0)], logDir{path: root}); got != want || w.err != nil {
 			t.Errorf("after %s, the watch wakes: %t (%v), want %t", after, got, w.err, want)
 		}
 	}

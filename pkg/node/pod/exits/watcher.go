@@ -53,6 +53,7 @@ type Runtime interface {
 	Events(ctx context.Context, c Container) ([]corev1.Event, error)
 	JobExpired(ctx context.Context, c Container) (bool, error)
 	RestartsAll(c Container, code int32) bool
+	MemoryLimit(c Container) int64
 }
 
 // Attempt handles an exit. It is called again until it succeeds.
@@ -65,7 +66,8 @@ type Watcher struct {
 	// Memory shows the OOM kills of workers.
 	Memory *memoryusage.Sampler
 	// LogDir is the directory of the logs of containers. A log that is closed shows an end at once.
-	LogDir string
+	// DockerLogDir replaces it if it is not empty.
+	LogDir, DockerLogDir string
 	// KeepsText is true if logs are stored. Otherwise, no log or message is written to the disk.
 	KeepsText bool
 
@@ -108,8 +110,12 @@ func (w *Watcher) Run(ctx context.Context, begin func(*Exit) Attempt) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	closed := make(chan struct{}, 1)
-	if w.LogDir != "" {
-		workers.Go(func() { watchLogs(ctx, w.LogDir, closed) })
+	logs := logDir{path: w.LogDir}
+	if w.DockerLogDir != "" {
+		logs = logDir{path: w.DockerLogDir, depth: logDepth - 1}
+	}
+	if logs.path != "" {
+		workers.Go(func() { watchLogs(ctx, logs, closed) })
 	}
 	found := w.restore()
 	slices.SortFunc(found, func(a, b *Exit) int { return a.Finished.Compare(b.Finished) })
@@ -195,8 +201,8 @@ func (w *Watcher) newExits(ctx context.Context, known []*pending) (found []*Exit
 		}
 		counts[c.Namespace]++
 		if isEnd {
-			found = append(found, newExit(c, status, w.Since()))
-		} else if e := workerExit(c, status, kill, w.Since()); e != nil {
+			found = append(found, w.newExit(c, status))
+		} else if e := w.workerExit(c, status, kill); e != nil {
 			found = append(found, e)
 		} else {
 			_ = w.finish(id, kill.Count) // the decision would be the same after a restart

@@ -29,15 +29,15 @@ func (w *Watcher) nextKill(c Container) (memoryusage.Increase, bool) {
 
 // workerExit returns the exit of the process that a result of nextKill has ended. It returns nil if
 // the kill explains the end of the container, which has the record then. s must be newer than k.
-func workerExit(c Container, s *runtimeapi.ContainerStatus, k memoryusage.Increase, since time.Time) *Exit {
+func (w *Watcher) workerExit(c Container, s *runtimeapi.ContainerStatus, k memoryusage.Increase) *Exit {
 	endedSoon := s.FinishedAt > 0 && time.Unix(0, s.FinishedAt).Sub(k.Time) <= memoryusage.KillTime
 	if endedSoon && crash.ExitError(s.ExitCode, crash.OOMKilled) == crash.OutOfMemory {
 		return nil
 	}
-	e := newExit(c, &runtimeapi.ContainerStatus{
+	e := w.newExit(c, &runtimeapi.ContainerStatus{
 		ExitCode: lastwords.Killed, Reason: crash.OOMKilled, StartedAt: s.StartedAt, FinishedAt: k.Time.UnixNano(),
 		LogPath: s.LogPath, Resources: s.Resources,
-	}, since)
+	})
 	e.Ending = v1alpha1.EndingWorkerKilled
 	e.Kills = k.Count
 	return e

@@ -4,9 +4,11 @@
 package identity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 	"sync"
@@ -15,6 +17,7 @@ import (
 	"github.com/go-logr/logr"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	internalapi "k8s.io/cri-api/pkg/apis"
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 	cri "k8s.io/cri-client/pkg"
@@ -22,12 +25,16 @@ import (
 	"k8s.io/utils/lru"
 )
 
-// DefaultCRIEndpoints are the sockets of common container runtimes. CRI uses the first one that
-// responds.
+// DefaultCRIEndpoints are the sockets of common container runtimes, in the order in which CRI tries
+// them. The manifests mount /run of the host at /host/run.
 var DefaultCRIEndpoints = []string{
 	"unix:///run/containerd/containerd.sock",
 	"unix:///run/crio/crio.sock",
 	"unix:///run/cri-dockerd.sock",
+	"unix:///host/run/k3s/containerd/containerd.sock", // also RKE2
+	"unix:///host/run/k0s/containerd.sock",
+	"unix:///host/run/crio/crio.sock",
+	"unix:///host/run/cri-dockerd.sock",
 }
 
 const (
@@ -48,6 +55,10 @@ var (
 
 // CRI is a client for the container runtime of this node. It is safe for concurrent use.
 type CRI struct {
+	// OwnPod is the UID of the pod of this program, or "". A node can have several runtimes, and
+	// only the one that the kubelet uses lists that pod. Set it before Run.
+	OwnPod string
+
 	endpoints []string
 	// ended contains the last statuses of ended containers, by ID. The kubelet can remove a
 	// container within a second, while its exit still needs its identity.
@@ -56,11 +67,12 @@ type CRI struct {
 	mu       sync.Mutex
 	service  internalapi.RuntimeService // nil until Run has connected
 	name     string                     // name of the runtime, the scheme of container IDs in the status of pods
-	endpoint string                     // that of service
+	endpoint string                     // of service
+	failure  error                      // of the last attempt to connect
 }
 
-// NewCRI returns a client for the runtime at the first endpoint that responds. Endpoints have the
-// format unix:///path.
+// NewCRI returns a client for the runtime at the first endpoint that responds and lists OwnPod. A
+// single endpoint only needs to respond. Endpoints have the format unix:///path.
 func NewCRI(endpoints []string) *CRI { return &CRI{endpoints: endpoints, ended: lru.New(maxEnded)} }
 
 // Run connects to the runtime and keeps the connection until ctx ends. The connection is restored
@@ -70,18 +82,18 @@ func (c *CRI) Run(ctx context.Context) {
 	quiet := klog.NewContext(ctx, logr.Discard())
 	logged := ""
 	for {
-		service, name, endpoint, err := c.connect(quiet)
+		service, err := c.search(quiet)
 		if err == nil {
-			klog.FromContext(ctx).Info("Connected to container runtime", "endpoint", endpoint, "runtime", name)
 			c.mu.Lock()
-			c.service = service
-			c.name = name
-			c.endpoint = endpoint
+			klog.FromContext(ctx).Info("Connected to container runtime", "endpoint", c.endpoint, "runtime", c.name)
 			c.mu.Unlock()
 			<-ctx.Done()
 			_ = service.Close(quiet)
 			return
 		}
+		c.mu.Lock()
+		c.failure = err
+		c.mu.Unlock()
 		if ctx.Err() == nil && err.Error() != logged {
 			logged = err.Error()
 			klog.FromContext(ctx).Info("Failed to connect to container runtime; retrying", "err", logged)
@@ -94,27 +106,79 @@ func (c *CRI) Run(ctx context.Context) {
 	}
 }
 
-func (c *CRI) connect(ctx context.Context) (service internalapi.RuntimeService, name, endpoint string, err error) {
+// search connects to the first suitable endpoint.
+func (c *CRI) search(ctx context.Context) (internalapi.RuntimeService, error) {
 	var failed []error
 	for _, endpoint := range c.endpoints {
-		if _, err := os.Stat(strings.TrimPrefix(endpoint, "unix://")); err != nil {
-			failed = append(failed, err)
+		if _, err := os.Stat(strings.TrimPrefix(endpoint, "unix://")); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		service, err := cri.NewRemoteRuntimeServiceBuilder().
-			WithEndpoint(endpoint).WithConnectionTimeout(criTimeout).WithTracerProvider(nil).Build(ctx)
-		if err != nil {
-			failed = append(failed, fmt.Errorf("connect to %s: %w", endpoint, err))
-			continue
+		service, err := c.connect(ctx, endpoint)
+		if err == nil {
+			return service, nil
 		}
-		version, err := service.Version(ctx, "")
-		if err != nil {
-			failed = append(failed, fmt.Errorf("get version from %s: %w", endpoint, err), service.Close(ctx))
-			continue
-		}
-		return service, version.RuntimeName, endpoint, nil
+		failed = append(failed, fmt.Errorf("%s: %w", endpoint, err))
 	}
-	return nil, "", "", errors.Join(failed...)
+	if failed == nil {
+		return nil, fmt.Errorf("no socket exists at %s", strings.Join(c.endpoints, ", "))
+	}
+	return nil, utilerrors.NewAggregate(failed)
+}
+
+// connect makes an endpoint the runtime of the client, if it is suitable.
+func (c *CRI) connect(ctx context.Context, endpoint string) (internalapi.RuntimeService, error) {
+	service, err := cri.NewRemoteRuntimeServiceBuilder().
+		WithEndpoint(endpoint).WithConnectionTimeout(criTimeout).WithTracerProvider(nil).Build(ctx)
+	if err != nil {
+		return nil, err
+	}
+	version, err := service.Version(ctx, "")
+	if err == nil && len(c.endpoints) > 1 {
+		err = c.findOwnPod(ctx, service)
+	}
+	if err != nil {
+		return nil, errors.Join(err, service.Close(ctx))
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.service = service
+	c.name = version.RuntimeName
+	c.endpoint = endpoint
+	return service, nil
+}
+
+// findOwnPod returns an error unless a runtime lists OwnPod. Without OwnPod, it sends no request.
+func (c *CRI) findOwnPod(ctx context.Context, service internalapi.RuntimeService) error {
+	if c.OwnPod == "" {
+		return nil
+	}
+	found, err := service.ListPodSandbox(ctx, &runtimeapi.PodSandboxFilter{LabelSelector: map[string]string{labelPodUID: c.OwnPod}})
+	if err == nil && len(found) == 0 {
+		return errors.New("this runtime does not list the pod of the node handler, so the kubelet uses another one")
+	}
+	return err
+}
+
+// Check returns an error unless the client has a runtime that lists OwnPod.
+func (c *CRI) Check(ctx context.Context) error {
+	c.mu.Lock()
+	service := c.service
+	endpoint := c.endpoint
+	failure := c.failure
+	c.mu.Unlock()
+	if service == nil {
+		return cmp.Or(failure, ErrNoRuntime)
+	}
+	if err := c.findOwnPod(klog.NewContext(ctx, logr.Discard()), service); err != nil {
+		return fmt.Errorf("%s: %w", endpoint, err)
+	}
+	return nil
+}
+
+// IsDocker reports whether the client is connected to cri-dockerd.
+func (c *CRI) IsDocker() bool {
+	_, name := c.get()
+	return name == "docker"
 }
 
 func (c *CRI) get() (internalapi.RuntimeService, string) {

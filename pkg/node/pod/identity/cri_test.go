@@ -4,10 +4,12 @@
 package identity
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -21,6 +23,7 @@ import (
 type fakeRuntime struct {
 	runtimeapi.UnimplementedRuntimeServiceServer
 	endpoint string
+	name     string
 	images   fakeImages
 
 	mu         sync.Mutex
@@ -30,7 +33,7 @@ type fakeRuntime struct {
 }
 
 func (f *fakeRuntime) Version(context.Context, *runtimeapi.VersionRequest) (*runtimeapi.VersionResponse, error) {
-	return &runtimeapi.VersionResponse{Version: "0.1.0", RuntimeName: "containerd", RuntimeVersion: "v2",
+	return &runtimeapi.VersionResponse{Version: "0.1.0", RuntimeName: cmp.Or(f.name, "containerd"), RuntimeVersion: "v2",
 		RuntimeApiVersion: "v1"}, nil
 }
 
@@ -73,6 +76,17 @@ func (f *fakeRuntime) ListPodSandbox(_ context.Context,
 	return &runtimeapi.ListPodSandboxResponse{Items: found}, nil
 }
 
+// ListContainers lists each container as created, as Docker does after a failed start.
+func (f *fakeRuntime) ListContainers(context.Context, *runtimeapi.ListContainersRequest) (*runtimeapi.ListContainersResponse, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	list := &runtimeapi.ListContainersResponse{}
+	for id, c := range f.containers {
+		list.Containers = append(list.Containers, &runtimeapi.Container{Id: id, Labels: c.Labels})
+	}
+	return list, nil
+}
+
 func (f *fakeRuntime) add(id, namespace, pod, uid, container string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -103,16 +117,60 @@ func newRuntime(t *testing.T) *fakeRuntime {
 
 func (f *fakeRuntime) client(t *testing.T) *CRI {
 	t.Helper()
-	c := NewCRI([]string{"unix:///nonexistent/cri.sock", f.endpoint})
+	c := startCRI(t, "", "unix:///nonexistent/cri.sock", f.endpoint)
+	eventually(t, "the runtime is connected", func() bool { return c.Check(t.Context()) == nil })
+	return c
+}
+
+// startCRI returns a client after its first attempt to connect.
+func startCRI(t *testing.T, ownPod string, endpoints ...string) *CRI {
+	t.Helper()
+	c := NewCRI(endpoints)
+	c.OwnPod = ownPod
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); c.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-done })
-	eventually(t, "the runtime is connected", func() bool {
-		service, _ := c.get()
-		return service != nil
-	})
+	eventually(t, "the client has tried to connect", func() bool { return !errors.Is(c.Check(ctx), ErrNoRuntime) })
 	return c
+}
+
+func TestRuntimeOfTheKubeletIsTheOneWithTheOwnPod(t *testing.T) {
+	const missing = "unix:///nonexistent/cri.sock"
+	unused := newRuntime(t)
+	used := newRuntime(t)
+	used.sandboxes["s"] = &runtimeapi.PodSandboxStatus{Labels: map[string]string{labelPodUID: uid1}}
+	for name, test := range map[string]struct {
+		ownPod        string
+		endpoints     []string
+		want, problem string
+	}{
+		"in a pod":             {uid1, []string{unused.endpoint, missing, used.endpoint}, used.endpoint, ""},
+		"outside of a pod":     {"", []string{unused.endpoint, used.endpoint}, unused.endpoint, ""},
+		"only another runtime": {uid1, []string{unused.endpoint, missing}, "", unused.endpoint + ": this runtime does not list the pod"},
+		"explicit endpoint":    {uid1, []string{unused.endpoint}, unused.endpoint, "does not list the pod"},
+		"no runtime":           {uid1, []string{missing}, "", "no socket exists at " + missing},
+	} {
+		c := startCRI(t, test.ownPod, test.endpoints...)
+		err := c.Check(t.Context())
+		if (err == nil) != (test.problem == "") || err != nil && !strings.Contains(err.Error(), test.problem) {
+			t.Errorf("%s: Check returns %v, want the problem %q", name, err, test.problem)
+		}
+		if c.endpoint != test.want {
+			t.Errorf("%s: the client uses %q, want %q", name, c.endpoint, test.want)
+		}
+	}
+}
+
+func TestFailedStartOfDockerIsAnEnd(t *testing.T) {
+	f := newRuntime(t)
+	f.name = "docker"
+	f.add(ctr1, "team", "web-0", uid1, "app")
+	f.containers[ctr1].State = runtimeapi.ContainerState_CONTAINER_EXITED
+	runs, err := f.client(t).Runs(t.Context())
+	if err != nil || len(runs) != 1 || runs[0].State != runtimeapi.ContainerState_CONTAINER_EXITED {
+		t.Errorf("Runs = %+v, %v; want one run that has ended", runs, err)
+	}
 }
 
 func TestCRIReconnectsAfterARestartOfTheRuntime(t *testing.T) {

@@ -64,6 +64,15 @@ func (l Lifecycle) End(r Run, finished time.Time) podexit.Status {
 	return s
 }
 
+// MemoryLimit returns the limit in the spec of a container in bytes, or 0 if it has none or is
+// unknown. It sends no request.
+func (l Lifecycle) MemoryLimit(r Run) int64 {
+	if _, c := l.find(r); c != nil {
+		return c.MemoryLimit
+	}
+	return 0
+}
+
 // JobExpired requests the Job of a run, and reports whether it had reached its deadline when its
 // pod was deleted. It reports false if the Job no longer exists.
 func (l Lifecycle) JobExpired(ctx context.Context, r Run) (bool, error) {

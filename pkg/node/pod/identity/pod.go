@@ -73,6 +73,8 @@ type container struct {
 	Undisturbed string `json:"undisturbed,omitempty"`
 	// RestartAll contains the exit codes after which the kubelet restarts all containers.
 	RestartAll exitCodes `json:"restartAll,omitzero"`
+	// MemoryLimit is the limit in the spec in bytes, or 0.
+	MemoryLimit int64 `json:"memoryLimit,omitempty"`
 	// Unprobed is true if the container is known to have no readiness probe.
 	Unprobed bool `json:"unprobed,omitempty"`
 	// Running and Ready describe the newest run of the container.

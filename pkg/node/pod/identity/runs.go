@@ -38,9 +38,17 @@ func (c *CRI) Runs(ctx context.Context) ([]Run, error) {
 	}
 	runs := make([]Run, 0, len(all))
 	for _, r := range all {
-		if r.Labels[labelPodUID] != "" {
-			runs = append(runs, newRun(r))
+		if r.Labels[labelPodUID] == "" {
+			continue
 		}
+		run := newRun(r)
+		// Docker lists a container that could not start as created. Only its status shows the end.
+		if run.State == runtimeapi.ContainerState_CONTAINER_CREATED && c.IsDocker() {
+			if s, err := c.Status(ctx, r.Id); err == nil {
+				run.State = s.State
+			}
+		}
+		runs = append(runs, run)
 	}
 	return runs, nil
 }

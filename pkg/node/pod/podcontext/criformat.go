@@ -20,7 +20,7 @@ func parseCRILog(text []byte) [][]byte {
 		if len(raw) == 0 {
 			continue
 		}
-		head, content, stream, more, ok := splitCRILine(raw)
+		head, content, stream, more, ok := splitLine(raw)
 		if !ok {
 			lines = append(lines, bytes.Clone(raw))
 			continue
@@ -36,6 +36,14 @@ func parseCRILog(text []byte) [][]byte {
 		}
 	}
 	return lines
+}
+
+// splitLine is like splitCRILine, but also accepts a line of Docker.
+func splitLine(raw []byte) (head, content []byte, stream int, more, ok bool) {
+	if bytes.HasPrefix(raw, []byte(`{"log":`)) {
+		return splitDockerLine(raw)
+	}
+	return splitCRILine(raw)
 }
 
 // splitCRILine splits a line into its head (time and stream) and its content. more is true if the

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"path"
 	"slices"
 	"time"
 
@@ -33,19 +32,18 @@ const (
 // nil if there is none, or if Tail would not read the log. It needs constant memory, and returns an
 // error soon after ctx has ended.
 func (l Logs) FatalTrace(ctx context.Context, id cgroup.ID, c identity.Container, exit time.Time) (*logtrace.Trace, error) {
-	root, err := l.openRoot(c)
-	if root == nil {
+	log, err := l.locate(id, c)
+	if log == nil {
 		return nil, err
 	}
-	defer root.Close()
-	dir, name := find(root, id, c)
+	defer log.root.Close()
 	var parts []io.Reader
 	free := int64(maxTraceLog)
-	for _, name := range []string{name, rotated(root, dir, name)} {
+	for _, name := range []string{log.name, log.rotated} {
 		if name == "" {
 			break
 		}
-		f, size, err := openLog(root, path.Join(dir, name))
+		f, size, err := openLog(log.root, name)
 		if errors.Is(err, fs.ErrNotExist) {
 			break
 		}
@@ -74,7 +72,7 @@ func findTrace(ctx context.Context, log io.Reader, size int64, exit time.Time) (
 		if err != nil {
 			return nil, fmt.Errorf("read log of the container: %w", err)
 		}
-		head, content, stream, more, ok := splitCRILine(raw)
+		head, content, stream, more, ok := splitLine(raw)
 		stamp, _, _ := bytes.Cut(head, []byte(" "))
 		var written time.Time
 		if !ok || written.UnmarshalText(stamp) != nil || exit.Sub(written) > logtrace.Window {

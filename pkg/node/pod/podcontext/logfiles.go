@@ -4,6 +4,7 @@
 package podcontext
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -27,16 +28,42 @@ const kubeletLogs = "/var/log/pods"
 // maxFiles limits the number of files that are listed in a directory.
 const maxFiles = 1024
 
-// openRoot returns nil if the log of the container must not be read.
-func (l Logs) openRoot(c identity.Container) (*os.File, error) {
-	if l.Root == "" || l.Lines <= 0 || l.Bytes <= 0 || c.Sandbox {
+// logFile is the log of one run of a container.
+type logFile struct {
+	// root is the directory to which the names are relative. rotated is the newest older part that
+	// is not compressed, or "". Neither file needs to exist.
+	root          *os.File
+	name, rotated string
+	// missing is the error if name does not exist, or nil if that is normal.
+	missing error
+}
+
+// locate returns the log of a container, or nil if it has none or must not be read. The caller
+// closes its root.
+func (l Logs) locate(id cgroup.ID, c identity.Container) (*logFile, error) {
+	if !l.Enabled() || c.Sandbox {
 		return nil, nil
 	}
-	root, err := os.OpenFile(l.Root, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	root, err := os.OpenFile(cmp.Or(l.Docker, l.Root), os.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open directory of container logs: %w", err)
 	}
-	return root, nil
+	if l.Docker != "" {
+		return new(dockerLog(root, id.ContainerID)), nil
+	}
+	dir, name := find(root, id, c)
+	if name == "" {
+		return nil, root.Close()
+	}
+	f := &logFile{root: root, name: path.Join(dir, name)}
+	others := list(root, dir)
+	if len(others) > 0 {
+		f.missing = ErrLogRemoved
+	}
+	if older := rotated(others, name); older != "" {
+		f.rotated = path.Join(dir, older)
+	}
+	return f, nil
 }
 
 // find returns the directory of a log below the root, and its name: the log that the runtime
@@ -61,11 +88,11 @@ func find(root *os.File, id cgroup.ID, c identity.Container) (dir, name string) 
 	return dir, name
 }
 
-// rotated returns the name of the newest rotated log that is not compressed,
+// rotated returns the newest of the names that is a rotated log and not compressed,
 // <name>.<yyyymmdd-hhmmss>, or "".
-func rotated(root *os.File, dir, name string) string {
+func rotated(names []string, name string) string {
 	newest := ""
-	for _, n := range list(root, dir) {
+	for _, n := range names {
 		if time, ok := strings.CutPrefix(n, name+"."); ok && strings.Trim(time, "0123456789-") == "" && n > newest {
 			newest = n
 		}

@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path"
 	"slices"
 
 	"example.io/coredump/pkg/crash/lastwords"
@@ -30,13 +29,18 @@ type Logs struct {
 	// Root is the directory of the logs in the file system of this program. If it is empty, Tail
 	// returns nothing. On the host, the path is kubeletLogs.
 	Root string
+	// Docker is the directory of the containers of Docker. If it is not empty, the logs are read
+	// there; see docker.go.
+	Docker string
 	// Lines and Bytes limit the result of Tail.
 	Lines, Bytes int
 }
 
+// Enabled reports whether any log is read.
+func (l Logs) Enabled() bool { return l.Root != "" && l.Lines > 0 && l.Bytes > 0 }
+
 // Tail returns the last lines of the log of a container. Each line starts with its time and stream.
-// Tail returns nothing if there is no log. It does not follow links, so it does not find the logs
-// of Docker.
+// Tail returns nothing if there is no log. It does not follow links.
 func (l Logs) Tail(id cgroup.ID, c identity.Container) ([]byte, error) {
 	log, err := l.tail(id, c)
 	if errors.Is(err, ErrLogRemoved) {
@@ -47,32 +51,22 @@ func (l Logs) Tail(id cgroup.ID, c identity.Container) ([]byte, error) {
 
 // tail is like Tail, but can return ErrLogRemoved.
 func (l Logs) tail(id cgroup.ID, c identity.Container) ([]byte, error) {
-	root, err := l.openRoot(c)
-	if root == nil {
+	f, err := l.locate(id, c)
+	if f == nil {
 		return nil, err
 	}
-	defer root.Close()
-	dir, name := find(root, id, c)
-	if name == "" {
-		return nil, nil
-	}
-	last, err := l.readEnd(root, path.Join(dir, name))
+	defer f.root.Close()
+	last, err := l.readEnd(f.root, f.name)
 	if errors.Is(err, fs.ErrNotExist) {
-		if len(list(root, dir)) > 0 {
-			return nil, ErrLogRemoved
-		}
-		return nil, nil
+		return nil, f.missing
 	}
 	if err != nil {
 		return nil, err
 	}
 	lines := parseCRILog(last)
-	if len(lines) < l.Lines {
-		// The log may have been rotated recently.
-		if previous := rotated(root, dir, name); previous != "" {
-			if older, err := l.readEnd(root, path.Join(dir, previous)); err == nil {
-				lines = parseCRILog(append(older, last...))
-			}
+	if len(lines) < l.Lines && f.rotated != "" { // the log may have been rotated recently
+		if older, err := l.readEnd(f.root, f.rotated); err == nil {
+			lines = parseCRILog(append(older, last...))
 		}
 	}
 	return l.join(lines), nil

@@ -179,6 +179,7 @@ func TestPartialLinesAreJoined(t *testing.T) {
 func FuzzParseCRILog(f *testing.F) {
 	f.Add([]byte(line(1, "a")+"2026-01-02T03:04:05Z stderr P b\nc\n"), 10, 100)
 	f.Add([]byte("2026-01-02T03:04:05Z stdout"), 1, 1)
+	f.Add([]byte(`{"log":"a\nb\n","stream":"stdout","time":"2026-01-02T03:04:05Z"}`), 1, 100)
 	f.Add([]byte(line(1, "panic: a")+strings.Repeat(line(2, "b"), 20)), 10, 400)
 	f.Fuzz(func(t *testing.T, text []byte, lines, size int) {
 		if lines <= 0 || size <= 0 {

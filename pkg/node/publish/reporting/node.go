@@ -24,6 +24,17 @@ func (r *Reporter) SettingsRefused(ctx context.Context, problem string) {
 	r.nodeEvent(ctx, HostSettingsRefused, "Core dumps are not captured on this node: "+problem)
 }
 
+// RuntimeMissing reports that the node should record exits, but lacks its container runtime.
+func (r *Reporter) RuntimeMissing(ctx context.Context, problem string) {
+	r.nodeEvent(ctx, RuntimeMissing, "Exits and OOM kills are not recorded on this node without its container runtime: "+problem)
+}
+
+// DockerLogsUnreadable reports that the node runs Docker, and the directory of its logs is not set.
+func (r *Reporter) DockerLogsUnreadable(ctx context.Context) {
+	r.nodeEvent(ctx, LogsUnreadable, "Crashes on this node lack their logs and the causes in them, because it runs Docker: "+
+		"use the preset docker.yaml, which sets capture.dockerLogs (--docker-logs)")
+}
+
 // SpoolFull reports that the node does not have enough free space for dumps.
 func (r *Reporter) SpoolFull(ctx context.Context, problem string) {
 	r.nodeEvent(ctx, SpoolFull, "Core dumps are truncated or suppressed on this node for lack of space: "+problem)

@@ -43,6 +43,8 @@ const (
 const (
 	HostSettingsChanged EventReason = "CoreDumpHostSettingsChanged"
 	HostSettingsRefused EventReason = "CoreDumpHostSettingsRefused"
+	RuntimeMissing      EventReason = "CoreDumpRuntimeMissing"
+	LogsUnreadable      EventReason = "CoreDumpLogsUnreadable"
 	SpoolFull           EventReason = "CoreDumpSpoolFull"
 	StoreUnavailable    EventReason = "CoreDumpStoreUnavailable"
 )
@@ -67,6 +69,8 @@ var eventKinds = map[EventReason]eventKind{
 	InvalidSetting:      {"Configure", 5, time.Hour},
 	HostSettingsChanged: {"Configure", 2, 15 * time.Minute},
 	HostSettingsRefused: {"Configure", 1, time.Hour},
+	RuntimeMissing:      {"Record", 1, time.Hour},
+	LogsUnreadable:      {"Record", 1, time.Hour},
 	SpoolFull:           {"Capture", 1, 15 * time.Minute},
 	StoreUnavailable:    {"Store", 1, time.Hour},
 }

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package setup
+package identity
 
 import (
 	"os"
@@ -12,9 +12,9 @@ import (
 // directory of the pod, which is named after its UID; see getEtcHostsPath in kubelet_pods.go.
 var hostsMount = regexp.MustCompile(`/([0-9a-f-]{32,36})/etc-hosts /etc/hosts `)
 
-// ownPodUID returns the UID of the pod of this process, or "" if it is unknown. The cgroup does not
+// OwnPodUID returns the UID of the pod of this process, or "" if it is unknown. The cgroup does not
 // show it, because a container usually has its own cgroup namespace.
-func ownPodUID() string {
+func OwnPodUID() string {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
 	return podUIDIn(mounts)
 }
