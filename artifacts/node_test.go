@@ -53,8 +53,8 @@ func countHostPaths(volumes []corev1.Volume) (n int) {
 // pipeMounts are the mounts that mode pipe needs.
 var pipeMounts = []string{
 	"/opt/coredump /opt/coredump", "/proc/sys/fs/suid_dumpable /host/proc/sys/fs/suid_dumpable",
-	"/proc/sys/kernel /host/proc/sys/kernel", "/run/containerd /run/containerd ro", "/var/coredump /var/coredump",
-	"/var/log/pods /var/log/pods ro",
+	"/proc/sys/kernel /host/proc/sys/kernel", "/run /host/run ro", "/run/containerd /run/containerd ro",
+	"/var/coredump /var/coredump", "/var/log/pods /var/log/pods ro",
 }
 
 func checkMounts(t *testing.T, spec corev1.PodSpec) {
@@ -97,9 +97,9 @@ func TestNodeComponents(t *testing.T) {
 			args: []string{"--capture=file"}, capabilities: caps[:3]},
 		{components: []string{"capture-file", "node-setup"}, mounts: []string{"/var/coredump /var/coredump"},
 			args: []string{"--capture=file"}, capabilities: caps[:3], init: 1},
-		{components: []string{"cri-o"}, mounts: with(without(pipeMounts, "/run/containerd"), "/run/crio /run/crio ro"),
+		{components: []string{"cri-o"}, mounts: with(without(without(pipeMounts, "/run"), "/run/containerd"), "/run/crio /run/crio ro"),
 			capabilities: caps},
-		{components: []string{"cri-dockerd"}, mounts: with(without(pipeMounts, "/run/containerd"), "/run /host/run ro"),
+		{components: []string{"cri-dockerd"}, mounts: without(pipeMounts, "/run/containerd"),
 			capabilities: caps,
 			args:         []string{"--cri-endpoint=unix:///host/run/cri-dockerd.sock"}},
 		{components: []string{"suid-dumpable"}, mounts: pipeMounts, capabilities: caps,
@@ -148,6 +148,36 @@ func TestNodeComponents(t *testing.T) {
 				t.Errorf("SELinux: %v", selinux)
 			}
 		})
+	}
+}
+
+// An upgrade must not mount or store anything new in mode file, unless the values ask for exits.
+func TestModeFileRecordsExitsOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string][]string{
+		"recommended=true": {"/var/coredump /var/coredump"},
+		"capture.exits=true,capture.exitLogs=true": {
+			"/run /host/run ro", "/run/containerd /run/containerd ro", "/sys/fs/cgroup /host/sys/fs/cgroup ro",
+			"/var/coredump /var/coredump", "/var/log/pods /var/log/pods ro",
+		},
+	} {
+		all := render(t, "--values=helm/presets/eks-bottlerocket.yaml", "--set="+values)
+		checkFlags(t, all)
+		spec := pod(t, all, "nodehandler").Spec
+		c := &spec.Containers[0]
+		if got := mounts(&spec, c); !slices.Equal(got, want) || slices.Contains(c.Args, "--capture-exits") != (len(want) > 1) {
+			t.Errorf("with %s, the node handler has the mounts %q and the arguments %q; want the mounts %q", values, got, c.Args, want)
+		}
+	}
+}
+
+func TestExplicitSocketMountsOnlyItsDirectory(t *testing.T) {
+	t.Parallel()
+	const dir = "/var/snap/microk8s/common/run"
+	spec := pod(t, render(t, "--values=helm/presets/microk8s.yaml"), "nodehandler").Spec
+	got := mounts(&spec, &spec.Containers[0])
+	if !slices.Contains(got, dir+" /host"+dir+" ro") || slices.ContainsFunc(got, func(m string) bool { return strings.HasPrefix(m, "/run") }) {
+		t.Errorf("the mounts are %q, want %s and nothing of /run", got, dir)
 	}
 }
 

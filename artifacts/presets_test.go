@@ -51,6 +51,7 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		"capture-file node-setup": "capture.mode=file,capture.nodeSetup=true",
 		"cri-o":                   "capture.runtimeSocket=/run/crio/crio.sock",
 		"cri-dockerd":             "capture.runtimeSocket=/run/cri-dockerd.sock",
+		"docker-logs":             "capture.dockerLogs=/var/lib/docker/containers",
 		"mount-propagation":       "capture.mountPropagation=true",
 		"selinux":                 "nodehandler.seLinuxOptions.type=spc_t",
 		"suid-dumpable":           "nodehandler.extraArgs={--suid-dumpable=2}",

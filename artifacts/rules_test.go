@@ -44,6 +44,7 @@ var healthy = map[string]string{
 	`coredump_nodehandler_store_reachable`:                                          "1+0x22 0+0x1",
 	`coredump_nodehandler_failures_total{reason="denied"}`:                          "0+0x22 1+0x1",
 	`coredump_nodehandler_failures_total{reason="shutdown"}`:                        "0+1x24",
+	`coredump_nodehandler_runtime_missing`:                                          "0+0x23 1+0x0",
 	`coredump_nodehandler_oldest_waiting_seconds`:                                   "3000+0x24",
 	`coredump_apiserver_store_requests_total{operation="open",result="error"}`:      "0+0x23 1+0x0",
 	`coredump_apiserver_store_requests_total{operation="open",result="not_found"}`:  "0+1x24",
@@ -59,6 +60,7 @@ const exits = `coredump_nodehandler_exits_total{namespace="shop",workload="deplo
 // problems contains metrics that cause exactly one alert.
 var problems = map[string]map[string]string{
 	"CoredumpNotCapturing":          {`coredump_nodehandler_capturing`: "0+0x24"},
+	"CoredumpRuntimeMissing":        {`coredump_nodehandler_runtime_missing`: "1+0x24"},
 	"CoredumpKernelSettingsChanged": {`coredump_nodehandler_host_drift_total{setting="core_pattern"}`: "0+0x20 5+0x3"},
 	"CoredumpComponentFailing":      {`coredump_nodehandler_component_failures_total{component="spool"}`: "0+5x24"},
 	"CoredumpDumpsLost":             {`coredump_nodehandler_suppressed_total{namespace="new",reason="no-space"}`: "_x23 1+0x0"},

@@ -157,6 +157,9 @@ spec:
         - name: logs
           mountPath: /var/log/pods
           readOnly: true
+        - name: other-runtimes
+          mountPath: /host/run
+          readOnly: true
         - name: s3-credentials
           mountPath: /etc/coredump/s3
           readOnly: true
@@ -182,16 +185,22 @@ spec:
         hostPath:
           path: /proc/sys/fs/suid_dumpable
           type: File
-      # The container runtime identifies the pod of a container.
+      # The container runtime identifies the pod of a container, and reports its end.
       - name: runtime
         hostPath:
           path: /run/containerd
-          type: Directory
+          type: DirectoryOrCreate
       # The node handler stores the end of the container's log with the dump.
       - name: logs
         hostPath:
           path: /var/log/pods
           type: DirectoryOrCreate
+      # The sockets of other container runtimes. cri-dockerd has no directory of its own, and a
+      # mounted socket would stop working when its runtime restarts.
+      - name: other-runtimes
+        hostPath:
+          path: /run
+          type: Directory
       - name: s3-credentials
         secret:
           secretName: coredump-nodehandler-s3

@@ -13,10 +13,12 @@ spec:
         - {mountPath: /host/proc/sys/kernel, $patch: delete}
         - {mountPath: /host/proc/sys/fs/suid_dumpable, $patch: delete}
         - {mountPath: /run/containerd, $patch: delete}
+        - {mountPath: /host/run, $patch: delete}
         - {mountPath: /var/log/pods, $patch: delete}
       volumes:
       - {name: host-dir, $patch: delete}
       - {name: kernel-settings, $patch: delete}
       - {name: suid-dumpable, $patch: delete}
       - {name: runtime, $patch: delete}
+      - {name: other-runtimes, $patch: delete}
       - {name: logs, $patch: delete}

@@ -24,3 +24,4 @@ patches:
           volumes:
           - name: runtime
             hostPath: {path: /run, type: Directory}
+          - {name: other-runtimes, $patch: delete}

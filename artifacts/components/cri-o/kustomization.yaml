@@ -1,4 +1,4 @@
-# For nodes with CRI-O.
+# For nodes with CRI-O. It is optional: the node handler then mounts less of /run.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 
@@ -16,7 +16,9 @@ patches:
           - name: nodehandler
             volumeMounts:
             - {mountPath: /run/containerd, $patch: delete}
+            - {mountPath: /host/run, $patch: delete}
             - {name: runtime, mountPath: /run/crio, readOnly: true}
           volumes:
           - name: runtime
             hostPath: {path: /run/crio, type: Directory}
+          - {name: other-runtimes, $patch: delete}

@@ -13,6 +13,14 @@ groups:
       summary: A node does not capture core dumps.
       description: The node handler {{ $labels.instance }} cannot set kernel.core_pattern, must not replace its value, or cannot store the dumps.
       runbook_url: docs/runbook.md#coredumpnotcapturing
+  - alert: CoredumpRuntimeMissing
+    expr: coredump_nodehandler_runtime_missing == 1
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: A node does not record exits and OOM kills.
+      description: The node handler {{ $labels.instance }} lacks the container runtime that the kubelet uses. Set capture.runtimeSocket.
+      runbook_url: docs/runbook.md#coredumpruntimemissing
   - alert: CoredumpKernelSettingsChanged
     expr: increase(coredump_nodehandler_host_drift_total[1h]) > 3
     labels: {severity: warning}

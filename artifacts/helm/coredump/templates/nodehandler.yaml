@@ -3,8 +3,8 @@
 {{- $none := eq $capture.mode "none" }}
 {{- /* With $host, it changes the kernel settings. With $runtime, it reads containers and logs. */}}
 {{- $host := has $capture.mode (list "pipe" "socket") }}
-{{- $runtime := ne $capture.mode "file" }}
 {{- $features := include "coredump.features" . | fromYaml }}
+{{- $runtime := or (ne $capture.mode "file") $features.exits }}
 {{- $socketDir := dir $capture.runtimeSocket }}
 {{- /*
 The default AppArmor profile denies access to the namespaces of the host. Clusters before 1.30 know
@@ -16,7 +16,10 @@ only the annotation, and later ones prefer the field.
 {{- $_ := set $scope "annotations" (dict "container.apparmor.security.beta.kubernetes.io/nodehandler" "unconfined") }}
 {{- end }}
 {{- /* The node handler finds these sockets itself. */}}
+{{- $search := eq $capture.runtimeSocket "/run/containerd/containerd.sock" }}
 {{- $knownSocket := has $capture.runtimeSocket (list "/run/containerd/containerd.sock" "/run/crio/crio.sock") }}
+{{- /* Without recursiveReadOnly, mounts below a directory stay writable, such as those of cgroup v1. */}}
+{{- $recursive := semverCompare ">=1.31-0" .Capabilities.KubeVersion.Version }}
 {{ include "coredump.serviceAccount" $scope }}
 ---
 apiVersion: apps/v1
@@ -98,6 +101,9 @@ spec:
         {{- end }}
         {{- if not $knownSocket }}
         - --cri-endpoint=unix:///host{{ $capture.runtimeSocket }}
+        {{- end }}
+        {{- with $capture.dockerLogs }}
+        - --docker-logs={{ . }}
         {{- end }}
         {{- end }}
         {{- if $features.exitLogs }}
@@ -195,13 +201,29 @@ spec:
         - name: logs
           mountPath: /var/log/pods
           readOnly: true
+        {{- with $capture.dockerLogs }}
+        - name: docker-logs
+          mountPath: {{ . }}
+          readOnly: true
+          {{- if $recursive }}
+          recursiveReadOnly: IfPossible
+          {{- end }}
         {{- end }}
-        {{- if and $runtime $features.exits }}
+        {{- if $search }}
+        - name: other-runtimes
+          mountPath: /host/run
+          readOnly: true
+          {{- if $recursive }}
+          recursiveReadOnly: IfPossible
+          {{- end }}
+        {{- end }}
+        {{- end }}
+        {{- if $features.exits }}
         - name: cgroups
           mountPath: /host/sys/fs/cgroup
           readOnly: true
-          {{- if semverCompare ">=1.31-0" .Capabilities.KubeVersion.Version }}
-          recursiveReadOnly: IfPossible # cgroup v1 has a mount for each controller
+          {{- if $recursive }}
+          recursiveReadOnly: IfPossible
           {{- end }}
         {{- end }}
         {{- if eq $capture.mode "socket" }}
@@ -234,18 +256,33 @@ spec:
           type: File
       {{- end }}
       {{- if $runtime }}
-      # The container runtime identifies the pod of a container.
+      # The container runtime identifies the pod of a container, and reports its end.
       - name: runtime
         hostPath:
           path: {{ $socketDir }}
-          type: Directory
+          type: {{ if $search }}DirectoryOrCreate{{ else }}Directory{{ end }}
       # The node handler stores the end of the container's log with the dump.
       - name: logs
         hostPath:
           path: /var/log/pods
           type: DirectoryOrCreate
+      {{- with $capture.dockerLogs }}
+      # With Docker, /var/log/pods contains only links to this directory.
+      - name: docker-logs
+        hostPath:
+          path: {{ . }}
+          type: Directory
       {{- end }}
-      {{- if and $runtime $features.exits }}
+      {{- if $search }}
+      # The sockets of other container runtimes. cri-dockerd has no directory of its own, and a
+      # mounted socket would stop working when its runtime restarts.
+      - name: other-runtimes
+        hostPath:
+          path: /run
+          type: Directory
+      {{- end }}
+      {{- end }}
+      {{- if $features.exits }}
       # The node handler reads the memory of containers from their cgroups.
       - name: cgroups
         hostPath:
@@ -283,7 +320,7 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
-{{- if and $runtime $features.exits }}
+{{- if $features.exits }}
 # Only the Events of a pod show that a failed probe has ended one of its containers.
 - apiGroups: [""]
   resources: [events]

@@ -1,0 +1,3 @@
+# MicroK8s.
+capture:
+  runtimeSocket: /var/snap/microk8s/common/run/containerd.sock
