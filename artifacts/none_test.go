@@ -5,33 +5,41 @@ package artifacts
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
-	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestModeNoneHasOnlyTheRightsThatItNeeds(t *testing.T) {
 	t.Parallel()
 	all := render(t, "--set=capture.mode=none,capture.storeModules=true,capture.nodeSetup=true")
 	checkFlags(t, all)
-	for name, want := range map[string][]string{
-		"coredump-nodehandler": {"/var/coredump", "/run/containerd", "/var/log/pods", "/sys/fs/cgroup"},
-		"coredump-uninstall":   {"/var"},
-	} {
-		spec := get[*appsv1.DaemonSet](t, all, name).Spec.Template.Spec
-		var paths []string
-		for _, v := range spec.Volumes {
-			if v.HostPath != nil {
-				paths = append(paths, v.HostPath.Path)
-			}
+	spec := pod(t, all, "nodehandler").Spec
+	want := []string{"/var/coredump", "/run/containerd", "/var/log/pods", "/run", "/sys/fs/cgroup"}
+	var paths []string
+	for _, v := range spec.Volumes {
+		if v.HostPath != nil {
+			paths = append(paths, v.HostPath.Path)
 		}
-		if !slices.Equal(paths, want) || spec.HostPID {
-			t.Errorf("%s mounts %q with hostPID %t, want %q without it", name, paths, spec.HostPID, want)
+	}
+	if !slices.Equal(paths, want) || spec.HostPID {
+		t.Errorf("the node handler mounts %q with hostPID %t, want %q without it", paths, spec.HostPID, want)
+	}
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		if s := c.SecurityContext; s.Privileged != nil || len(s.Capabilities.Add) > 0 {
+			t.Errorf("the container %s has privileges or capabilities: %v", c.Name, s)
 		}
-		for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-			if s := c.SecurityContext; s.Privileged != nil || len(s.Capabilities.Add) > 0 {
-				t.Errorf("the container %s of %s has privileges or capabilities: %v", c.Name, name, s)
-			}
+	}
+}
+
+// Helm would wait for the pods of a hook, which cannot start if the trial has failed for its images
+// or its Pod Security level.
+func TestModeNoneNeedsNoPodToUninstall(t *testing.T) {
+	t.Parallel()
+	for _, obj := range render(t, "--set=capture.mode=none") {
+		if m, ok := obj.(metav1.Object); ok && strings.Contains(m.GetAnnotations()["helm.sh/hook"], "delete") {
+			t.Errorf("%T %s is a hook of helm uninstall, want none", obj, m.GetName())
 		}
 	}
 }

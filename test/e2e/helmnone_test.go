@@ -54,7 +54,9 @@ func (f *fixture) testModeNone(t *testing.T) {
 	step("explain the exits")
 
 	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
-	f.checkHostRestored(t, "")
+	if got := hostSettings(); got != f.before {
+		t.Errorf("the uninstallation of mode none has changed the kernel settings to\n%s\nwant\n%s", got, f.before)
+	}
 	step("uninstall")
 
 	f.mustHelm(t, append(install, "--wait")...)

@@ -1,12 +1,8 @@
 {{- $scope := merge (dict "program" "nodehandler") . }}
 {{- $capture := .Values.capture }}
 {{- $parents := list (dir $capture.dumpDir) (dir $capture.hostDir) "/run" | uniq | sortAlpha }}
-{{- /* Mode none has created only the dump directory. */}}
-{{- $host := ne $capture.mode "none" }}
-{{- if not $host }}
-{{- $parents = list (dir $capture.dumpDir) }}
-{{- end }}
-{{- if ne $capture.mode "file" }}
+{{- /* Only these modes change the kernel settings. The others must be removable without a pod. */}}
+{{- if has $capture.mode (list "pipe" "socket") }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -60,9 +56,7 @@ spec:
         args:
         - uninstall
         - --host-root=/host
-        {{- if $host }}
         - --proc-sys=/host/proc/sys
-        {{- end }}
         {{- if ne $capture.hostDir "/opt/coredump" }}
         - --host-dir={{ $capture.hostDir }}
         {{- end }}
@@ -85,10 +79,8 @@ spec:
         {{- range $i, $path := $parents }}
         - {name: parent-{{ $i }}, mountPath: {{ clean (print "/host" $path) }}}
         {{- end }}
-        {{- if $host }}
         - {name: kernel-settings, mountPath: /host/proc/sys/kernel}
         - {name: fs-settings, mountPath: /host/proc/sys/fs}
-        {{- end }}
       # The containers of a DaemonSet must not end, so this one waits until the DaemonSet is
       # deleted.
       containers:
@@ -111,8 +103,6 @@ spec:
       {{- range $i, $path := $parents }}
       - {name: parent-{{ $i }}, hostPath: {path: {{ $path }}, type: Directory}}
       {{- end }}
-      {{- if $host }}
       - {name: kernel-settings, hostPath: {path: /proc/sys/kernel, type: Directory}}
       - {name: fs-settings, hostPath: {path: /proc/sys/fs, type: Directory}}
-      {{- end }}
 {{- end }}
