@@ -1,0 +1,187 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"flag"
+	"fmt"
+	"html"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/tools/txtar"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/diff"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/storage/contextarchive"
+)
+
+var update = flag.Bool("update", false, "write the files in testdata/deaths")
+
+// password is in the log of each death.
+const password = "hunter2"
+
+// death adds a death to a cluster, and returns the name that a user would ask about.
+type death struct {
+	add func(c *clustertest.Cluster) (name string)
+	// title and next are parts of the title and of the next step.
+	title, next string
+}
+
+var deaths = map[string]death{
+	"null-pointer": {func(c *clustertest.Cluster) string { return withCore(c).Spec.PodName }, "null pointer in parse", "kubectl coredump debug pay-0.app."},
+	"null-pointer-group": {func(c *clustertest.Cluster) string {
+		return "group/" + crashgroup.Name(withCore(c).PodCrash())
+	}, "null pointer in parse", "kubectl coredump debug pay-0.app."},
+	"core-not-kept": {func(c *clustertest.Cluster) string {
+		c.Crash("pay-0", time.Hour, clustertest.Limited).Status.Summary = segfault()
+		return "pay-0"
+	}, "null pointer in parse", ""},
+	"deadlock":   {func(c *clustertest.Cluster) string { return c.Deadlock("pay-0", "transfer", time.Hour).Spec.PodName }, "Deadlock in transfer", ""},
+	"loop":       {func(c *clustertest.Cluster) string { loop(c); return "statefulset/pay" }, "exit code 3: connection refused", ""},
+	"loop-group": {func(c *clustertest.Cluster) string { return "group/" + crashgroup.Name(loop(c)) }, "exit code 3: connection refused", ""},
+	"exception": {func(c *clustertest.Cluster) string {
+		return clustertest.KeyError.Record(withLog(c, time.Hour, "KeyError: 'price'")).Spec.PodName
+	}, "KeyError in render", ""},
+	"oom-kill": {func(c *clustertest.Cluster) string {
+		usage := &v1alpha1.MemoryUsage{}
+		for i := range int64(32) {
+			usage.Samples = append(usage.Samples, v1alpha1.MemorySample{MillisecondsBeforeExit: 280_000 - i*9000, Anonymous: (i + 1) * 16 << 20})
+		}
+		memory.Set(clustertest.OOMKill.Record(withLog(c, time.Hour, "loading the catalog")), usage)
+		return "pay-0"
+	}, "out of memory", "raise the limit"},
+	"probe": {func(c *clustertest.Cluster) string {
+		record := withLog(c, time.Hour, "Liveness probe failed: no answer for "+password)
+		record.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: 137, Reason: "Error", Ending: v1alpha1.EndingLivenessProbe}
+		crash.SetExit(record, nil)
+		return "pay-0"
+	}, "liveness probe failed", "For a snapshot before the kill"},
+	"mode-none": {func(c *clustertest.Cluster) string {
+		record := clustertest.Death{Code: 139, Reason: "Error"}.Record(withLog(c, time.Hour, "reading the request"))
+		record.Status.Core.Reason = crash.ReasonModeNone
+		return "pay-0"
+	}, "exit code 139", "capture.mode=pipe adds the stack trace"},
+	"no-record": {func(c *clustertest.Cluster) string {
+		c.Restarted(time.Minute, "logging in with "+password, "FATAL: DATABASE_URL is not set")
+		return "pay-0"
+	}, "missing setting", "helm test"},
+	"no-image": {func(c *clustertest.Cluster) string {
+		*c.Restarted(time.Minute) = corev1.ContainerStatus{Name: "app", State: corev1.ContainerState{
+			Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff", Message: "Back-off pulling image " + password},
+		}}
+		return "pay-0"
+	}, "cannot start: ImagePullBackOff", ""},
+}
+
+// segfault returns the summary of a crash with a long stack and a second thread.
+func segfault() *v1alpha1.CrashSummary {
+	s := &v1alpha1.CrashSummary{
+		Text: "null pointer in parse (http.c:212)", ErrorKind: v1alpha1.ErrorFault, Code: "address not mapped", Address: "0x0", Threads: 2, Thread: 1,
+		Frames:  []v1alpha1.CrashFrame{{Function: "parse", File: "http.c", Line: 212}},
+		Stacks:  []v1alpha1.ThreadStack{{Count: 1, ThreadIDs: []int64{8}, Frames: []v1alpha1.CrashFrame{{Function: "idle", File: "pool.c", Line: 9}}}},
+		Modules: []v1alpha1.CrashModule{{Path: "/app/server", BuildID: "0123456789abcdef", Start: "0x400000"}},
+	}
+	for i := range int32(14) {
+		s.Frames = append(s.Frames, v1alpha1.CrashFrame{Function: fmt.Sprint("handle", i), File: "server.c", Line: 10 + i})
+	}
+	return s
+}
+
+// logEndingWith returns a log of 14 lines, of which the one before the last has the password.
+func logEndingWith(age time.Duration, last string) (log string) {
+	stamp := clustertest.Now.Add(-age).Format(time.RFC3339) + " stderr "
+	for word := range strings.FieldsSeq("red orange yellow green blue violet black white grey brown pink teal") {
+		log += stamp + "loaded the theme " + word + "\n"
+	}
+	return log + stamp + "logging in with " + password + "\n" + stamp + last + "\n"
+}
+
+func withCore(c *clustertest.Cluster) *v1alpha1.CoreDump {
+	d := c.Dump("pay-0", time.Hour, []byte("core"))
+	d.Status.Summary = segfault()
+	c.AddContext(d, contextarchive.File{Name: contextarchive.LogFile, Data: []byte(logEndingWith(time.Hour, "GET /cart"))})
+	return d
+}
+
+func withLog(c *clustertest.Cluster, age time.Duration, last string) *v1alpha1.PodCrash {
+	record := c.Exit("pay-0", age, last)
+	c.Logs[record.Name].Text = logEndingWith(age, last)
+	return record
+}
+
+// loop adds three crashes of two pods, of which one is ready, and an older crash of another group.
+func loop(c *clustertest.Cluster) (newest *v1alpha1.PodCrash) {
+	clustertest.KeyError.Record(c.Exit("pay-0", 48*time.Hour, ""))
+	for i, age := range []time.Duration{20 * time.Minute, 10 * time.Minute, 40 * time.Second} {
+		newest = withLog(c, age, "FATAL cannot connect to postgres: connect ECONNREFUSED 10.0.3.7:5432")
+		newest.Spec.PodName = fmt.Sprint("pay-", i%2)
+		newest.Spec.Process.Exit.ErrorClass = "ConnectionRefused"
+		crash.SetExit(newest, nil)
+	}
+	c.Restarted(40 * time.Second)
+	ready := c.Pods["pay-0"].DeepCopy()
+	ready.Name = "pay-1"
+	ready.Status = corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}
+	c.Pods[ready.Name] = ready
+	return newest
+}
+
+var (
+	// invisible matches the parts of a page that are no text, and blocks matches the ends of lines.
+	invisible = regexp.MustCompile(`(?s)<head>.*</head>|<script>.*</script>|<svg.*?</svg>|<wbr>|<[^>]*>`)
+	blocks    = regexp.MustCompile(`</(p|h1|h2|div|tr|li|pre|summary|header)>`)
+)
+
+// answer runs a command for a death, and returns its exit code and its output. Of a page, that is
+// the text.
+func (d death) answer(t *testing.T, command string, denied ...string) (code int, out, errs string) {
+	t.Helper()
+	c := clustertest.New(t, Command)
+	for _, permission := range denied {
+		c.Denied[permission] = true
+	}
+	code = c.Run(append(strings.Fields(command), d.add(c))...)
+	out = c.Out.String()
+	if strings.HasPrefix(out, "<!doctype") {
+		out = html.UnescapeString(invisible.ReplaceAllString(blocks.ReplaceAllString(out, "\n"), " "))
+		out = regexp.MustCompile(` *\n\s*`).ReplaceAllString(strings.TrimSpace(out)+"\n", "\n")
+		out = regexp.MustCompile(` +`).ReplaceAllString(out, " ")
+	}
+	return code, out, c.Err.String()
+}
+
+var formats = []string{"info", "info --facts", "report -o markdown", "report"}
+
+// Run the test with -update to write the files, and read their changes.
+func TestWholeOutputOfEachFormat(t *testing.T) {
+	for name, d := range deaths {
+		var all txtar.Archive
+		for _, command := range formats {
+			code, out, errs := d.answer(t, command)
+			all.Files = append(all.Files, txtar.File{Name: fmt.Sprintf("%s (exit code %d)", command, code), Data: []byte(out)})
+			if errs != "" {
+				all.Files = append(all.Files, txtar.File{Name: "its standard error", Data: []byte(errs)})
+			}
+		}
+		file := "testdata/deaths/" + name + ".txtar"
+		got := txtar.Format(&all)
+		if *update {
+			if err := os.WriteFile(file, got, 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if changes := diff.Diff(strings.Split(string(clustertest.Read(t, file)), "\n"), strings.Split(string(got), "\n")); changes != "" {
+			t.Errorf("the output (+) differs from %s (-):\n%s", file, changes)
+		}
+	}
+}
