@@ -104,7 +104,7 @@ func (d describer) running(ctx context.Context, s *cluster.Session, runs []clust
 	for _, r := range runs[:min(len(runs), most)] {
 		text, note := runLog(ctx, s, &r, time.Time{})
 		d.lines(fmt.Sprintf("Container %s of pod %s runs, and has not ended before.", r.Container, r.Pod.Name))
-		d.log(crashlog.Log{End: lastwords.End(text), Note: note})
+		d.log(crashlog.Log{Last: lastwords.End(text), Note: note})
 	}
 }
 

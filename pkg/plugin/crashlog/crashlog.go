@@ -24,8 +24,8 @@ type Log struct {
 	Words lastwords.Words
 	// ByKubelet is true if Words are those of the kubelet, about a probe or a failed start.
 	ByKubelet bool
-	// End contains the last lines if Words has none of the log. They need not be the cause.
-	End []string
+	// Last contains up to three last lines if Words has none of the log. They need not be the cause.
+	Last []string
 	// Note contains sentences that say why Text is missing, or that it is from another run.
 	Note string
 }
@@ -33,14 +33,38 @@ type Log struct {
 // OfExit returns the log of a container that ended without a core.
 func OfExit(e *v1alpha1.ContainerExit, text []byte, words lastwords.Words) Log {
 	if len(words.Lines) == 0 {
-		return Log{Text: text, End: lastwords.End(text)}
+		return Log{Text: text, Last: lastwords.End(text)}
 	}
 	l := Log{Text: text, Words: words, ByKubelet: e.Ending != ""}
 	if e.Ending.ByKubelet() { // the log often says what the program was waiting for
 		end := slices.DeleteFunc(lastwords.End(text), func(line string) bool { return line == words.Lines[0] })
-		l.End = end[max(len(end)-2, 0):]
+		l.Last = end[max(len(end)-2, 0):]
 	}
 	return l
+}
+
+// Why returns the best line, with all its fields if it is structured. A second line is the message
+// after a heading, the note that the output of a probe is older, or the last different error before
+// a mere symptom. Words.HasEarlierError reports the last case. The lines are not escaped.
+func (l Log) Why() []string {
+	if l.ByKubelet {
+		return l.Words.Lines
+	}
+	return l.Words.Why(l.Text)
+}
+
+// Brief returns the best line for a cell of a list, or "". Of a structured line, it returns only the
+// message and the error. The text is not escaped.
+func (l Log) Brief() string { return l.Words.Brief() }
+
+// End returns up to ten last lines that are no frames, in their order, with repeats folded. They
+// have no time and no stream, and are not escaped.
+func (l Log) End() []string {
+	end := lastwords.Tail(l.Text)
+	if l.ByKubelet { // nodes store the message of the kubelet in place of an empty log
+		end = slices.DeleteFunc(end, func(line string) bool { return slices.Contains(l.Words.Lines, line) })
+	}
+	return end
 }
 
 // Excerpt returns up to three lines. They are not escaped.
@@ -52,7 +76,7 @@ func (l Log) Excerpt() (lines []Line) {
 	for _, text := range l.Words.Lines {
 		lines = append(lines, Line{label, text})
 	}
-	for _, text := range l.End {
+	for _, text := range l.Last {
 		lines = append(lines, Line{"end of the log", text})
 	}
 	return lines

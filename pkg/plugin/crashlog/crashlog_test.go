@@ -46,7 +46,7 @@ func FuzzLogIsSafeForTerminals(f *testing.F) {
 	f.Add(stamp + "\x1b[2J\x1b]0;x\a\u202e\u009b\x9b\r\x1b\x1b[0m[2J\n")
 	f.Fuzz(func(t *testing.T, input string) {
 		text, _ := Read(strings.NewReader(input), time.Time{})
-		log := Log{Text: append(text, input...), End: []string{input}}
+		log := Log{Text: append(text, input...), Last: []string{input}}
 		controls := func(r rune) bool { return r != '\t' && unicode.In(r, unicode.Cc, unicode.Cf) }
 		for _, line := range slices.Concat(log.All(true), log.All(false), log.Lines()) {
 			if !utf8.ValidString(line) || strings.ContainsFunc(line, controls) {

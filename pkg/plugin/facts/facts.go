@@ -105,7 +105,7 @@ func ofLog(log crashlog.Log) logFacts {
 		}
 		return escaped
 	}
-	return logFacts{escape(log.Words.Lines), int64(log.Words.Before.Seconds()), escape(log.End), log.Note}
+	return logFacts{escape(log.Words.Lines), int64(log.Words.Before.Seconds()), escape(log.Last), log.Note}
 }
 
 // OfCrash returns the facts of a crash.

@@ -106,7 +106,7 @@ func TestHostileTexts(t *testing.T) {
 			fill(reflect.ValueOf(&own[i]), s)
 		}
 		view := view
-		view.Log = crashlog.Log{Text: []byte(s), End: []string{s}, Note: s}
+		view.Log = crashlog.Log{Text: []byte(s), Last: []string{s}, Note: s}
 		files := []contextarchive.File{{Name: "log.txt", Data: []byte(s)}, {Name: s, Data: []byte(s)}}
 		for _, page := range [][]byte{
 			groupsPage(nil, Snapshots{Items: own}, ""), groupsPage(nil, Snapshots{Err: errors.New(s)}, ""),

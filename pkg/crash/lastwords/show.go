@@ -1,0 +1,92 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package lastwords
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/stacktrace/logline"
+)
+
+// tailLines limits the lines of Tail. It is the default of tail(1).
+const tailLines = 10
+
+// timestamp matches the dates and the times that loggers write.
+var timestamp = regexp.MustCompile(`\d{4}[-/]\d\d[-/]\d\d|\d\d:\d\d:\d\d([.,]\d+)?`)
+
+// Tail returns up to ten last lines that are no frames, in their order. A line that repeats appears
+// only at its last place, with its count. Structured lines have all their fields except for noise.
+func Tail(log []byte) (texts []string) {
+	var keys []string
+	counts := map[string]int{}
+	lines := logline.Last(log, Window)
+	for i, l := range slices.Backward(lines) {
+		m := logline.Read(l)
+		isSource := i > 0 && m.Indented() && strings.HasPrefix(lines[i-1].Head(), `File "`) // as in Python
+		if l.Empty() || m.Is(logline.Frame) || isSource {
+			continue
+		}
+		text := m.Full()
+		key := timestamp.ReplaceAllString(text, "")
+		if counts[key] == 0 {
+			if len(texts) == tailLines {
+				break
+			}
+			keys = append(keys, key)
+			texts = append(texts, text)
+		}
+		counts[key]++
+	}
+	for i, key := range keys {
+		if counts[key] > 1 {
+			texts[i] += fmt.Sprintf(" (%d times)", counts[key])
+		}
+	}
+	slices.Reverse(texts)
+	return texts
+}
+
+// Why returns the best line. A second one follows if the best one is a heading, or if it is a mere
+// symptom and the log has an earlier error. Structured lines get their other fields from the log.
+func (w Words) Why(log []byte) []string {
+	why := slices.Clone(w.Lines[:min(len(w.Lines), 2)])
+	if len(why) == 2 && !isHeading(why[0]) && !w.HasEarlierError() {
+		why = why[:1]
+	}
+	lines := logline.Last(log, Window)
+	for i, text := range why {
+		for _, l := range slices.Backward(lines) {
+			if m := logline.Read(l); m.Short() == text {
+				why[i] = strings.TrimSpace(m.Full())
+				break
+			}
+		}
+	}
+	return why
+}
+
+// HasEarlierError reports whether the best line is a mere symptom, such as a timeout, and the
+// second line is another error.
+func (w Words) HasEarlierError() bool {
+	return len(w.Lines) > 1 && ClassOf(w.Lines[0]) == timeout && ClassOf(w.Lines[1]) != timeout
+}
+
+// Brief returns the best line for a cell of a table, or "". Of a structured line, it returns only
+// the message and the error. A heading is followed by its message.
+func (w Words) Brief() string {
+	if len(w.Lines) == 0 {
+		return ""
+	}
+	brief := logline.Brief(w.Lines[0])
+	if len(w.Lines) > 1 && isHeading(brief) {
+		brief += " " + logline.Brief(w.Lines[1])
+	}
+	return strings.TrimSpace(brief)
+}
+
+// isHeading reports whether a line announces the next one.
+func isHeading(text string) bool { return strings.TrimRight(text, ":*") != text }
