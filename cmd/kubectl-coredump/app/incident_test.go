@@ -209,8 +209,8 @@ func TestListOfGroupsFitsTheTerminal(t *testing.T) {
 		0:   {whole, "field at offset 24", "FIRST"}, // a pipe
 		250: {whole, "field at offset 24", "FIRST"},
 		180: {whole, "field at offset 24", "no space for FIRST;"},
-		120: {"field at offset 24", "::convert_with_rounding  ", "parse (http.c:212)", "new, only in 1.1.0"},
-		80:  {" null pointer", "with_rounding  ", "no space for FIRST, LAST, STATE, HISTORY;"},
+		120: {"field at offset 24", "with_rounding  ", "parse  ", "LAST", "STATE", "new, only in 1.1.0"},
+		80:  {"field at offset 24", "LAST", "STATE", "no space for FIRST, HISTORY, CRASHED IN;"},
 	} {
 		c.TerminalWidth = width
 		c.Expect(0, want, "list", "--group")

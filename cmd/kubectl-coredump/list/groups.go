@@ -51,7 +51,7 @@ func (l *lister) listGroups(ctx context.Context) error {
 			return cmp.Or(groupOrder[l.sortBy](a, b), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 		})
 		l.resolver.Groups(ctx, l.Session, groups)
-		fatal = l.printGroups(l.activeFirst(groups))
+		fatal = l.printGroups(ctx, l.activeFirst(groups))
 		l.printTotals(groups)
 		l.resolver.Warn()
 		return l.reportGaps(), fatal

@@ -46,7 +46,7 @@ type lister struct {
 	firstWithoutDump time.Time
 	onlyDumps        bool // not crashes without a dump
 	table            *tableWriter
-	omittedColumns   *[]string // nil before the first group
+	omittedColumns   *[]string // nil before the first row
 	resolver         *symbols.Resolver
 	gaps             *cluster.Gaps
 	noted            map[string]bool // see noteOnce
@@ -68,6 +68,9 @@ func Command(a *cli.App) *cobra.Command {
 			"--all, pipes and other formats print all. " +
 			"With --all-namespaces, the server can skip a namespace that is too large or too slow. " +
 			"A warning names it, and other formats than tables exit with 1.\n\n" +
+			fmt.Sprintf("In a terminal, up to %d rows without a crash location show a line of the log instead, if you may read it. ", cluster.MaxLogLines) +
+			"Pipes, --output, --facts and --watch never show logs. " +
+			"A narrow terminal omits columns, and can show the pod instead of the name of the crash.\n\n" +
 			cluster.NamesHelp + "\n\n" +
 			"With --output, except wide, list prints only dumps that can be downloaded. " + facts.Help + "\n\n" +
 			"With --group, list prints one line for all crashes of a workload that probably have the same cause. " +

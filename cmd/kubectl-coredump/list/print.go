@@ -46,11 +46,11 @@ func (l *lister) print(ctx context.Context, records []cluster.Record) error {
 	case l.output.Objects():
 		return l.marshal(dumps, "CoreDumpList")
 	}
-	return printRows(l, names, crashes, table.PodCrashColumns)
+	return printRows(ctx, l, names, crashes, table.PodCrashColumns)
 }
 
 // printGroups prints crash groups in the format of --output.
-func (l *lister) printGroups(groups []v1alpha1.CrashGroup) error {
+func (l *lister) printGroups(ctx context.Context, groups []v1alpha1.CrashGroup) error {
 	switch {
 	case l.streamsGroups():
 		return l.streamGroups(groups)
@@ -66,7 +66,7 @@ func (l *lister) printGroups(groups []v1alpha1.CrashGroup) error {
 	for _, g := range groups {
 		names = append(names, cluster.GroupPrefix+g.Name)
 	}
-	return printRows(l, names, &v1alpha1.CrashGroupList{Items: groups}, table.CrashGroupColumns)
+	return printRows(ctx, l, names, &v1alpha1.CrashGroupList{Items: groups}, table.CrashGroupColumns)
 }
 
 // printNone says that there is nothing to list, if that is known.
@@ -103,7 +103,9 @@ func printFacts[T, F any](l *lister, objects []T, of func(T) F) error {
 }
 
 // printRows prints the names of a list, or a table, as --output selects.
-func printRows[T runtime.Object](l *lister, names []string, list runtime.Object, columns []table.Column[T]) error {
+func printRows[T runtime.Object](
+	ctx context.Context, l *lister, names []string, list runtime.Object, columns []table.Column[T],
+) error {
 	if l.output.Format == "name" {
 		return l.App.Print(func(w io.Writer) {
 			for _, name := range names {
@@ -119,10 +121,11 @@ func printRows[T runtime.Object](l *lister, names []string, list runtime.Object,
 		switch list := list.(type) {
 		case *v1alpha1.CrashGroupList:
 			l.markGroups(rows, list.Items)
-			l.fitGroups(rows, list.Items)
 		case *v1alpha1.PodCrashList:
 			l.addCounts(rows, list.Items)
 		}
+		l.addLogLines(ctx, rows)
+		l.fit(rows)
 	}
 	return l.table.print(rows)
 }

@@ -13,6 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/plugin/cluster"
 )
 
@@ -54,7 +55,7 @@ func stackOf(c *v1alpha1.PodCrash) string {
 // addCounts adds the number of crashes to the age in each row with repeats, as kubectl events does.
 // The age is the last column without --output=wide, so the others keep their positions.
 func (l *lister) addCounts(t *metav1.Table, crashes []v1alpha1.PodCrash) {
-	age := slices.IndexFunc(t.ColumnDefinitions, func(c metav1.TableColumnDefinition) bool { return c.Name == "Age" })
+	age := table.Index(t, "Age")
 	for i, row := range t.Rows {
 		if count := fmt.Sprint(crashes[i].Count()) + l.mark(crashes[i].Status.RepeatsDueTime); count != "1" {
 			row.Cells[age] = fmt.Sprintf("%s (x%s)", row.Cells[age], count)
@@ -64,7 +65,7 @@ func (l *lister) addCounts(t *metav1.Table, crashes []v1alpha1.PodCrash) {
 
 // markGroups marks the counts of the groups with repeats that can still wait on a node.
 func (l *lister) markGroups(t *metav1.Table, groups []v1alpha1.CrashGroup) {
-	count := slices.IndexFunc(t.ColumnDefinitions, func(c metav1.TableColumnDefinition) bool { return c.Name == "Count" })
+	count := table.Index(t, "Count")
 	for i, row := range t.Rows {
 		row.Cells[count] = fmt.Sprint(row.Cells[count], l.mark(groups[i].Status.RepeatsDueTime))
 	}

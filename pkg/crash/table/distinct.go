@@ -40,7 +40,7 @@ func distinguishGroups(t *metav1.Table, width int) {
 	location := groupColumn("Crashed In")
 	for _, rows := range equalRows(t) {
 		for i, mark := range differences(rows, width/2) {
-			shown := shortLocation(rows[i], max(width/2, width-len(mark)-1))
+			shown := shortLocation(rows[i], location, max(width/2, width-len(mark)-1))
 			rows[i].Cells[location] = strings.TrimSpace(shown + " " + mark)
 		}
 	}

@@ -33,7 +33,8 @@ func TestGroupsOfAWorkloadNeverHaveEqualRows(t *testing.T) {
 	} {
 		table, err := New(list, nil, CrashGroupColumns, time.Now())
 		required.NoError(t, err)
-		FitGroups(table, width, ExcessColumns(table, width))
+		HideExcess(table, width)
+		ShortenCauses(table, width)
 		for i, row := range table.Rows[:len(want)] {
 			if got := fmt.Sprint(row.Cells[groupColumn("Error")], "|", row.Cells[groupColumn("Crashed In")]); !strings.HasPrefix(got, want[i]) {
 				t.Errorf("in %d columns, a row is %q, want %q", width, got, want[i])
