@@ -36,6 +36,24 @@ func TestListWithoutStacks(t *testing.T) {
 	}
 }
 
+func TestListWithoutStacksKeepsTheError(t *testing.T) {
+	t.Parallel()
+	f := start(t)
+	f.put("shop", "web-0", "app", 90, []byte("core"), func(d *v1alpha1.CoreDump) {
+		d.Spec.Process.SignalName = "SIGABRT"
+		d.Status.Summary = &v1alpha1.CrashSummary{Frames: []v1alpha1.CrashFrame{
+			{Function: "__assert_fail", Module: "/usr/lib/libc.so.6"}, {Function: "parse", File: "/src/http.c", Line: 7},
+		}}
+	})
+	for _, resource := range []string{"coredumps", "podcrashes"} {
+		var list v1alpha1.PodCrashList
+		f.get("admin", api+"/namespaces/shop/"+resource+"?stacks=false", &list)
+		if c := &list.Items[0]; crash.Reason(c) != "failed assertion" || len(c.Status.Summary.Frames) != 1 {
+			t.Errorf("%s: summary = %+v, want a failed assertion with one frame", resource, c.Status.Summary)
+		}
+	}
+}
+
 func TestListOfGroupsWithoutStacks(t *testing.T) {
 	t.Parallel()
 	f := start(t)

@@ -92,7 +92,7 @@ func TestCrashedInNamesTheUserAndThePackage(t *testing.T) {
 		set.Add("a", c)
 		s := c.Status.Summary
 		row := crash.GroupCrashedIn(crashgroup.Short(&set.Groups()[0].CrashGroup, time.Now()))
-		if listed := crash.CrashedIn(crash.WithoutStacks(s)); listed != want || row != want || !strings.Contains(s.Text, want) {
+		if listed := crash.CrashedIn(crash.WithoutStacks("", s)); listed != want || row != want || !strings.Contains(s.Text, want) {
 			t.Errorf("%q is listed as %q, and its group as %q, want %q", s.Text, listed, row, want)
 		}
 	}

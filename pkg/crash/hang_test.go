@@ -141,7 +141,7 @@ func TestSnapshotsOfRelease21d51f4ShowTheirHang(t *testing.T) {
 		s := &v1alpha1.CrashSummary{
 			Text: "Snapshot of a running process with 3 threads", Hang: sentence, Frames: []v1alpha1.CrashFrame{{Function: "main", File: "bank.cc", Line: 64}},
 		}
-		if got := CrashedIn(WithoutStacks(s)); got != want {
+		if got := CrashedIn(WithoutStacks("", s)); got != want {
 			t.Errorf("%q is listed as %q, must be %q", sentence, got, want)
 		}
 	}

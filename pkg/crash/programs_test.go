@@ -91,7 +91,7 @@ func TestOwnerOfProgramNamesItsHelpers(t *testing.T) {
 		t.Errorf("group %+v, want one that inherits from %s", key, before)
 	}
 	checkApart(t, map[string]*stacktrace.Report{"ship": r})
-	if got := crash.CrashedIn(crash.WithoutStacks(recordOf(r).Status.Summary)); !strings.HasPrefix(got, "ship ") {
+	if got := crash.CrashedIn(crash.WithoutStacks("", recordOf(r).Status.Summary)); !strings.HasPrefix(got, "ship ") {
 		t.Errorf("lists show %s, want ship", got)
 	}
 }

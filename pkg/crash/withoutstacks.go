@@ -3,11 +3,15 @@
 
 package crash
 
-import "example.io/coredump/pkg/apis/coredump/v1alpha1"
+import (
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/cause"
+)
 
 // WithoutStacks returns a small copy of a summary for lists. It contains no modules and no stacks
-// except the frames that CrashedIn needs.
-func WithoutStacks(s *v1alpha1.CrashSummary) *v1alpha1.CrashSummary {
+// except the frames that CrashedIn needs. ReasonOf returns the same for both. signal is the name of
+// the signal that ended the process.
+func WithoutStacks(signal string, s *v1alpha1.CrashSummary) *v1alpha1.CrashSummary {
 	if s == nil {
 		return nil
 	}
@@ -16,14 +20,19 @@ func WithoutStacks(s *v1alpha1.CrashSummary) *v1alpha1.CrashSummary {
 	small.Others = nil
 	small.Modules = nil
 	small.Trace = nil
-	cause := SummaryCause(s)
+	blamed := SummaryCause(s)
 	whole := CrashedIn(s)
-	for n := 2; n < len(cause); n *= 2 { // inlined functions need the frame of their caller
-		small.Frames = cause[:n]
-		if CrashedIn(&small) == whole {
-			return &small
+	for n := 2; ; n *= 2 { // inlined functions need the frame of their caller
+		small.Frames = blamed[:min(n, len(blamed))]
+		if n >= len(blamed) || CrashedIn(&small) == whole {
+			break
 		}
 	}
-	small.Frames = cause
+	if cause.IsExit(s) { // its error does not depend on frames
+		return &small
+	}
+	if reason := ReasonOf(signal, s); reason != ReasonOf(signal, &small) {
+		small.Reason = reason
+	}
 	return &small
 }

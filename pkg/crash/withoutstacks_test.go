@@ -30,7 +30,7 @@ func TestSummaryWithoutStacksHasTheSameCause(t *testing.T) {
 		}, "main.wait (main.go:9)"},
 	} {
 		test.summary.Stacks = append(test.summary.Stacks, v1alpha1.ThreadStack{Frames: []v1alpha1.CrashFrame{main}})
-		small := crash.WithoutStacks(&test.summary)
+		small := crash.WithoutStacks("SIGSEGV", &test.summary)
 		if got, before := crash.CrashedIn(small), crash.CrashedIn(&test.summary); got != before || got != test.want {
 			t.Errorf("%s: %q, before %q, want %q", name, got, before, test.want)
 		}
@@ -38,7 +38,7 @@ func TestSummaryWithoutStacksHasTheSameCause(t *testing.T) {
 			t.Errorf("%s: %d frames, %d stacks", name, len(small.Frames), len(small.Stacks))
 		}
 	}
-	if crash.WithoutStacks(nil) != nil {
+	if crash.WithoutStacks("", nil) != nil {
 		t.Error("nil has a summary")
 	}
 }

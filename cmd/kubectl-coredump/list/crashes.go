@@ -72,6 +72,7 @@ func (l *lister) addSymbols(ctx context.Context, records []cluster.Record) {
 		case searched && same == nil:
 		case searched && l.isTable():
 			s.Frames = same.Frames
+			s.Reason = same.Reason
 		case l.resolver.Listed(ctx, l.Session, r.PodCrash):
 			named[key] = s
 		default:

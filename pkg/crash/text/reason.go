@@ -36,6 +36,9 @@ func reason(signal string, c cause.Crash) string {
 	if cause.IsExit(s) {
 		return cmp.Or(s.Title, s.Code)
 	}
+	if s.Reason != "" { // the frames are incomplete
+		return s.Reason
+	}
 	kind := c.Kind(signal)
 	maybeSent := kind == v1alpha1.ErrorFault && s.Code == "" && s.Address == ""
 	if kind == "" || maybeSent {

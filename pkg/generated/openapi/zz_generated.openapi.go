@@ -1640,6 +1640,13 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 							Format:      "",
 						},
 					},
+					"reason": {
+						SchemaProps: spec.SchemaProps{
+							Description: "reason describes the first error in words, for example \"failed check\". Only lists without stacks have it, and only if the omitted frames determine it.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"details": {
 						SchemaProps: spec.SchemaProps{
 							Description: "details replaces the crash location of an exit without a stack, for example \"431 of 512 MiB in cache.Put\". Older records have it only at the end of text.",

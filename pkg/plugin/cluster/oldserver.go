@@ -75,11 +75,12 @@ func (p recordPages[L, T]) get(ctx context.Context, o metav1.ListOptions) (L, er
 	}
 	var matching []T
 	for _, item := range *p.items(page) {
-		if !matches(p.record(&item)) {
+		r := p.record(&item)
+		if !matches(r) {
 			continue
 		}
 		if _, summary := p.status(&item); p.WithoutStacks {
-			*summary = crash.WithoutStacks(*summary)
+			*summary = crash.WithoutStacks(r.Spec.Process.SignalName, *summary)
 		}
 		matching = append(matching, item)
 	}

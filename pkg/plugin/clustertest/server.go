@@ -151,7 +151,7 @@ func (c *Cluster) list(w http.ResponseWriter, r *http.Request) {
 		crashes.Items, err = selected(c, r, c.podCrashes(), v1alpha1.SelectableCrashFields)
 		for i := range crashes.Items {
 			if s := &crashes.Items[i].Status; r.URL.Query().Get("stacks") == "false" {
-				s.Summary = crash.WithoutStacks(s.Summary)
+				s.Summary = crash.WithoutStacks(crashes.Items[i].Spec.Process.SignalName, s.Summary)
 			}
 		}
 		crashes.Items, crashes.Continue = page(c, r, crashes.Items)

@@ -103,7 +103,7 @@ func (r *Resolver) Listed(ctx context.Context, s *cluster.Session, c *v1alpha1.P
 		return false
 	}
 	if found = r.Crash(ctx, whole); found {
-		*short = *crash.WithoutStacks(whole.Status.Summary)
+		*short = *crash.WithoutStacks(whole.Spec.Process.SignalName, whole.Status.Summary)
 	}
 	return found
 }

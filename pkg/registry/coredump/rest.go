@@ -52,7 +52,9 @@ func NewREST(store generic.Store[v1alpha1.CoreDump]) *REST {
 			return d.Labels, v1alpha1.SelectableFields(d)
 		},
 		Prepare: generic.Query.InPod,
-		Summary: func(d *v1alpha1.CoreDump) **v1alpha1.CrashSummary { return &d.Status.Summary },
+		Summary: func(d *v1alpha1.CoreDump) (**v1alpha1.CrashSummary, string) {
+			return &d.Status.Summary, d.Spec.Process.SignalName
+		},
 	}}
 }
 

@@ -90,8 +90,8 @@ type REST[T any] struct {
 	// Prepare completes the query of a list or watch, for example with a narrower scope.
 	Prepare func(Query) Query
 	// Summary returns the address of the summary of an object, of which lists can omit the stacks.
-	// It is nil if the Store omits them.
-	Summary func(*T) **v1alpha1.CrashSummary
+	// It also returns the name of its signal. Summary is nil if the Store omits the stacks.
+	Summary func(*T) (summary **v1alpha1.CrashSummary, signal string)
 }
 
 // Get implements rest.Getter.
@@ -148,8 +148,8 @@ func (r *REST[T]) List(ctx context.Context, opts *metainternalversion.ListOption
 func (r *REST[T]) listed(obj T, stacks bool) *T {
 	complete(&obj) // needs the stacks
 	if !stacks && r.Summary != nil {
-		s := r.Summary(&obj)
-		*s = crash.WithoutStacks(*s)
+		s, signal := r.Summary(&obj)
+		*s = crash.WithoutStacks(signal, *s)
 	}
 	return &obj
 }

@@ -39,6 +39,8 @@ func NewREST(store generic.Store[v1alpha1.PodCrash]) *generic.REST[v1alpha1.PodC
 			return c.Labels, v1alpha1.SelectableCrashFields(c)
 		},
 		Prepare: generic.Query.InPod,
-		Summary: func(c *v1alpha1.PodCrash) **v1alpha1.CrashSummary { return &c.Status.Summary },
+		Summary: func(c *v1alpha1.PodCrash) (**v1alpha1.CrashSummary, string) {
+			return &c.Status.Summary, c.Spec.Process.SignalName
+		},
 	}
 }

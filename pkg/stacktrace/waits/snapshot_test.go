@@ -71,7 +71,7 @@ func TestSnapshotsShowHangs(t *testing.T) {
 		t.Run(c.argument, func(t *testing.T) {
 			s := snapshot(t, c.program, c.argument)
 			first := crash.CausedIn(crash.Cause(s.Stacks[0].Frames, true)) + crash.FormatRole(s.Stacks[0].HangRole)
-			for i, got := range []string{crash.CrashedIn(crash.WithoutStacks(s)), s.Hang, first} {
+			for i, got := range []string{crash.CrashedIn(crash.WithoutStacks("", s)), s.Hang, first} {
 				if got = numbers.ReplaceAllString(got, "${1}N"); got != c.want[i] {
 					t.Errorf("%q, must be %q", got, c.want[i])
 				}

@@ -30,6 +30,10 @@ type CrashSummary struct {
 	// code 1: connection refused" or "liveness probe failed". It is empty if code says the same.
 	// +optional
 	Title string `json:"title,omitempty"`
+	// reason describes the first error in words, for example "failed check". Only lists without
+	// stacks have it, and only if the omitted frames determine it.
+	// +optional
+	Reason string `json:"reason,omitempty"`
 	// details replaces the crash location of an exit without a stack, for example "431 of 512 MiB
 	// in cache.Put". Older records have it only at the end of text.
 	// +optional
