@@ -121,7 +121,7 @@ func (d *demo) explainCrash(ctx context.Context, work string) error {
 	if err := os.Symlink(d.program, filepath.Join(work, program)); err != nil {
 		return err
 	}
-	commands := []string{"kubectl coredump info " + pod + " -n " + namespace + " --symbol-path=" + program + " | sed -n '/^Stack/,/^$/p'"}
+	commands := []string{"kubectl coredump info " + pod + " -n " + namespace + " --symbol-path=" + program}
 	if _, err := exec.LookPath("gdb"); err == nil {
 		d.debug = "kubectl coredump debug " + pod + " -n " + namespace + " --executable=" + program
 		commands = append(commands, d.debug+" -- -batch -ex backtrace")

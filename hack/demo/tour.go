@@ -30,7 +30,7 @@ var steps = []step{{
 	command:  "kubectl coredump list --group -n shop",
 }, {
 	sentence: "info shows where the segmentation fault happened, and what the program logged before it.",
-	command:  "kubectl coredump info deployment/cart -n shop | head -3",
+	command:  "kubectl coredump info deployment/cart -n shop",
 	shows:    "coupon SUMMER",
 }, {
 	sentence: "debug opens the core dump in gdb, without access to the node or the image.",

@@ -101,9 +101,14 @@ var rules = slices.Concat(driverRules(), folderRules(), []rule{
 		because:   "the API server library is large, and these programs do not serve an API",
 	},
 	{
-		packages:  []string{"pkg/crash/...", "pkg/storage/contextarchive/...", "pkg/retention", "pkg/plugin/pages"},
+		packages:  []string{"pkg/crash/...", "pkg/storage/contextarchive/...", "pkg/retention", "pkg/plugin/explain", "pkg/plugin/pages"},
 		forbidden: []string{"k8s.io/apiserver/...", "k8s.io/client-go/..."},
 		because:   "these packages only transform data, so that they can be tested without a cluster",
+	},
+	{
+		packages:  []string{"cmd/kubectl-coredump/info", "cmd/kubectl-coredump/gate", "cmd/kubectl-coredump/notify", "pkg/plugin/facts"},
+		forbidden: []string{"./pkg/plugin/pages"},
+		because:   "package explain chooses the content for all formats, and package pages only prints it as HTML",
 	},
 	{
 		packages:  []string{"pkg/node/pod/admission/..."},

@@ -193,7 +193,7 @@ func (f *fixture) awaitInfo(ctx context.Context, config string, pod *corev1.Pod)
 	if err != nil {
 		return corpus.Result{}, err
 	}
-	out, err := f.pluginCommand(ctx, config, "info", pod.Name, "-n", pod.Namespace).Output()
+	out, err := f.pluginCommand(ctx, config, "info", "--all", pod.Name, "-n", pod.Namespace).Output()
 	lines := strings.Split(string(out), "\n")
 	i := slices.IndexFunc(crashes, func(c v1alpha1.PodCrash) bool { return c.Name == lines[0] })
 	if err != nil || i < 0 || len(lines) < infoLines {

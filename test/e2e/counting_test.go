@@ -65,7 +65,7 @@ func TestEachCrashCountsOnceForItsWorkload(t *testing.T) {
 		stop.Name: {"SIGQUIT", "This is a stop, not a crash"},
 	} {
 		out, errs, _ := f.runPlugin(t, user, "info", pod, "-n", ns)
-		head, _, _ := strings.Cut(out, "\nPod\n")
+		head, _, _ := strings.Cut(out, "\n\n")
 		for _, want := range texts {
 			if !strings.Contains(head, want) {
 				t.Errorf("info %s must begin with %q:\n%s%s", pod, want, out, errs)

@@ -63,7 +63,7 @@ func TestGateStopsARolloutThatCrashes(t *testing.T) {
 	gate(0, "with 2 new pods of deployment/checkout")
 
 	f.admin(t, "set", "image", "-n", ns, "deployment/checkout", "*="+gateImage+":v2")
-	gate(8, newCrash+"For details, run kubectl coredump info group/checkout-")
+	gate(8, newCrash+"Cause: null pointer in crash_here")
 	testExampleForArgoRollouts(t, ns)
 
 	f.admin(t, "rollout", "undo", "-n", ns, "deployment/checkout")
@@ -73,7 +73,7 @@ func TestGateStopsARolloutThatCrashes(t *testing.T) {
 		groups, _, _ := f.runPlugin(t, user, "list", "--group", "-n", ns, "-o", "name")
 		info := ""
 		for group := range strings.Lines(groups) {
-			out, errs, _ := f.runPlugin(t, user, "info", strings.TrimSpace(group), "-n", ns)
+			out, errs, _ := f.runPlugin(t, user, "info", "--all", strings.TrimSpace(group), "-n", ns)
 			info += out + errs
 		}
 		for _, want := range []string{

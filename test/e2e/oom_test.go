@@ -161,7 +161,7 @@ func (f *fixture) checkGrowth(t *testing.T, user, ns, name string, g growth) {
 	if err != nil || !regexp.MustCompile("(?s)"+g.want).Match(out) {
 		t.Errorf("info (%v) does not match %q; the exit has the memory %+v", err, g.want, c.Spec.Process.Exit.Memory)
 	}
-	explanation, _, _ := strings.Cut(string(out), "\nPod\n")
+	explanation, _, _ := strings.Cut(string(out), "\nEnd of the log")
 	t.Log(explanation)
 	if name == "java-garbage" && strings.Contains(explanation, "leak") {
 		t.Error("info mentions a leak, but the program makes only garbage")

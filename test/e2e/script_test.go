@@ -47,8 +47,8 @@ type script struct {
 //	await PATTERN kubectl|coredump ARG...
 //		repeats a command until its standard output matches, whatever its exit code is.
 //	info NAME TITLE [TEXT...]
-//		repeats "coredump info NAME" until its second line contains the title, and its first five
-//		lines the texts.
+//		repeats "coredump info NAME" until its first line contains the title, and its output the
+//		texts.
 //	record WORKLOAD
 //		waits for the first crash without a core of a workload such as job/report, and sets $CRASH
 //		and $POD to its name and its pod.
@@ -217,12 +217,10 @@ func (s *script) info(ts *testscript.TestScript, args []string) error {
 	title := args[1]
 	texts := args[2:]
 	return s.awaitOutput(ts, []string{"coredump", "info", args[0]}, func(out string) error {
-		lines := strings.Split(out, "\n")
-		first := strings.Join(lines[:min(len(lines), infoLines)], "\n")
-		hasTitle := len(lines) > 1 && strings.Contains(lines[1], title)
-		lacksText := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(first, text) })
-		if !hasTitle || lacksText {
-			return fmt.Errorf("info must begin with the title %q and the texts %q", title, texts)
+		first, _, _ := strings.Cut(out, "\n")
+		lacksText := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(out, text) })
+		if first == "" || !strings.Contains(first, title) || lacksText {
+			return fmt.Errorf("info must begin with the title %q, and contain the texts %q", title, texts)
 		}
 		return nil
 	})

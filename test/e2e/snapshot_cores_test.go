@@ -33,7 +33,7 @@ func (f *fixture) checkThreadIDs(t *testing.T, user string, pod *corev1.Pod) {
 	required.NoError(t, err)
 	want := submatches(`NSpid:.*\t(\d+)`, status)
 	d := f.awaitDumps(t, user, pod, 1)[0]
-	info, _, _ := f.runPlugin(t, user, "info", d.Name, "-n", pod.Namespace)
+	info, _, _ := f.runPlugin(t, user, "info", "--all", d.Name, "-n", pod.Namespace)
 	threads := gdb(t, program("deadlock"), f.download(t, user, d), "info threads")
 	if got := submatches(`(?i)\b(?:thread|PID:) +(\d+)`, info); !slices.Equal(got, want) {
 		t.Errorf("info shows the threads %v, want %v:\n%s", got, want, info)

@@ -51,7 +51,7 @@ func TestPluginStartsFromAnyName(t *testing.T) {
 	if got := run(0, "list", "quotes", "--group", "--facts", "-o", "jsonpath={.items[*].status.nodes[*].count}"); got != "2" {
 		t.Errorf("the facts of the group count %q crashes on its node, want 2", got)
 	}
-	contains(t, run(0, "info", "-l", "app=quotes"), crash.Name+"\n", "deployment/quotes", "group/"+group)
+	contains(t, run(0, "info", "--all", "-l", "app=quotes"), crash.Name+"\n", "deployment/quotes", "group/"+group)
 	contains(t, run(0, "download", "group/"+group), dump.Name)
 	contains(t, run(4, "debug", "quotes-v2-b", "--kubeconfig="+alice), dump.Name, "debug group/"+group+" -n "+ns+" --kubeconfig="+alice+"\n")
 	contains(t, run(0, "version"), "Client Version: v", "Server Version: v")

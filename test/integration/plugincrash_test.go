@@ -30,7 +30,7 @@ func TestPluginShowsACrashWithoutADump(t *testing.T) {
 	dir := t.TempDir()
 
 	out, _ := f.runPlugin(t, 0, alice, dir, "info", "-n", ns, "web-0")
-	contains(t, out, name+"\nSIGSEGV in parse_header (http.c:212), called from main (main.c:7)\n", "\ncore: not uploaded yet, 50.0Gi\n", "#0  parse_header at /src/http.c:212")
+	contains(t, out, name, "pod/web-0: SIGSEGV in parse_header (http.c:212), called from main (main.c:7)\n", "\ncore: not uploaded yet, 50.0Gi\n", "#0  parse_header at /src/http.c:212")
 	_, errs := f.runPlugin(t, 4, alice, dir, "download", "-n", ns, name)
 	contains(t, errs, "the core of "+name+" is not uploaded yet (50.0Gi)\nTo wait for it, run kubectl coredump download "+name+" -n "+ns+" --wait\n")
 	_, errs = f.runPlugin(t, 0, alice, dir, "download", "-n", ns, "web-0")

@@ -64,7 +64,7 @@ func (c *incident) expectChange(version, summary string) {
 			c.Errorf("%v: want no digest as a name, and the change-cause only in info:\n%.3000s", args, out)
 		}
 	}
-	c.Expect(0, []string{"kubectl rollout undo deployment/checkout -n shop --to-revision=1"}, "info", c.group)
+	c.Expect(0, []string{"kubectl rollout undo deployment/checkout -n shop --to-revision=1"}, "info", "--all", c.group)
 	c.Expect(0, []string{summary}, "info", c.group, "-o", "jsonpath={.status.workload.change.summary}")
 	c.Expect(0, []string{version}, "list", "--group", "-o", "wide")
 	for _, args := range [][]string{{"gate", "checkout"}, {"info", c.group}, {"list", "--group"}} {

@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"golang.org/x/tools/txtar"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/diff"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -125,9 +127,11 @@ func loop(c *clustertest.Cluster) (newest *v1alpha1.PodCrash) {
 	for i, age := range []time.Duration{20 * time.Minute, 10 * time.Minute, 40 * time.Second} {
 		newest = withLog(c, age, "FATAL cannot connect to postgres: connect ECONNREFUSED 10.0.3.7:5432")
 		newest.Spec.PodName = fmt.Sprint("pay-", i%2)
+		newest.Spec.PodUID = "uid-of-" + newest.Spec.PodName
 		newest.Spec.Process.Exit.ErrorClass = "ConnectionRefused"
 		crash.SetExit(newest, nil)
 	}
+	c.Apps = map[string]any{"statefulsets": []appsv1.StatefulSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "pay"}}}}
 	c.Restarted(40 * time.Second)
 	ready := c.Pods["pay-0"].DeepCopy()
 	ready.Name = "pay-1"
@@ -160,7 +164,7 @@ func (d death) answer(t *testing.T, command string, denied ...string) (code int,
 	return code, out, c.Err.String()
 }
 
-var formats = []string{"info", "info --facts", "report -o markdown", "report"}
+var formats = []string{"info", "info --all", "info --facts", "report -o markdown", "report"}
 
 // Run the test with -update to write the files, and read their changes.
 func TestWholeOutputOfEachFormat(t *testing.T) {
@@ -183,5 +187,46 @@ func TestWholeOutputOfEachFormat(t *testing.T) {
 		if changes := diff.Diff(strings.Split(string(clustertest.Read(t, file)), "\n"), strings.Split(string(got), "\n")); changes != "" {
 			t.Errorf("the output (+) differs from %s (-):\n%s", file, changes)
 		}
+	}
+}
+
+func TestEachFormatHasTheTitleAndTheNextStep(t *testing.T) {
+	for name, d := range deaths {
+		for _, command := range formats {
+			_, out, _ := d.answer(t, command)
+			if !strings.Contains(out, d.title) || !strings.Contains(out, d.next) {
+				t.Errorf("%s: %s must print the title %q and the next step %q:\n%s", name, command, d.title, d.next, out)
+			}
+		}
+	}
+}
+
+func TestInfoFitsOnOneScreenAndNamesTheCrashOnce(t *testing.T) {
+	crashName := regexp.MustCompile(`\.app\.\d{8}t`)
+	for name, d := range deaths {
+		code, out, _ := d.answer(t, "info")
+		ofCrash := code == 0 && !strings.HasSuffix(name, "-group")
+		if names := len(crashName.FindAllString(out, -1)); strings.Count(out, "\n") > 30 || ofCrash && names != 1 {
+			t.Errorf("%s: want at most 30 lines, and the name of the crash once:\n%s", name, out)
+		}
+	}
+}
+
+func TestPasswordInALogReachesOnlyUsersWhoMayReadLogs(t *testing.T) {
+	for name, d := range deaths {
+		for _, command := range append(formats, "report --with-log", "report --with-log -o markdown", "logs", "list", "list --group") {
+			var denied []string
+			shared := strings.HasPrefix(command, "report") && !strings.Contains(command, "--with-log")
+			if !shared {
+				denied = []string{"get pods/log", "get podcrashes/log", "get coredumps/dump", "dump"}
+			}
+			inPod := name == "no-image" && !shared // everyone who can read the pod sees its status
+			if _, out, errs := d.answer(t, command, denied...); strings.Contains(out+errs, password) && !inPod {
+				t.Errorf("%s: %s without %q prints the password:\n%s%s", name, command, denied, out, errs)
+			}
+		}
+	}
+	if _, out, _ := deaths["loop"].answer(t, "info"); !strings.Contains(out, password) {
+		t.Errorf("a user who may read logs must see the line with the password:\n%s", out)
 	}
 }

@@ -88,7 +88,7 @@ func TestFactsAreThoseOfTheText(t *testing.T) {
 			if f := got.Facts; err != nil || got.Status.Core.State != state || f.Text == "" || (state == "Stored") != (len(f.LastWords) == 1 && f.Dump.SHA256 != "") {
 				t.Errorf("%s: got %+v, %v; want a %s core, and last words and a checksum if it is stored", name, got, err, state)
 			}
-			c.Expect(0, append(got.Facts.LastWords, got.Facts.Text, got.Facts.Dump.SHA256), "info", name)
+			c.Expect(0, append(got.Facts.LastWords, got.Facts.Text, got.Facts.Dump.SHA256), "info", "--all", name)
 		}
 	})
 }

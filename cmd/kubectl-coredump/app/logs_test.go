@@ -30,10 +30,10 @@ func TestStoredLogIsShownWithoutItsPod(t *testing.T) {
 	c := clustertest.New(t, Command)
 	crash := c.Exit("pay-0", time.Hour, "\x1b[31mFATAL\x1b[0m <hunter2>\x1b]0;x\a\u202e")
 	const safe = `FATAL <hunter2>\x1b]0;x\a\u202e`
-	c.Expect(0, []string{crash.Name + "\nexit code 3, 5 minutes after its start\nlog: " + safe + "\n\nPod\n"}, "info", "pay")
+	c.Expect(0, []string{crash.Name + "\nexit code 3, 5 minutes after its start\nlog: " + safe + "\n"}, "info", "--all", "pay")
 	for _, name := range []string{"pay", "pay-0", crash.Name, "group/" + crashgroup.Name(crash)} {
 		expectLog(c, "starting\n"+safe+"\n", "", name)
-		c.Expect(0, []string{"\nlog: " + safe + "\n", "kubectl coredump logs "}, "info", name)
+		c.Expect(0, []string{"\nlog: " + safe + "\n", "kubectl coredump logs "}, "info", "--all", name)
 		c.Expect(0, []string{`"lastWords"`, "hunter2"}, "info", name, "--facts")
 		for flag, want := range map[string]bool{"-ohtml": false, "--with-log": true} {
 			if code := c.Run("report", name, flag); code != 0 || strings.Contains(c.Out.String(), "hunter2") != want {
@@ -96,7 +96,8 @@ func TestLoopShowsTheNearestLogOfItsGroup(t *testing.T) {
 	expectLog(c, "starting\nfirst\n", "10 minutes earlier.", early)
 	expectLog(c, "starting\nfirst\n", "50 minutes earlier.", late) // the second one can be the return of another error
 	expectLog(c, "starting\nother pod\n", "15 minutes earlier in pod pay-1.", "pay-2")
-	c.Expect(0, []string{"\nlog: second\nThis is the log of a similar crash, 20 minutes earlier."}, "info", "pay-0")
+	c.Expect(0, []string{"\nlog (similar crash): second\n"}, "info", "pay-0")
+	c.Expect(0, []string{"\nlog: second\nThis is the log of a similar crash, 20 minutes earlier."}, "info", "--all", "pay-0")
 	delete(c.Logs, first)
 	expectLog(c, "starting\nsecond\n", "50 minutes later.", early)
 	expectLog(c, "starting\nsecond\n", "has expired", first)

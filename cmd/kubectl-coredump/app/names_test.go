@@ -84,7 +84,7 @@ func TestAllCommandsAcceptAllNames(t *testing.T) {
 			if slices.Contains(groups, name) {
 				first = c.group
 			}
-			if c.Expect(0, []string{"deployment/quotes", "group/" + c.group}, "info", name); !strings.HasPrefix(c.Out.String(), first+"\n") {
+			if c.Expect(0, []string{"deployment/quotes", "group/" + c.group}, "info", "--all", name); !strings.HasPrefix(c.Out.String(), first+"\n") {
 				t.Errorf("info %s: want the details of %s, got\n%s", name, first, &c.Out)
 			}
 			c.Denied["create pods"] = true // after it has found the dump

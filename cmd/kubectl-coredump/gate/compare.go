@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/plugin/explain"
 )
 
 // compare describes the crashes of the rollout in a group, or returns nil if none counts. records
@@ -22,6 +23,7 @@ func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, st
 	found := &Crash{
 		Kind: New, Group: g.Name, Program: g.Spec.Program, SignalName: g.Spec.SignalName, CrashedIn: crash.CausedIn(g.Status.Frames),
 		Error: g.Status.Reason, Title: crash.GroupReason(g), exit: crash.GroupExitKind(g) != "",
+		cause: explain.ShortTitle(g),
 		named: crash.NamesBug(g.Status.Frames), FirstTime: g.Status.FirstTime, ObservedTime: c.observed(g), firstSeen: crashgroup.FirstSeen(g, c.now),
 	}
 	for _, v := range g.Status.Versions {

@@ -23,7 +23,7 @@ func TestGate(t *testing.T) {
 	c.Expect(0, []string{"no crash in 10 minutes with 3 new pods of deployment/checkout\n"}, "gate", "deploy/checkout")
 	c.CrashVersion("checkout-v2-a", "v2", time.Minute)
 	c.CrashVersion("checkout-v2-b", "v2", 2*time.Minute)
-	c.Expect(8, []string{"2 of 3 new pods crash in parse (http.c:212), first seen 2 minutes ago", "unknown\nFor details, run kubectl coredump info group/checkout-"},
+	c.Expect(8, []string{"2 of 3 new pods crash in parse (http.c:212), first seen 2 minutes ago", "unknown\nCause: SIGSEGV in parse (http.c:212)\nFor details, run kubectl coredump info group/checkout-"},
 		"gate", "deployment/checkout", "--since=10m")
 	c.Expect(8, nil, "gate", "deployment/checkout", "-o", "json")
 	var r Result

@@ -87,7 +87,8 @@ type Crash struct {
 
 	rated     int64 // the number of crashes that decides whether the kind is Worse
 	named     bool
-	exit      bool // the containers ended without a core
+	cause     string // the result of explain.ShortTitle
+	exit      bool   // the containers ended without a core
 	firstSeen string
 	// onlyLoopIsNew is true if earlier versions had the crash, but no provable loop.
 	onlyLoopIsNew bool

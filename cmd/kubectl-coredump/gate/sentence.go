@@ -105,6 +105,7 @@ func printResult(w io.Writer, r *Result, scope string) {
 		fmt.Fprintln(w, "To compare stripped programs, specify each build with --symbol-path, or set DEBUGINFOD_URLS.")
 	}
 	if r.Has(New, Unclear, Worse) {
+		fmt.Fprintln(w, "Cause: "+cli.Line(r.Crashes[0].cause))
 		fmt.Fprintf(w, "For details, run kubectl coredump info group/%s %s\n", cli.Line(r.Crashes[0].Group), scope)
 	} else if unrecorded := loopsOf(r.Loops, ""); len(unrecorded) > 0 {
 		fmt.Fprintf(w, "For details, run kubectl coredump info %s %s\n", cli.Line(unrecorded[0].Pod), scope)

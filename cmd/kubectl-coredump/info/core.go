@@ -4,7 +4,6 @@
 package info
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -74,12 +73,4 @@ func inBytes(n int64) string {
 		return bytesize.Phrase(n)
 	}
 	return fmt.Sprintf("%s (%d bytes)", bytesize.Format(n), n)
-}
-
-// coreText describes a core that cannot be downloaded.
-func coreText(c v1alpha1.CoreStatus) string {
-	if c.State == v1alpha1.CoreMissing {
-		return "none" + cli.Enclose(", ", cmp.Or(c.Message, c.Reason), "")
-	}
-	return "not uploaded yet" + cli.Enclose(", ", cluster.CoreSize(c), "")
 }

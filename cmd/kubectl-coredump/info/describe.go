@@ -6,17 +6,15 @@ package info
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/crashlog"
-	"example.io/coredump/pkg/plugin/pages"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/words"
 )
@@ -37,46 +35,46 @@ func (d describer) field(name, value string) {
 	}
 }
 
-// describe writes the details of a crash and of its dump, if any.
-func describe(w io.Writer, a *cli.App, r cluster.Record, log crashlog.Log, notes []string) {
-	d := describer{w, a}
-	fmt.Fprintln(w, cli.Line(r.Name))
-	d.why(r.PodCrash, log)
-	d.lines(notes...)
-	if s := r.Status.Summary; s != nil {
-		d.symbolsHint(crash.SummaryCause(s))
-	}
-	if r.Dump != nil {
-		d.lines(cluster.SnapshotNotes(r.Dump.Status.Snapshot)...)
-	} else if r.Spec.Process.Exit == nil {
-		d.lines("core: " + coreText(r.Status.Core))
-	}
-	d.memory(r.PodCrash)
+// all writes the details of a crash and of its dump, if any.
+func (d describer) all(r cluster.Record, e *explain.Explanation) {
+	d.lines(r.Name)
+	d.why(e)
+	d.print(memorySection(e.Memory))
 	d.pod(r.PodCrash)
-	d.crash(r.PodCrash, a.Now())
+	d.crash(r.PodCrash, d.app.Now())
 	if r.Dump != nil {
 		d.core(r.Dump)
 	}
 	if len(r.Labels) > 0 {
 		d.section("Labels of the pod")
 		for _, k := range cli.SortedKeys(r.Labels) {
-			fmt.Fprintf(w, "  %s=%s\n", cli.Line(k), cli.Line(r.Labels[k]))
+			fmt.Fprintf(d.w, "  %s=%s\n", cli.Line(k), cli.Line(r.Labels[k]))
 		}
 	}
 	if _, err := storage.ParseName(r.Namespace, r.Name); err == nil { // an invalid name could contain shell commands
-		d.commands(r.Namespace, r.Name, log)
+		d.commands(r.Namespace, r.Name, e)
 	}
 }
 
-// symbolsHint writes how to get the name of the function with the bug, if it has none.
-func (d describer) symbolsHint(cause []v1alpha1.CrashFrame) {
-	fmt.Fprint(d.w, cli.Enclose("symbols: ", cli.Line(symbols.Hint(cause)), "\n"))
+// why writes the first lines of --all. They have all lines of the log that say why.
+func (d describer) why(e *explain.Explanation) {
+	d.lines(e.Title+cli.Enclose(", ", e.SinceStart, ""), e.Hang)
+	for _, line := range e.Log.Lines() {
+		fmt.Fprintln(d.w, line)
+	}
+	d.lines(e.Log.Note)
+	d.lines(slices.Concat(e.Notes, e.Extent, e.Advice)...)
+	d.lines(cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""))
 }
 
-// commands writes the commands that show the log and the page of a crash or a group.
-func (d describer) commands(namespace, name string, log crashlog.Log) {
+// commands writes the next command, and those that show the log and the page of a crash or a group.
+func (d describer) commands(namespace, name string, e *explain.Explanation) {
+	d.print(logSection(e))
 	fmt.Fprintln(d.w)
-	if len(log.Text) > 0 {
+	if e.Next.Purpose != explain.MoreLog {
+		d.lines(e.Next.Sentence(d.app.Scope(namespace)))
+	}
+	if len(e.Log.Text) > 0 {
 		fmt.Fprintf(d.w, "To see more of the log, run kubectl coredump logs %s %s\n", name, d.app.Scope(namespace))
 	}
 	fmt.Fprintf(d.w, "To see it in the browser, run kubectl coredump ui %s %s\n", name, d.app.Scope(namespace))
@@ -112,7 +110,7 @@ func (d describer) crash(c *v1alpha1.PodCrash, now time.Time) {
 	p := c.Spec.Process
 	d.section("Crash")
 	d.field("Group", cli.Enclose(cluster.GroupPrefix, c.Status.Group, ""))
-	for _, f := range pages.ExitFields(&p) {
+	for _, f := range explain.ExitFields(&p) {
 		d.field(f[0], f[1])
 	}
 	if p.Exit == nil {

@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
-const outOfMemory = "Container app of pod checkout ended 2 minutes ago.\nout of memory\n"
+const outOfMemory = "pod/checkout: out of memory\n"
 
 func ago(d time.Duration) metav1.Time { return metav1.NewTime(clustertest.Now.Add(-d)) }
 
@@ -52,9 +52,9 @@ func lacks(t *testing.T, c *clustertest.Cluster, text string) {
 func TestInfoShowsExits(t *testing.T) {
 	c := clustertest.New(t, Command)
 	crash := clustertest.KeyError.Record(c.Crash("checkout", time.Hour, clustertest.Limited))
-	c.Expect(0, []string{"\nKeyError in render (mail.py:18), 5 minutes after its start\n", "Exit code:    1, Error", "Ran for:      5 minutes", "#0  render at /app/mail.py:18"}, "info", "checkout")
+	c.Expect(0, []string{"\nKeyError in render (mail.py:18), 5 minutes after its start\n", "Exit code:    1, Error", "Ran for:      5 minutes", "#0  render at /app/mail.py:18"}, "info", "--all", "checkout")
 	clustertest.OOMKill.Record(crash)
-	c.Expect(0, []string{"\nout of memory\n", "Memory limit: 512"}, "info", "checkout")
+	c.Expect(0, []string{"\nout of memory\n", "Memory limit: 512"}, "info", "--all", "checkout")
 	lacks(t, c, "<out of memory>")
 
 	snapshot := c.Crash("checkout", 2*time.Hour, clustertest.Limited).Name
@@ -87,7 +87,7 @@ func TestInfoNamesOnlyTheProbeOfTheRun(t *testing.T) {
 		}
 		return denied
 	}
-	c.Expect(0, []string{"\nexit code 137, ", "it is unknown whether a probe failed"}, "info", "checkout")
+	c.Expect(0, []string{": exit code 137, ", "it is unknown whether a probe failed"}, "info", "checkout")
 	c.Crashes[0].Spec.Process.Exit.RunMilliseconds = 300_000
 	c.Expect(0, nil, "info", "checkout")
 	lacks(t, c, "warning")
@@ -97,26 +97,26 @@ func TestInfoExplainsAnEndWithoutARecord(t *testing.T) {
 	c := clustertest.New(t, Command)
 	ended(c, 137, "OOMKilled").Labels = map[string]string{"app": "checkout"}
 	for _, arg := range []string{"checkout", "-lapp=checkout"} {
-		c.Expect(4, []string{"has no recorded crashes", outOfMemory, "Possible reasons:", "capture.exits is off", "opted out"}, "info", arg)
+		c.Expect(4, []string{"has no recorded crashes", outOfMemory, "Container app of pod checkout ended 2 minutes ago.", "Possible reasons:", "capture.exits is off", "opted out"}, "info", arg)
 	}
 	c.Expect(4, nil, "info", "checkout", "-c", "proxy")
 	lacks(t, c, "out of memory")
 	ended(c, 139, "Error")
 	c.Expect(4, []string{"Exit code 139 usually follows SIGSEGV", "dropped root"}, "info", "checkout")
 	ended(c, 3, "Error").Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{Name: "app", TTY: true}}}
-	c.Expect(4, []string{"\nexit code 3, ", "no record, because the container has stdin or a terminal"}, "info", "checkout")
+	c.Expect(4, []string{": exit code 3, ", "no record, because the container has stdin or a terminal"}, "info", "checkout")
 	lacks(t, c, "Possible reasons")
-	ended(c, 3, "Error").Annotations = map[string]string{captureKey: "disabled"}
+	ended(c, 3, "Error").Annotations = map[string]string{"coredump.example.io/capture": "disabled"}
 	c.Expect(4, []string{"no record, because the pod or its namespace has opted out"}, "info", "checkout")
 	lacks(t, c, "Possible reasons")
 	ended(c, 3, "Error").Status.ContainerStatuses[0].LastTerminationState.Terminated.Message = "no license"
 	c.Expect(4, []string{"\nlog: termination message: no license\n"}, "info", "checkout")
 	ended(c, 0, "Completed")
 	c.Events = killing("app", 1, 3*time.Minute, 3*time.Minute)
-	c.Expect(4, []string{"\nliveness probe failed", "snapshot: app,unready"}, "info", "checkout")
+	c.Expect(4, []string{": liveness probe failed", "snapshot: app,unready"}, "info", "checkout")
 	c.Events = nil
 	ended(c, 0, "Completed").Spec.RestartPolicy = corev1.RestartPolicyNever
-	c.Expect(4, []string{"\nexit code 0", "This is no crash."}, "info", "checkout")
+	c.Expect(4, []string{": exit code 0", "This is no crash."}, "info", "checkout")
 	lacks(t, c, "Possible reasons")
 }
 

@@ -16,24 +16,23 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/facts"
-	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/plugin/symbols"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/duration"
 )
 
 // printGroup prints a crash group in words, or in the format of --output.
-func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, t cluster.Target, output *facts.Output) error {
+func (o *options) printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resolver, t cluster.Target) error {
 	g, err := s.NamedGroup(ctx, t)
 	if err != nil {
 		return err
 	}
 	resolver.Group(ctx, s, g)
+	output := &o.output
 	if output.Objects() && !output.Facts {
 		g.APIVersion = v1alpha1.SchemeGroupVersion.String()
 		g.Kind = "CrashGroup"
@@ -42,31 +41,32 @@ func printGroup(ctx context.Context, s *cluster.Session, resolver *symbols.Resol
 	limited, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
 	crashes, err := s.GroupCrashes(limited, g)
-	log := s.GroupLog(ctx, crashes)
+	e := reader(s).Group(ctx, g, crashes)
 	if err != nil && len(crashes) == 0 {
-		log.Note = "The log is missing, because the crashes cannot be read: " + err.Error()
+		e.Log.Note = "The log is missing, because the crashes cannot be read: " + err.Error()
 	}
 	if output.Facts {
-		f := facts.OfGroup(g, s.App.Now()).WithLog(log)
-		f.Facts.Notes = memory.ExplainGroup(crashes).Lines()
-		return output.Print(s.App.Out, f)
+		return output.Print(s.App.Out, facts.OfGroup(g, s.App.Now()).With(&e, s.App.Scope(g.Namespace)))
 	}
-	cause := s.ChangeCause(ctx, g)
-	return s.App.Print(func(w io.Writer) { describer{w, s.App}.group(g, crashes, log, cause) })
+	return s.App.Print(func(w io.Writer) {
+		d := describer{w, s.App}
+		if o.all {
+			d.group(g, &e)
+			return
+		}
+		d.short(&e, lastLines)
+		d.last(&e, g.Namespace, "Group", g.Name)
+	})
 }
 
-// group writes what an on-call engineer asks first: what crashes, since when, how often, where, and
-// whether it is over.
-func (d describer) group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, log crashlog.Log, changeCause string) {
+// group writes the details of a group: what crashes, since when, how often, where, and whether it
+// is over.
+func (d describer) group(g *v1alpha1.CrashGroup, e *explain.Explanation) {
 	now := d.app.Now()
 	s := &g.Status
 	ago := func(t metav1.Time) string { return duration.Words(now.Sub(t.Time)) + " ago" }
-	d.lines(g.Name, crash.GroupText(g))
-	if len(crashes) > 0 {
-		d.lines(pages.Advice(&crashes[0])...)
-	}
-	d.log(log)
-	d.symbolsHint(s.Frames)
+	d.lines(g.Name)
+	d.why(e)
 	fmt.Fprintln(d.w)
 	beginning, present := crashgroup.Describe(g, now)
 	d.field("Workload", g.Spec.Workload)
@@ -88,26 +88,20 @@ func (d describer) group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, lo
 	d.field("Versions", shorten(versions))
 	d.field("Nodes", shorten(nodes))
 	d.field("Related", shorten(s.RelatedGroups))
-	hasCores := crash.GroupExitKind(g) == ""
-	if hasCores {
+	if crash.GroupExitKind(g) == "" {
 		d.field("Dumps", fmt.Sprint(s.Dumps))
 	}
-	d.change(g, changeCause)
-	d.explainMemory(memory.ExplainGroup(crashes))
-	if len(s.Frames) > 0 && !crash.LacksStack(s.Frames) {
-		d.section("Stack of a typical crash")
-		d.trace(s.Frames)
+	d.field("Newest dump", s.NewestDump)
+	d.change(g, e.ChangeCause)
+	d.print(memorySection(e.Memory))
+	for _, stack := range e.Stacks {
+		d.section(stack.Title)
+		d.trace(stack.Frames)
 	}
-	if _, err := storage.ParseName(g.Namespace, s.NewestDump); err == nil { // an invalid name could contain shell commands
-		d.section("Newest dump")
-		fmt.Fprintf(d.w, "  %s\n\nTo debug it, run kubectl coredump debug %s %s\n", s.NewestDump, s.NewestDump, d.app.Scope(g.Namespace))
-		if pages.CanCompare(g) {
-			fmt.Fprintf(d.w, "To find what the crashes have in common, run kubectl coredump compare %s%s %s\n", cluster.GroupPrefix, g.Name, d.app.Scope(g.Namespace))
-		}
-	} else if hasCores {
-		fmt.Fprintln(d.w, "\nNo dump can be downloaded.")
+	d.commands(g.Namespace, cluster.GroupPrefix+g.Name, e)
+	if s.NewestDump != "" && storage.ValidPod(g.Name) && explain.CanCompare(g) {
+		fmt.Fprintf(d.w, "To find what the crashes have in common, run kubectl coredump compare %s%s %s\n", cluster.GroupPrefix, g.Name, d.app.Scope(g.Namespace))
 	}
-	d.commands(g.Namespace, cluster.GroupPrefix+g.Name, log)
 }
 
 // shorten joins the first elements of a list.

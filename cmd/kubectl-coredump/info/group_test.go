@@ -33,15 +33,15 @@ func TestInfoGroup(t *testing.T) {
 		"Last crash:   60 minutes ago (2026-11-21T03:20:00Z)\n", "Ended with:   version 1.14.3\n", "Versions:     1.15.5 (1), 1.15.4 (1), 1.15.3 (1), 1.15.2 (1), 1.15.1 (1), and 2 more\n", "Nodes:        worker-17 (576)\n",
 		"#0  parse at /src/http.c:212\n", "run kubectl coredump debug " + dump + " -n shop\n", "run kubectl coredump compare group/checkout-1 -n shop\n",
 		"\nTo see it in the browser, run kubectl coredump ui group/checkout-1 -n shop\n",
-	}, "info", "group/checkout-1")
+	}, "info", "--all", "group/checkout-1")
 	c.Expect(0, []string{`"kind": "CrashGroup"`, `"count": 576`}, "info", "crashgroup.coredump.example.io/checkout-1", "-o", "json")
 	c.Expect(4, []string{`crashgroups.coredump.example.io "cart-1" not found`}, "info", "group/cart-1")
 	c.Expect(0, []string{"576", "warning: info shows the whole group"}, "info", "group/checkout-1", "-c", "app")
 	c.Expect(2, []string{"invalid name"}, "info", "group/../x")
 	g.Status.NewestDump = "x; reboot"
-	c.Expect(0, []string{"No dump can be downloaded."}, "info", "group/checkout-1")
+	c.Expect(0, []string{"core: no dump can be downloaded"}, "info", "--all", "group/checkout-1")
 	for _, g.Name = range []string{"checkout-0123456789", "other-crashes"} {
-		c.Expect(0, []string{g.Name + "\n", "576"}, "info", g.Name)
+		c.Expect(0, []string{g.Name + "\n", "576"}, "info", "--all", g.Name)
 	}
 }
 
@@ -51,7 +51,7 @@ func TestClaimsConsiderVersionsThatNeverCrashed(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.RollOut(3)
 	c.Group("checkout-1", "parse", 576, time.Hour).Status.EndedWith = "v2"
-	c.Expect(0, nil, "info", "group/checkout-1")
+	c.Expect(0, nil, "info", "--all", "group/checkout-1")
 	if strings.Contains(c.Out.String(), "Ended with") {
 		t.Errorf("the claim of the server remains:\n%s", &c.Out)
 	}
@@ -62,5 +62,5 @@ func TestClaimsConsiderVersionsThatNeverCrashed(t *testing.T) {
 		}
 		return denied
 	}
-	c.Expect(0, []string{"Ended with:   version v2\n"}, "info", "group/checkout-1")
+	c.Expect(0, []string{"Ended with:   version v2\n"}, "info", "--all", "group/checkout-1")
 }

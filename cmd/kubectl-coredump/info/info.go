@@ -8,16 +8,13 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/facts"
-	"example.io/coredump/pkg/plugin/pages"
+	"example.io/coredump/pkg/plugin/inquiry"
 	"example.io/coredump/pkg/plugin/symbols"
 )
 
@@ -26,6 +23,7 @@ type options struct {
 	filter  cluster.Filter
 	symbols symbols.Flags
 	output  facts.Output
+	all     bool
 }
 
 // Command returns the command info.
@@ -34,16 +32,16 @@ func Command(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "info NAME",
 		Aliases: []string{"describe", "show"},
-		Short:   "Show details of a crash and its core dump",
-		Long: "info shows the pod, the crash with its stack, the executable and libraries with their build IDs, " +
-			"and the stored files of the core dump. " +
+		Short:   "Explain why a pod has crashed",
+		Long: "info explains a crash in at most 30 lines: its cause, how often it happens, and its stack, its memory or the end of its log. " +
+			"--all adds the pod, all threads, the executable and libraries with their build IDs, and the stored files of the core dump. " +
 			"For a pod, a workload or a selector, it shows the newest crash that is not an echo. For a group of `kubectl coredump list --group`, it shows when, how often " +
 			"and where these crashes happened.\n\n" + cluster.NamesHelp + "\n\n" +
-			"The first lines name the error, and quote up to three lines of the log that say why. " +
+			"The first lines name the error, and quote the line of the log that says why. " +
 			"`kubectl coredump logs` prints more of that log.\n\n" +
 			"Without a record, info explains the last end of a container from the status, the Events and the log of its pod. " +
 			"The exit code is then 4, or 5 if the server is down, or 1 if coredump is not installed in the cluster.\n\n" +
-			"info shows up to 17 stacks and 32 libraries; the crash context contains the others. " +
+			"--all shows up to 17 stacks and 32 libraries; the crash context contains the others. " +
 			"The stack is available seconds after the crash, before the upload of the core. With --output, info " +
 			"prints only dumps that can be downloaded. " + facts.Help + "\n\n" +
 			"If functions or lines are missing because the program was stripped, --symbols finds them in debug " +
@@ -60,6 +58,7 @@ func Command(a *cli.App) *cobra.Command {
 		RunE:              cluster.Run(a, o.run),
 	}
 	f := cmd.Flags()
+	f.BoolVar(&o.all, "all", false, "also show the pod, the stacks of all threads, the libraries and the stored files")
 	o.filter.AddFlags(f)
 	o.symbols.Add(f)
 	o.output.AddFlags(cmd)
@@ -83,7 +82,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		if t.Labels+t.Container+t.UID != "" {
 			fmt.Fprintln(s.App.ErrOut, "warning: info shows the whole group, and ignores --selector, --container and --uid")
 		}
-		return printGroup(ctx, s, resolver, t, &o.output)
+		return o.printGroup(ctx, s, resolver, t)
 	}
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
@@ -93,16 +92,27 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	if t.OnlyDumps {
 		return o.output.Print(s.App.Out, r.Dump)
 	}
-	var log crashlog.Log
-	if r.Spec.Process.HasGroup() {
-		log = s.CrashLog(ctx, r)
-	}
-	notes := exitNotes(ctx, s, r.PodCrash)
+	e := reader(s).Crash(ctx, r)
 	warnOfLaterEnd(ctx, s, t, args, r.PodCrash)
 	if o.output.Facts {
-		f := facts.OfCrash(r, log)
-		f.Facts.Notes = slices.Concat(f.Facts.Notes, pages.Advice(r.PodCrash), notes, memory.Explain(r.PodCrash).Lines())
-		return o.output.Print(s.App.Out, f)
+		return o.output.Print(s.App.Out, facts.OfCrash(r).With(&e, s.App.Scope(r.Namespace)))
 	}
-	return s.App.Print(func(w io.Writer) { describe(w, s.App, r, log, notes) })
+	return s.App.Print(func(w io.Writer) {
+		d := describer{w, s.App}
+		if o.all {
+			d.all(r, &e)
+			return
+		}
+		kind := "Crash"
+		if r.Spec.Process.Snapshot {
+			kind = "Snapshot"
+		}
+		d.short(&e, lastLines)
+		d.last(&e, r.Namespace, kind, r.Name)
+	})
+}
+
+// reader returns the reader of explanations for the user's own terminal.
+func reader(s *cluster.Session) inquiry.Reader {
+	return inquiry.Reader{Session: s, Private: true, Present: true}
 }

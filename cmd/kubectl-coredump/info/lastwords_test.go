@@ -19,7 +19,7 @@ func TestLastWordsAreOnlyForUsersWhoMayDownload(t *testing.T) {
 	d.Status.Summary = &v1alpha1.CrashSummary{Text: "abort in flush"}
 	log := d.Spec.Process.Time.UTC().Format(time.RFC3339) + " stderr PANIC: could not open \a file\n"
 	c.AddContext(d, contextarchive.File{Name: contextarchive.LogFile, Data: []byte(log)})
-	c.Expect(0, []string{d.Name + "\nabort in flush\nlog: PANIC: could not open \\a file\n"}, "info", "checkout")
+	c.Expect(0, []string{d.Name + "\nabort in flush\nlog: PANIC: could not open \\a file\n"}, "info", "--all", "checkout")
 	c.Expect(0, nil, "info", "checkout", "-o", "json")
 	if strings.Contains(c.Out.String(), "PANIC") {
 		t.Errorf("the record contains the log:\n%s", &c.Out)

@@ -8,36 +8,30 @@ import (
 	"strings"
 	"time"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/cli"
 )
 
-// memory writes the memory of a crash or a snapshot, if it matters.
-func (d describer) memory(c *v1alpha1.PodCrash) { d.explainMemory(memory.Explain(c)) }
-
-// explainMemory writes a section, unless e is nil.
-func (d describer) explainMemory(e *memory.Explanation) {
+// memorySection returns a section that begins with the chart. It is empty if e is nil.
+func memorySection(e *memory.Explanation) section {
 	if e == nil {
-		return
+		return section{}
 	}
-	d.section("Memory")
-	d.chart(e.Curve, max(e.Limit, e.Curve.Peak(), 1))
-	for _, sentence := range e.Sentences {
-		fmt.Fprintln(d.w, "  "+cli.Line(sentence))
-	}
+	lines := append(chart(e), safe(e.Sentences...)...)
 	for _, h := range e.Holders {
-		fmt.Fprintf(d.w, "  %11s  %s\n", memory.MiB(h.Bytes), cli.Line(h.Text))
+		lines = append(lines, fmt.Sprintf("%11s  %s", memory.MiB(h.Bytes), cli.Line(h.Text)))
 	}
-	fmt.Fprint(d.w, cli.Enclose("  Next step: ", cli.Line(e.Next), "\n"))
+	return section{"Memory", append(lines, safe(cli.Enclose("Next step: ", e.Next, ""))...)}
 }
 
-// chart draws a curve up to top bytes. Each column shows the newest sample until its time.
-func (d describer) chart(curve memory.Curve, top int64) {
+// chart draws the curve up to its limit. Each column shows the newest sample until its time.
+func chart(e *memory.Explanation) (lines []string) {
 	const rows, columns = 6, 48
-	if len(curve) < 2 {
-		return
+	if e == nil || len(e.Curve) < 2 {
+		return nil
 	}
+	curve := e.Curve
+	top := max(e.Limit, curve.Peak(), 1)
 	const blocks = " .#" // empty, half, full
 	steps := len(blocks) - 1
 	labels := [rows]string{0: memory.MiB(top), rows - 1: "0"}
@@ -48,7 +42,7 @@ func (d describer) chart(curve memory.Curve, top int64) {
 			height := max(1, int(float64(used)/float64(top)*float64(rows*steps)+0.5))
 			line.WriteByte(blocks[min(max(height-(rows-1-row)*steps, 0), steps)])
 		}
-		fmt.Fprintf(d.w, "  %11s |%s\n", label, strings.TrimRight(line.String(), " "))
+		lines = append(lines, fmt.Sprintf("%11s |%s", label, strings.TrimRight(line.String(), " ")))
 	}
-	fmt.Fprintf(d.w, "  %11s  %-*s%s\n", "", columns-len("end"), memory.Ago(curve[0])+" before", "end")
+	return append(lines, fmt.Sprintf("%11s  %-*s%s", "", columns-len("end"), memory.Ago(curve[0])+" before", "end"))
 }

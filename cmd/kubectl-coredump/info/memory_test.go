@@ -27,11 +27,10 @@ func TestInfoShowsTheMemoryBeforeAKill(t *testing.T) {
 	}
 	memory.Set(crash, usage)
 	c.Expect(0, []string{
-		"\nout of memory: 431 of 512 MiB in cache.Put\n", "512 MiB |      ", ".##\n", "0 |...", "4 minutes before",
+		": out of memory: 431 of 512 MiB in cache.Put\n", "512 MiB |      ", ".##\n", "0 |...", "4 minutes before",
 		"a leak, or the limit is too low", "raise the limit of 512Mi", "431 MiB  example.com/cache.Put (cache.go:41)\n",
 	}, "info", "checkout")
 	lacks(t, c, "\x1b")
-	t.Log(c.Out.String())
 	c.Expect(0, []string{"a leak, or the limit is too low", "raise the limit of 512Mi"}, "info", "checkout", "--facts")
 }
 

@@ -17,7 +17,7 @@ func TestInfoSaysThatOnlyPrivateMemoryIsExact(t *testing.T) {
 	d := c.Dump("checkout", time.Hour, []byte("core"))
 	d.Spec.Process.Snapshot = true
 	d.Status.Snapshot = &v1alpha1.SnapshotStatus{OnlyPrivateExact: true}
-	c.Expect(0, []string{"only its private memory is from one moment", " only private memory\n"}, "info", "checkout")
+	c.Expect(0, []string{"only its private memory is from one moment", " only private memory\n"}, "info", "--all", "checkout")
 	if out := c.Out.String(); strings.Contains(out, "--exact") {
 		t.Errorf("info must not recommend --exact, which does not stop other processes:\n%s", out)
 	}

@@ -10,6 +10,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/explain"
 )
 
 func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {
@@ -28,9 +29,9 @@ func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {
 	for _, problem := range s.Problems {
 		d.field("Incomplete", problem)
 	}
-	title := crashedStack
+	title := explain.CrashedStack
 	if snapshot {
-		title = firstStack
+		title = explain.FirstStack
 	}
 	d.stacks(s, title)
 	if len(s.Modules) > 0 {
@@ -43,9 +44,6 @@ func (d describer) summary(s *v1alpha1.CrashSummary, snapshot bool) {
 		}
 	}
 }
-
-// crashedStack and firstStack are the titles of the first stack of a crash and of a snapshot.
-const crashedStack, firstStack = "Stack of the crashing thread", "Stack of the first thread"
 
 // stacks writes the stacks of all threads. The first one has the given title.
 func (d describer) stacks(s *v1alpha1.CrashSummary, title string) {
@@ -81,11 +79,12 @@ func DescribeSnapshot(w io.Writer, a *cli.App, c *v1alpha1.PodCrash) {
 		for _, problem := range s.Problems {
 			d.field("Incomplete", problem)
 		}
-		d.stacks(s, firstStack)
+		d.stacks(s, explain.FirstStack)
 	}
-	d.memory(c)
+	e := explain.OfCrash(c)
+	d.print(memorySection(e.Memory))
 	if c.Status.Core.State == v1alpha1.CoreMissing {
-		fmt.Fprintln(w, "\ncore: "+cli.Line(coreText(c.Status.Core)))
+		fmt.Fprintln(w, "\ncore: "+cli.Line(e.Core))
 		return
 	}
 	fmt.Fprintf(w, "\nTo debug it, run kubectl coredump debug %s %s\n", cli.Line(c.Name), a.Scope(c.Namespace))

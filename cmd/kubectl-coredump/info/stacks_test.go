@@ -14,5 +14,5 @@ import (
 func TestInfoMarksThreadsThatHang(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Deadlock("checkout", "transfer", time.Minute).Status.Summary.HangRole = v1alpha1.HangBlocked
-	c.Expect(0, []string{"Stack of the first thread [blocked]\n", "Thread 8 [deadlocked]\n  #0  transfer"}, "info", "checkout")
+	c.Expect(0, []string{"Stack of the first thread [blocked]\n", "Thread 8 [deadlocked]\n  #0  transfer"}, "info", "--all", "checkout")
 }

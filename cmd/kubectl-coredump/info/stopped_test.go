@@ -43,7 +43,7 @@ func TestInfoClaimsNoMoreThanTheStatusShows(t *testing.T) {
 	ended(c, 0, "").Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "RestartingAllContainers"}
 	c.Expect(4, []string{"was removed (RestartingAllContainers), but not when or how it ended."}, "info", "checkout")
 	ended(c, 1, "OOMKilled").Spec.RestartPolicy = corev1.RestartPolicyNever
-	c.Expect(4, []string{"\nexit code 1, ", "One of its processes ran out of memory at some time before."}, "info", "checkout")
+	c.Expect(4, []string{": exit code 1, ", "One of its processes ran out of memory at some time before."}, "info", "checkout")
 	lacks(t, c, "runs once")
 	ended(c, 139, "Error").Status.Reason = "DeadlineExceeded"
 	c.Expect(4, []string{"stopped at its deadline", "usually follows SIGSEGV"}, "info", "checkout")

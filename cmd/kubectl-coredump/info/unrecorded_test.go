@@ -18,8 +18,8 @@ import (
 // The exit codes are those of release 5eb836a2.
 func TestInfoExplainsAnEndWithoutTheServer(t *testing.T) {
 	const line = "FATAL cannot connect to postgres: connect ECONNREFUSED 127.0.0.1:5432"
-	const want = "Container app of pod pay-0 ended 2 minutes ago.\n" +
-		"exit code 3: connection refused, 2 seconds after its start\nlog: " + line + "\n"
+	const want = "pod/pay-0: exit code 3: connection refused, 2 seconds after its start\nlog: " + line + "\n" +
+		"Container app of pod pay-0 ended 2 minutes ago.\n"
 	for status, code := range map[int]int{0: 4, http.StatusNotFound: 1, http.StatusServiceUnavailable: 5} {
 		c := clustertest.New(t, Command)
 		c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
@@ -38,7 +38,11 @@ func TestInfoExplainsAnEndWithoutTheServer(t *testing.T) {
 					name, status, out, want)
 			}
 		}
-		for _, args := range [][]string{{"job/pay"}, {"deploy/pay"}, {"other"}, {"pay", "--facts"}, {"pay", "-ojson"}} {
+		c.Expect(code, nil, "info", "pay", "--facts", "-o", "jsonpath={.facts.unrecorded} {.facts.title}")
+		if got := c.Out.String(); got != "true exit code 3: connection refused" {
+			t.Errorf("--facts prints %q after the status %d, want the title of the end, and that it has no record", got, status)
+		}
+		for _, args := range [][]string{{"job/pay"}, {"deploy/pay"}, {"other"}, {"other", "--facts"}, {"pay", "-ojson"}} {
 			if c.Expect(code, nil, append([]string{"info"}, args...)...); c.Out.Len() > 0 {
 				t.Errorf("info %v prints %q, want no standard output", args, &c.Out)
 			}
@@ -50,16 +54,16 @@ func TestInfoReadsATraceFromThePod(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Restarted(time.Minute, "Traceback (most recent call last):", `  File "/app/mail.py", line 30, in <module>`,
 		`  File "/app/mail.py", line 18, in render`, "KeyError: 'to'")
-	c.Expect(4, []string{"\nKeyError in render (mail.py:18)", "\nlog: KeyError: 'to'\n", "#0  render"}, "info", "pay")
+	c.Expect(4, []string{": KeyError in render (mail.py:18)", "\nlog: KeyError: 'to'\n", "#0  render"}, "info", "pay")
 	c.Denied["get pods/log"] = true
-	c.Expect(4, []string{"\nexit code 3, ", "the log of the pod requires the role view"}, "info", "pay")
+	c.Expect(4, []string{": exit code 3, ", "the log of the pod requires the role view"}, "info", "pay")
 }
 
 func TestInfoExplainsContainersThatHaveNotEnded(t *testing.T) {
 	c := clustertest.New(t, Command)
 	status := c.Restarted(time.Minute)
 	status.LastTerminationState.Terminated = nil
-	c.Expect(4, []string{"runs, and has not ended before.\nend of the log: ERROR of the next run\n"}, "info", "pay")
+	c.Expect(4, []string{"runs, and has not ended before.\n\nEnd of the log\n  ERROR of the next run\n"}, "info", "pay")
 	status.State = corev1.ContainerState{
 		Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: `secret "db" not found`},
 	}
@@ -71,7 +75,7 @@ func TestInfoQuotesTheReasonOfAFailedStart(t *testing.T) {
 	end := c.Restarted(time.Minute).LastTerminationState.Terminated
 	end.Reason = "StartError"
 	end.Message = `exec: "pay": executable file not found in $PATH`
-	c.Expect(4, []string{"\ncannot start", "\nkubelet: " + end.Message}, "info", "pay")
+	c.Expect(4, []string{": cannot start", "\nkubelet: " + end.Message}, "info", "pay")
 	lacks(t, c, "The log is missing")
 }
 

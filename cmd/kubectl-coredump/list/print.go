@@ -16,7 +16,6 @@ import (
 	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/facts"
 )
 
@@ -42,7 +41,7 @@ func (l *lister) print(ctx context.Context, records []cluster.Record) error {
 	}
 	switch {
 	case l.output.Objects() && l.output.Facts:
-		return printFacts(l, records, func(r cluster.Record) facts.Crash { return facts.OfCrash(r, crashlog.Log{}) })
+		return printFacts(l, records, facts.OfCrash)
 	case l.output.Objects():
 		return l.marshal(dumps, "CoreDumpList")
 	}

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
@@ -41,15 +41,6 @@ var markup = strings.NewReplacer("<", "‹", ">", "›", "@", "＠", "`", "'", "
 
 // plain returns a line with data of a tenant as text for any chat service.
 func plain(line string) string { return markup.Replace(cli.Change(line)) }
-
-// cause returns the error and the function of a group, without its callers.
-func cause(g *v1alpha1.CrashGroup) string {
-	what := cmp.Or(crash.GroupReason(g), g.Spec.SignalName)
-	if where := crash.CausedIn(g.Status.Frames); where != "" && !g.Status.Ending.ByKubelet() {
-		return what + " in " + where
-	}
-	return cmp.Or(crash.GroupText(g), what)
-}
 
 // newAlert returns an alert for the namespace and the time of an event. It omits empty lines.
 func (n *notifier) newAlert(name string, e event, summary string, lines ...string) alert {
@@ -78,7 +69,7 @@ func (n *notifier) alertOf(ctx context.Context, e event, w *rollout.Workload) al
 		commit = c.CommitURL
 	}
 	_, name, _ := strings.Cut(e.Spec.Workload, "/")
-	summary := fmt.Sprintf("%s in %s/%s: %s", headings[e.reason], e.Namespace, name, cause(e.CrashGroup))
+	summary := fmt.Sprintf("%s in %s/%s: %s", headings[e.reason], e.Namespace, name, explain.ShortTitle(e.CrashGroup))
 	a := n.newAlert("CoredumpCrash", e, summary, rolledOut, e.remark,
 		fmt.Sprintf("kubectl coredump info group/%s -n %s", e.Name, e.Namespace), undo)
 	a.Annotations["reason"] = string(e.reason)
@@ -118,7 +109,7 @@ func (n *notifier) summaries(events []event, now time.Time) map[string]alert {
 			alerts[key] = n.newAlert("CoredumpManyCrashes", e,
 				fmt.Sprintf("Many crashes in %s: more than %d groups are new, worse or back in one %s",
 					e.Namespace, maxEvents, e.period),
-				"Further groups get no message of their own, such as "+e.Spec.Workload+": "+cause(e.CrashGroup),
+				"Further groups get no message of their own, such as "+e.Spec.Workload+": "+explain.ShortTitle(e.CrashGroup),
 				"kubectl coredump list --group -n "+e.Namespace)
 			alerts[key].Labels["period"] = key
 		}

@@ -15,36 +15,44 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/inquiry"
 )
 
 // ticket writes Markdown. It writes all data of pods as code, in which neither markup nor mentions
 // apply. Times are absolute, because a ticket is read later.
 type ticket struct {
 	io.Writer
-	log crashlog.Log
+	*explain.Explanation
+	namespace string
 }
 
 func (t ticket) crash(c *v1alpha1.PodCrash) {
-	title := crash.Reason(c)
-	var stack []v1alpha1.CrashFrame
-	if s := c.Status.Summary; s != nil {
-		title = crash.Text(c.Spec.Process.SignalName, s)
-		stack = s.Frames
-	}
-	t.begin(title, c.Namespace, c.Workload())
+	t.begin()
 	t.field("Pod", c.Spec.PodName)
 	t.field("Container", c.Spec.ContainerName)
 	t.field("Image", c.Spec.Image)
 	t.field("Node", c.Spec.NodeName)
 	t.field("Time", c.Spec.Process.Time.UTC().Format(time.RFC3339))
 	t.field("Group", c.Status.Group)
-	t.end(stack, "kubectl coredump info "+c.Name+" -n "+c.Namespace)
+	t.end(cmp.Or(c.Name, c.Spec.PodName))
+}
+
+// run writes the explanation of a run without a record. name is the argument of the command.
+func (t ticket) run(r *inquiry.Run, name string) {
+	if r.Record != nil {
+		t.crash(r.Record)
+	} else {
+		t.begin()
+		t.end(name)
+	}
+	t.block("Record", r.Missing...)
 }
 
 func (t ticket) group(g *v1alpha1.CrashGroup) {
 	s := &g.Status
-	t.begin(crash.GroupText(g), g.Namespace, g.Spec.Workload)
+	t.begin()
 	t.field("Crashes", fmt.Sprint(s.Count))
 	t.field("First crash", s.FirstTime.UTC().Format(time.RFC3339))
 	t.field("Last crash", s.LastTime.UTC().Format(time.RFC3339))
@@ -55,27 +63,43 @@ func (t ticket) group(g *v1alpha1.CrashGroup) {
 	t.field("Versions", strings.Join(slices.Compact(versions), ", "))
 	t.field("New in", crashgroup.NewIn(s))
 	t.field("Ended with", crashgroup.EndedWith(s))
-	if c := crashgroup.ChangeOf(g); c != nil {
+	if c := t.Change; c != nil {
 		t.field("Changed", c.Summary)
 		fmt.Fprint(t, cli.Enclose("- Commit: <", c.CommitURL, ">\n"))
 	}
 	t.field("To roll back", crashgroup.UndoCommand(g))
-	t.end(s.Frames, "kubectl coredump info group/"+g.Name+" -n "+g.Namespace)
+	t.end(cluster.GroupPrefix + g.Name)
 }
 
-func (t ticket) begin(title, namespace, workload string) {
-	fmt.Fprintf(t, "# %s\n\n", code(cmp.Or(title, workload)))
-	t.field("Namespace", namespace)
-	t.field("Workload", workload)
+func (t ticket) begin() {
+	fmt.Fprintf(t, "# %s\n\n", code(cmp.Or(t.Title, t.Subject)))
+	t.field("Namespace", t.namespace)
+	t.field("Workload", t.Subject)
 }
 
-func (t ticket) end(stack []v1alpha1.CrashFrame, command string) {
-	t.field("Note about the log", t.log.Note)
-	t.block("Log", t.log.Lines()...)
-	if !crash.LacksStack(stack) {
-		t.block("Stack", crash.FormatFrames(stack)...)
+// end writes the sections of the explanation. name is the argument of the command info.
+func (t ticket) end(name string) {
+	t.field("Ended", t.SinceStart)
+	t.field("Hang", t.Hang)
+	t.field("Core", t.Core)
+	t.field("Symbols", t.Symbols)
+	t.field("Note about the log", t.Log.Note)
+	t.block("Notes", t.Notes...)
+	t.block("Log", t.Log.Lines()...)
+	for _, s := range t.Stacks {
+		lines := crash.FormatFrames(slices.Concat(s.Reporting, s.Frames))
+		if t.Hang != "" { // it names the threads
+			lines = slices.Insert(lines, 0, s.Title+":")
+		}
+		t.block("Stack", lines...)
 	}
-	t.block("Details", command)
+	t.block("Memory", t.Memory.Lines()...)
+	next := slices.Clone(t.Advice)
+	if sentence := t.Next.Sentence("-n " + t.namespace); sentence != "" {
+		next = append(next, sentence)
+	}
+	t.block("Next step", next...)
+	t.block("Details", "kubectl coredump info "+name+" -n "+t.namespace)
 }
 
 func (t ticket) field(name, value string) {

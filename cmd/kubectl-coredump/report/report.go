@@ -5,6 +5,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/inquiry"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/plugin/symbols"
 )
@@ -25,6 +27,7 @@ The file contains names and line numbers of functions, but no memory of the proc
 only with --with-log. It needs no network, and also works after the crash has been deleted.
 
 With --output=markdown, report writes the text for a ticket: the cause, the stack, and for a group what has changed.
+Without a record, both formats explain the last end from its pod, and the exit code is that of info.
 
 With --output=folded or pprof, report writes the stacks of all threads for flame graphs. For a group, these are the
 threads of its newest crashes, at most 100. flamegraph.pl and speedscope read the format folded. "go tool pprof
@@ -79,27 +82,47 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	resolver.Connect(s)
 	t, err := s.Resolve(ctx, s.Namespace, o.filter, args...)
 	if err != nil {
-		return err
+		return o.writeRun(ctx, s, t, args, err)
 	}
 	if t.Group != "" {
 		return o.writeGroup(ctx, s, resolver, t)
 	}
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
-		return err
+		return o.writeRun(ctx, s, t, args, err)
 	}
 	resolver.Crash(ctx, r.PodCrash)
+	if o.onlyStacks() {
+		return writeStacks(s, r.Name, []v1alpha1.PodCrash{*r.PodCrash}, o.output)
+	}
+	e := inquiry.Reader{Session: s, Private: o.withLog}.Crash(ctx, r)
+	if o.output == "markdown" {
+		return s.App.Print(func(w io.Writer) { ticket{w, &e, r.Namespace}.crash(r.PodCrash) })
+	}
 	v := view(s)
-	if o.withLog {
-		v.Log = s.CrashLog(ctx, r)
+	v.Log = e.Log
+	return write(s, v.Crash(r.PodCrash, nil, nil))
+}
+
+// onlyStacks reports whether the format is for flame graphs.
+func (o *options) onlyStacks() bool { return o.output == "folded" || o.output == "pprof" }
+
+// writeRun writes a report from the pods of a target, after err has ended the search for its
+// record. It returns err.
+func (o *options) writeRun(ctx context.Context, s *cluster.Session, t cluster.Target, args []string, err error) error {
+	if o.onlyStacks() {
+		return err
 	}
-	switch o.output {
-	case "html":
-		return write(s, v.Crash(r.PodCrash, nil, nil))
-	case "markdown":
-		return s.App.Print(func(w io.Writer) { ticket{w, v.Log}.crash(r.PodCrash) })
+	runs, err := inquiry.Reader{Session: s, Private: o.withLog}.Unrecorded(ctx, t, o.filter, args, err)
+	if len(runs) == 0 {
+		return err
 	}
-	return writeStacks(s, r.Name, []v1alpha1.PodCrash{*r.PodCrash}, o.output)
+	r := &runs[len(runs)-1]
+	if o.output == "markdown" {
+		name := cmp.Or(cmp.Or(args...), "-l "+o.filter.Labels)
+		return cmp.Or(s.App.Print(func(w io.Writer) { ticket{w, &r.Explanation, s.Namespace}.run(r, name) }), err)
+	}
+	return cmp.Or(write(s, view(s).Run(&r.Explanation, s.Namespace, r.Missing)), err)
 }
 
 // writeGroup writes a report about a crash group.
@@ -114,15 +137,14 @@ func (o *options) writeGroup(ctx context.Context, s *cluster.Session, resolver *
 	}
 	resolver.Group(ctx, s, g)
 	resolver.Crashes(ctx, crashes)
-	v := view(s)
-	if o.withLog {
-		v.Log = s.GroupLog(ctx, crashes)
-	}
-	switch o.output {
-	case "markdown":
-		return s.App.Print(func(w io.Writer) { ticket{w, v.Log}.group(g) })
-	case "folded", "pprof":
+	if o.onlyStacks() {
 		return writeStacks(s, g.Name, crashes, o.output)
+	}
+	e := inquiry.Reader{Session: s, Private: o.withLog}.Group(ctx, g, crashes)
+	v := view(s)
+	v.Log = e.Log
+	if o.output == "markdown" {
+		return s.App.Print(func(w io.Writer) { ticket{w, &e, g.Namespace}.group(g) })
 	}
 	groups, err := s.FindGroups(ctx, s.Namespace, cluster.Target{}) // the page compares their nodes
 	if err != nil {

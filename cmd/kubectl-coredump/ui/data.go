@@ -10,6 +10,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
@@ -48,7 +49,22 @@ func (d *data) Groups(ctx context.Context) (pages.Groups, error) {
 		d.symbols.Groups(ctx, d.Session, groups)
 		d.symbols.Warn()
 	}
-	return pages.Groups{Items: groups, Warnings: gaps.Warnings()}, err
+	return pages.Groups{Items: groups, Warnings: gaps.Warnings(), LogLines: d.logLines(ctx, groups)}, err
+}
+
+// logLines returns pages.Groups.LogLines, for the groups that have crashed last.
+func (d *data) logLines(ctx context.Context, groups []v1alpha1.CrashGroup) map[string]string {
+	rows := make([]runtime.Object, len(groups))
+	for i := range groups {
+		rows[i] = &groups[i]
+	}
+	group := func(row runtime.Object) *v1alpha1.CrashGroup { return row.(*v1alpha1.CrashGroup) }
+	slices.SortFunc(rows, func(a, b runtime.Object) int { return group(b).Status.LastTime.Compare(group(a).Status.LastTime.Time) })
+	lines := map[string]string{}
+	for row, line := range d.LogLines(ctx, rows, cluster.LogLinesTimeout) {
+		lines[pages.GroupPath(group(row).Namespace, group(row).Name)] = line
+	}
+	return lines
 }
 
 // Snapshots implements pages.Cluster. Like the command list, it omits old snapshots without a dump.

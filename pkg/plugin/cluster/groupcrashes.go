@@ -42,6 +42,24 @@ func (s *Session) GroupCrashes(ctx context.Context, g *v1alpha1.CrashGroup) (cra
 	return crashes[:min(len(crashes), groupCrashes)], err
 }
 
+// SomeCrashes returns up to n of the newest stored crashes of a group, without their stacks. It
+// reads one page that is not empty, and returns none after an error.
+func (s *Session) SomeCrashes(ctx context.Context, g *v1alpha1.CrashGroup, n int64) []v1alpha1.PodCrash {
+	small := *s
+	small.WithoutStacks = true
+	o := (&Target{Group: g.Name}).Options()
+	o.Limit = min(n, g.Status.Count)
+	for {
+		page, err := small.crashPages(g.Namespace)(ctx, o)
+		if err != nil {
+			return nil
+		}
+		if o.Continue = page.Continue; len(page.Items) > 0 || o.Continue == "" {
+			return page.Items
+		}
+	}
+}
+
 // GroupDumps returns the crashes of a group that have a dump, newest first.
 func (s *Session) GroupDumps(ctx context.Context, g *v1alpha1.CrashGroup) (crashes []v1alpha1.PodCrash, err error) {
 	dumps, err := s.ListDumps(ctx, g.Namespace, (&Target{Group: g.Name}).Options())

@@ -107,5 +107,5 @@ func otherRun(r Record, pod string, at time.Time) string {
 	if pod != r.Spec.PodName {
 		when += " in pod " + cli.Line(pod)
 	}
-	return "This is the log of a similar crash, " + when + "."
+	return crashlog.SimilarNote + ", " + when + "."
 }

@@ -54,7 +54,7 @@ func (s *Session) Runs(ctx context.Context, filter Filter, args ...string) (runs
 	if err != nil {
 		return nil
 	}
-	for _, p := range s.namedPods(ctx, cmp.Or(args...), filter.Labels) {
+	for _, p := range s.NamedPods(ctx, cmp.Or(args...), filter.Labels) {
 		if len(p.Status.ContainerStatuses) == 0 { // a node under pressure evicts a new pod before its start
 			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: filter.Container}}
 		}
@@ -67,9 +67,9 @@ func (s *Session) Runs(ctx context.Context, filter Filter, args ...string) (runs
 	})
 }
 
-// namedPods returns the pod with a name, or else the pods of the workload or owner with that name.
+// NamedPods returns the pod with a name, or else the pods of the workload or owner with that name.
 // An empty argument selects all pods with the labels.
-func (s *Session) namedPods(ctx context.Context, arg, selector string) []corev1.Pod {
+func (s *Session) NamedPods(ctx context.Context, arg, selector string) []corev1.Pod {
 	kind, name, _ := splitKind(arg)
 	if name != "" && cmp.Or(kind, "pod") == "pod" {
 		pod, err := s.Core.CoreV1().Pods(s.Namespace).Get(ctx, name, metav1.GetOptions{})

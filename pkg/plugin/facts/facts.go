@@ -18,7 +18,8 @@ import (
 	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/inquiry"
 )
 
 // Help describes the flag.
@@ -71,6 +72,7 @@ type Crash struct {
 }
 
 type crashFacts struct {
+	explained
 	// Text is the sentence that describes the crash.
 	Text       string `json:"text,omitempty"`
 	Executable string `json:"executable,omitempty"`
@@ -79,16 +81,22 @@ type crashFacts struct {
 	// Count and LastTime include the repeats, as far as their records are stored.
 	Count    int64       `json:"count"`
 	LastTime metav1.Time `json:"lastTime"`
-	// Notes explain echoes, stops, and the cores of snapshots. Those of info also name failed
-	// probes.
-	Notes []string `json:"notes,omitempty"`
-	logFacts
+	// Unrecorded is true if the facts come from the pod, because there is no record.
+	Unrecorded bool `json:"unrecorded,omitempty"`
 	// Dump is the status of the CoreDump, if there is one, without the summary.
 	Dump *v1alpha1.CoreDumpStatus `json:"dump,omitempty"`
 }
 
-// logFacts contains text from the log. Only info has them.
-type logFacts struct {
+// explained contains the facts of an explanation. Lists have only the title and some notes.
+type explained struct {
+	// Title is the first line of info, without the workload and the time since the start.
+	Title string `json:"title,omitempty"`
+	// Notes explain echoes, stops, failed probes, memory, and the cores of snapshots.
+	Notes []string `json:"notes,omitempty"`
+	// Extent says how often the crash has happened, and how many pods are ready.
+	Extent []string `json:"extent,omitempty"`
+	// Next is the command to run next.
+	Next string `json:"next,omitempty"`
 	// LastWords are lines of the log, from LastWordsSeconds before the crash.
 	LastWords        []string `json:"lastWords,omitempty"`
 	LastWordsSeconds int64    `json:"lastWordsSeconds,omitempty"`
@@ -98,23 +106,51 @@ type logFacts struct {
 	LogNote string `json:"logNote,omitempty"`
 }
 
-func ofLog(log crashlog.Log) logFacts {
+// ofExplanation converts an explanation. scope is the argument of explain.Command.Line.
+func ofExplanation(e *explain.Explanation, scope string) explained {
 	escape := func(lines []string) (escaped []string) {
 		for _, line := range lines {
 			escaped = append(escaped, cli.Line(line))
 		}
 		return escaped
 	}
-	return logFacts{escape(log.Words.Lines), int64(log.Words.Before.Seconds()), escape(log.Last), log.Note}
+	return explained{
+		Title: e.Title, Notes: slices.Concat(e.Notes, e.Advice, e.Memory.Lines()), Extent: e.Extent, Next: e.Next.Line(scope),
+		LastWords: escape(e.Log.Words.Lines), LastWordsSeconds: int64(e.Log.Words.Before.Seconds()), LogEnd: escape(e.Log.Last), LogNote: e.Log.Note,
+	}
+}
+
+// With returns the facts with the explanation of the crash.
+func (c Crash) With(e *explain.Explanation, scope string) Crash {
+	c.Facts.explained = ofExplanation(e, scope)
+	return c
+}
+
+// OfRuns returns the facts of the most important of some runs without a record. The titles of the
+// others become notes. Without an end, the result has only the field facts.
+func OfRuns(runs []inquiry.Run, scope string) Crash {
+	last := &runs[len(runs)-1]
+	var c Crash
+	if last.Record != nil {
+		last.Record.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("PodCrash"))
+		c = OfCrash(cluster.Record{PodCrash: last.Record})
+	}
+	c = c.With(&last.Explanation, scope)
+	c.Facts.Unrecorded = true
+	for _, other := range runs[:len(runs)-1] {
+		c.Facts.Notes = slices.Concat(c.Facts.Notes, []string{other.Title}, other.Notes)
+	}
+	c.Facts.Notes = append(c.Facts.Notes, last.Missing...)
+	return c
 }
 
 // OfCrash returns the facts of a crash.
-func OfCrash(r cluster.Record, log crashlog.Log) Crash {
+func OfCrash(r cluster.Record) Crash {
 	p := r.Spec.Process
 	s := r.Status.Summary
 	f := crashFacts{
 		Text: crash.Text(p.SignalName, s), Executable: table.Executable(p), Error: table.Reason(p, s), CrashedIn: crash.CrashedIn(s),
-		Count: r.Count(), LastTime: metav1.NewTime(r.LastTime()), logFacts: ofLog(log),
+		Count: r.Count(), LastTime: metav1.NewTime(r.LastTime()), explained: explained{Title: explain.Title(r.PodCrash)},
 	}
 	if s != nil && s.Title != "" {
 		f.Error = s.Code // as in release 5eb836a2; the summary has the title

@@ -10,7 +10,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
 )
 
 // Group is a line of list --group, or the text of info about a group.
@@ -20,6 +20,7 @@ type Group struct {
 }
 
 type groupFacts struct {
+	explained
 	Error     string `json:"error,omitempty"`
 	CrashedIn string `json:"crashedIn,omitempty"`
 	// State and History are the columns of list.
@@ -28,14 +29,11 @@ type groupFacts struct {
 	// Beginning and Now are the lines History and Now of info.
 	Beginning string `json:"beginning,omitempty"`
 	Now       string `json:"now,omitempty"`
-	// Notes explain the memory of OOM kills. Only info sets them.
-	Notes []string `json:"notes,omitempty"`
-	logFacts
 }
 
-// WithLog returns the facts with the log of the newest crash.
-func (g Group) WithLog(log crashlog.Log) Group {
-	g.Facts.logFacts = ofLog(log)
+// With returns the facts with the explanation of the group.
+func (g Group) With(e *explain.Explanation, scope string) Group {
+	g.Facts.explained = ofExplanation(e, scope)
 	return g
 }
 
@@ -46,6 +44,7 @@ func OfGroup(g *v1alpha1.CrashGroup, now time.Time) Group {
 	f := groupFacts{
 		Error: cmp.Or(g.Status.Reason, g.Spec.SignalName), CrashedIn: crash.GroupCrashedIn(g), State: a.Activity(), History: a.Label,
 	}
+	f.Title = explain.GroupTitle(g)
 	f.Beginning, f.Now = crashgroup.Describe(g, now)
 	return Group{g, f}
 }

@@ -11,6 +11,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/duration"
@@ -26,7 +27,8 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 		s = &v1alpha1.CrashSummary{}
 	}
 	p := &c.Spec.Process
-	reporting, cause := crash.SplitStack(s)
+	e := explain.OfCrash(c)
+	e.Log = v.Log
 	var problems node
 	if len(s.Problems) > 0 {
 		problems = class("p", "dim", text("Incomplete: "+strings.Join(s.Problems, "; ")+"."))
@@ -39,15 +41,12 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 	if c.Status.Core.State == v1alpha1.CorePending {
 		missing = "The dump is not uploaded yet."
 	}
-	title, details := crashTitle(c)
 	var stacks, debug node
 	rest := *s
 	if p.Snapshot {
-		title = cmp.Or(crash.CrashedIn(s), "Snapshot")
-		details = "snapshot of a running process"
 		stacks, rest.Stacks = snapshotStacks(s)
-	} else if hasStack(s.Frames) {
-		stacks = all(heading("Stack of the thread that crashed"+crash.FormatRole(s.HangRole)), stack(reporting, cause))
+	} else if explain.HasStack(s.Frames) {
+		stacks = all(heading("Stack of the thread that crashed"+crash.FormatRole(s.HangRole)), stack(e.Stacks[0].Reporting, e.Stacks[0].Frames))
 	}
 	if stacks != nil {
 		stacks = all(stacks, el("p", nil, copyStacks(s)))
@@ -58,21 +57,45 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 	var others node
 	if v.Base != "" && p.HasGroup() {
 		label := "All crashes in this function"
-		if crash.LacksStack(cause) {
+		if crash.LacksStack(s.Frames) {
 			label = "All crashes with this error"
 		}
 		others = v.link(GroupPath(c.Namespace, crashgroup.Name(c)), label)
 	}
 	when := fmt.Sprintf("%s ago in pod %s (%s). ",
 		duration.Words(v.Now.Sub(p.Time.Time)), c.Spec.PodName, p.Time.UTC().Format("2 January 15:04:05 UTC"))
-	return v.page(title+" - "+c.Spec.PodName,
-		class("p", "where", textf("%s in namespace %s", c.Workload(), c.Namespace)), el("h1", nil, text(title)),
-		lead(join(" · ", details, SinceStart(c)), s.Hang, crash.FormatRemark(p)), v.lastWords(),
-		lead(Advice(c)...), v.lastSnapshot(c), class("p", "lead", text(when), others),
+	return v.page(e.Heading+" - "+c.Spec.PodName,
+		top(&e, c.Namespace, nil), v.lastSnapshot(c), class("p", "lead", text(when), others),
 		class("div", "columns", el("div", nil,
-			stacks, problems, memoryUsage(c),
+			stacks, problems, explainMemory(e.Memory),
 			v.endOfLog(), contextFiles(files, err), otherThreads(&rest)),
 			el("div", nil, debug, heading("Where"), fields(c), modules(s))))
+}
+
+// Run returns the page of a run without a record. missing says why it has none.
+func (v View) Run(e *explain.Explanation, namespace string, missing []string) []byte {
+	v.Log = e.Log
+	stacks := each(e.Stacks, func(s explain.Stack) node { return all(heading(s.Title), stack(s.Reporting, s.Frames)) })
+	return v.page(e.Title, top(e, namespace, nil), stacks, explainMemory(e.Memory), v.endOfLog(),
+		each(missing, func(line string) node { return class("p", "dim", text(line)) }))
+}
+
+// top returns the beginning of a page with an explanation: what has happened, and why. state
+// follows the location, and can be nil.
+func top(e *explain.Explanation, namespace string, state node) node {
+	return all(
+		class("p", "where", text(join(" in ", e.Subject, "namespace "+namespace))), el("h1", nil, text(cmp.Or(e.Heading, e.Title))),
+		class("p", "lead", text(join(" · ", e.Location, e.SinceStart)+" "), state), lead(e.Hang), lastWords(e.Log),
+		lead(e.Notes...), lead(e.Advice...))
+}
+
+// lastSnapshot returns a link to the last snapshot before a crash, if it has one.
+func (v View) lastSnapshot(c *v1alpha1.PodCrash) node {
+	name := c.Spec.Process.LastSnapshot
+	if name == "" {
+		return nil
+	}
+	return class("p", "lead", text("Last snapshot of this run: "), v.link(CrashPath(c.Namespace, name), name))
 }
 
 // fields returns where and in what a crash happened.
@@ -87,7 +110,7 @@ func fields(c *v1alpha1.PodCrash) node {
 		address = summary.Address
 		architecture = summary.Architecture
 	}
-	process := ExitFields(&s.Process)
+	process := explain.ExitFields(&s.Process)
 	if process == nil {
 		process = [][2]string{
 			{"Program", s.Process.Executable}, {"Thread", s.Process.Comm}, {"Fault address", address}, {"Architecture", architecture}, {"Core", size},
@@ -110,9 +133,4 @@ func modules(s *v1alpha1.CrashSummary) node {
 		class("ul", "files", each(s.Modules, func(m v1alpha1.CrashModule) node {
 			return el("li", nil, text(m.Path), el("small", nil, text(join(" ", "build ID", m.BuildID))))
 		})))
-}
-
-// program returns the file name of the program that crashed.
-func program(c *v1alpha1.PodCrash) string {
-	return c.Spec.Process.Executable[strings.LastIndexByte(c.Spec.Process.Executable, '/')+1:]
 }

@@ -39,6 +39,8 @@ type Groups struct {
 	Items []v1alpha1.CrashGroup
 	// Warnings say what Items lacks, for example a namespace that is too large.
 	Warnings []string
+	// LogLines contains, by GroupPath, the line of the log for some groups without a location.
+	LogLines map[string]string
 }
 
 // Rollback contains what only local pages show about the rollout with which a bug began.

@@ -21,7 +21,7 @@ func TestPageBeginsWithTheLastWordsOfACrash(t *testing.T) {
 	v.Log.Words.Lines = []string{"PANIC: <no> file"}
 	v.Log.Note = "This is another log."
 	for _, page := range [][]byte{v.Crash(c, nil, nil), v.Group(&newCluster(bugs[0]).groups[0], nil, nil, nil)} {
-		contains(t, string(page), "</h1>", "log: <code>PANIC: &lt;no&gt; file</code>", v.Log.Note, "columns")
+		contains(t, string(page), "</h1>", "log: </span><code>PANIC: &lt;no&gt; file</code>", v.Log.Note, "columns")
 	}
 	c.Spec.Process.Echo = true
 	page := string(v.Crash(c, nil, nil))

@@ -4,6 +4,7 @@
 package pages
 
 import (
+	"regexp"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,15 +15,21 @@ import (
 )
 
 // lastWords returns the lines of the log that say why the program ended, and what is missing.
-func (v View) lastWords() node {
-	var note node
-	if v.Log.Note != "" {
-		note = class("p", "dim", text(v.Log.Note))
+func lastWords(log crashlog.Log) node {
+	var quotes, note node
+	if lines := log.Excerpt(); len(lines) > 0 {
+		quotes = class("div", "reason", each(lines, func(line crashlog.Line) node {
+			return el("p", nil, el("span", nil, text(line.Label+": ")), el("code", nil, text(line.Text)))
+		}))
 	}
-	return all(each(v.Log.Excerpt(), func(line crashlog.Line) node {
-		return class("p", "lead", text(line.Label+": "), el("code", nil, text(line.Text)))
-	}), note)
+	if log.Note != "" {
+		note = class("p", "dim", text(log.Note))
+	}
+	return all(quotes, note)
 }
+
+// fraction matches the time of a line up to its seconds, and the digits after them.
+var fraction = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT[\d:]{8})\.\d+`)
 
 // endOfLog returns the last lines of the log, and the earlier ones closed.
 func (v View) endOfLog() node {
@@ -30,6 +37,9 @@ func (v View) endOfLog() node {
 	lines := v.Log.All(true)
 	if len(lines) == 0 {
 		return nil
+	}
+	for i, line := range lines {
+		lines[i] = fraction.ReplaceAllString(line, "$1")
 	}
 	earlier := max(0, len(lines)-most)
 	var before node

@@ -12,9 +12,6 @@ import (
 	"example.io/coredump/pkg/crash/memory"
 )
 
-// memoryUsage returns the memory of a crash or a snapshot, or nil unless it matters.
-func memoryUsage(c *v1alpha1.PodCrash) node { return explainMemory(memory.Explain(c)) }
-
 // explainMemory returns a section, or nil if e is nil.
 func explainMemory(e *memory.Explanation) node {
 	if e == nil {

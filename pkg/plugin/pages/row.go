@@ -4,12 +4,14 @@
 package pages
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -40,7 +42,8 @@ func (v View) row(r row) node {
 		return el("tr", nil, cell(el("b", nil, text(g.node)), crashes), cell(text("several")),
 			cell(tag(g.state, words.Count(len(r.groups), "function"))), numbers)
 	}
-	title, details := groupTitle(g.CrashGroup)
+	title, details := explain.GroupHeading(g.CrashGroup)
+	details = cmp.Or(details, v.logLines[GroupPath(g.Namespace, g.Name)])
 	var first node
 	shortLived := g.state == hasEnded && v.Now.Sub(g.Status.FirstTime.Time) < 7*day
 	if g.state == isNew || shortLived {
@@ -61,9 +64,9 @@ func (v View) links(groups []assessedGroup) node {
 		if i == 0 {
 			separator = ""
 		}
-		function, _ := groupTitle(g.CrashGroup)
-		if hasStack(g.Status.Frames) {
-			function, _ = place(g.Status.Frames, g.Spec.Program)
+		function, _ := explain.GroupHeading(g.CrashGroup)
+		if explain.HasStack(g.Status.Frames) {
+			function, _ = explain.Place(g.Status.Frames, g.Spec.Program)
 		}
 		links = append(links, text(separator), v.link(GroupPath(g.Namespace, g.Name), shorten(function)),
 			text(" in "+shorten(name(g.Spec.Workload))))

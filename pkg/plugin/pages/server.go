@@ -112,6 +112,7 @@ func (s *Server) groups(ctx context.Context, v View, r *http.Request) ([]byte, e
 		return nil, err
 	}
 	v.warnings = groups.Warnings
+	v.logLines = groups.LogLines
 	// The search lists the whole bucket, so it would slow down the list of the groups.
 	snapshots := make(chan Snapshots, 1)
 	go func() {

@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -117,7 +118,7 @@ func thread(t v1alpha1.ThreadStack) node {
 		noun = "goroutine"
 	}
 	if t.HangRole == "" {
-		function, _ := place(crash.Cause(t.Frames, true), "")
+		function, _ := explain.Place(crash.Cause(t.Frames, true), "")
 		title := join(", ", words.Count(t.Count, noun), t.State, t.Activity) + " in "
 		return el("details", nil, el("summary", nil, text(title), el("code", nil, text(function))),
 			class("div", "stack", frames(t.Frames, -1)...))

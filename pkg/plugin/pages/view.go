@@ -36,8 +36,9 @@ type View struct {
 	// only on request.
 	Log crashlog.Log
 
-	warnings []string // see Groups
-	firstDay bool     // all groups began in the last 24 hours
+	warnings []string          // see Groups
+	logLines map[string]string // see Groups
+	firstDay bool              // all groups began in the last 24 hours
 }
 
 // ContentSecurityPolicy returns a policy that allows the style sheet and the script of the pages,

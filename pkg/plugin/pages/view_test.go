@@ -17,6 +17,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/explain"
 )
 
 var view = View{Base: "/token/", Scope: "prod-eu, all namespaces", Now: now}
@@ -100,13 +101,13 @@ func TestGroup(t *testing.T) {
 		"shop::Cart::total": {
 			"deployment/checkout in namespace shop", "null pointer, field at offset 24", "new in 1.14.2",
 			"New in version 1.14.2. First seen 2 hours ago, only in 1.14.2.",
-			"359 crashes of 6 pods on 6 nodes, the last 15 seconds ago. Version 1.14.2 runs now.",
+			"Version 1.14.2 runs now.",
 			"To return to version 1.14.0:", "kubectl rollout undo deployment/checkout -n shop --to-revision=3",
 			"kubectl coredump debug checkout-", "Crashes per 5 minutes", "Version 1.14.2 or later", "Fault address 0x18", "kubectl coredump compare group/checkout-", "1.14.0", "no crash",
 		},
 		"scale_avx512":                {"invalid instruction", "Crashes per day", "0.9.5", "Node worker-17"},
 		"agent::rotate::next_segment": {"Rust panic: index out of bounds", "Between 02:00 and 03:00 UTC"},
-		"index::Segment::merge":       {"probably out of memory", "Getting worse: 162 crashes since yesterday", "Nothing."},
+		"index::Segment::merge":       {"probably out of memory", "Getting worse: 162 crashes since yesterday"},
 		"main.(*Account).Post":        {"Go panic: nil pointer", "Ended with version 2.8.0."},
 		"heap_sift":                   {"Only on node worker-09"},
 		"":                            {"dnsd+0x1f2c"},
@@ -123,7 +124,7 @@ func TestCanCompare(t *testing.T) {
 		g := &v1alpha1.CrashGroup{}
 		g.Status.Dumps = 2
 		g.Status.Frames = []v1alpha1.CrashFrame{{Function: "convert", Language: language}}
-		if got := CanCompare(g); got != want {
+		if got := explain.CanCompare(g); got != want {
 			t.Errorf("language %q: %t, want %t", language, got, want)
 		}
 	}

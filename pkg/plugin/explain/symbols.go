@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package symbols
+package explain
 
 import (
 	"path"
@@ -12,10 +12,9 @@ import (
 	"example.io/coredump/pkg/crash"
 )
 
-// Hint says how to get the name of the function with the bug. It returns "" if the name is known,
-// or if the code is in no file. cause begins with that function. The result contains data of the
-// pod.
-func Hint(cause []v1alpha1.CrashFrame) string {
+// symbolsHint says how to get the name of the function with the bug. It returns "" if the name is
+// known, or if the code is in no file. cause begins with that function.
+func symbolsHint(cause []v1alpha1.CrashFrame) string {
 	i := slices.IndexFunc(cause, func(f v1alpha1.CrashFrame) bool { return f.Function == "" })
 	if i < 0 || crash.NamesBug(cause) {
 		return ""

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package pages
+package explain
 
 import (
 	"cmp"
@@ -45,31 +45,40 @@ func ranFor(p *v1alpha1.Process) string {
 	return duration.Words(ran)
 }
 
-// SinceStart says when a container has ended, as in "2 seconds after its start", or returns "".
-// The explanation of an OOM kill names that time itself.
-func SinceStart(c *v1alpha1.PodCrash) string {
-	if ran := ranFor(&c.Spec.Process); ran != "" && crash.KindOf("", c.Status.Summary) != v1alpha1.ErrorOutOfMemory {
+// sinceStart returns Explanation.SinceStart. The explanation of an OOM kill names that time itself.
+func sinceStart(c *v1alpha1.PodCrash) string {
+	if ran := ranFor(&c.Spec.Process); ran != "" && !isOOMKill(c) {
 		return ran + " after its start"
 	}
 	return ""
 }
 
-// Advice returns sentences about an end that the log cannot explain.
-func Advice(c *v1alpha1.PodCrash) []string {
+func isOOMKill(c *v1alpha1.PodCrash) bool {
+	return crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory
+}
+
+// workerNote explains the record of a container that has not ended, or returns "".
+func workerNote(p *v1alpha1.Process) string {
+	if p.Exit != nil && p.Exit.Ending == v1alpha1.EndingWorkerKilled {
+		return "The kernel killed a process of the container for lack of memory, and the container continued."
+	}
+	return ""
+}
+
+// advice returns sentences about an end that the log cannot explain, or "".
+func advice(c *v1alpha1.PodCrash) string {
 	switch p := &c.Spec.Process; {
-	case p.Exit == nil:
-	case p.Exit.Ending == v1alpha1.EndingWorkerKilled:
-		return []string{"The kernel killed a process of the container for lack of memory, and the container continued."}
+	case p.Exit == nil, p.Exit.Ending == v1alpha1.EndingWorkerKilled:
 	case c.Status.Core.Reason == crash.ReasonModeNone:
 		return modeAdvice(c)
 	case c.Status.Core.Reason == crash.ReasonNotCapturing:
-		return []string{"This record has no core. Either the node runs in mode file, which stores cores separately, " +
-			"or it could not capture cores, and an Event of the node says why."}
+		return "This record has no core. Either the node runs in mode file, which stores cores separately, " +
+			"or it could not capture cores, and an Event of the node says why."
 	case canHang(p.Exit) && p.LastSnapshot == "":
-		return []string{fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
-			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)}
+		return fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
+			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)
 	}
-	return nil
+	return ""
 }
 
 // canHang reports whether a probe has ended a container that had worked before. A snapshot can then
@@ -79,24 +88,28 @@ func canHang(e *v1alpha1.ContainerExit) bool {
 }
 
 // modeAdvice says what mode pipe would add to an exit of mode none, if anything.
-func modeAdvice(c *v1alpha1.PodCrash) []string {
+func modeAdvice(c *v1alpha1.PodCrash) string {
 	const adds = "The node runs in mode none. capture.mode=pipe adds "
 	switch e := c.Spec.Process.Exit; {
-	case crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory:
-		return []string{adds + "heap profiles for some languages."}
+	case isOOMKill(c):
+		return adds + "heap profiles for some languages."
 	case canHang(e):
-		return []string{adds + "snapshots, which show where a program hangs."}
+		return adds + "snapshots, which show where a program hangs."
 	case crash.IsFault(e.Code):
-		return []string{adds + "the stack trace and the core."}
+		return adds + "the stack trace and the core."
 	}
-	return nil
+	return ""
 }
 
-// lastSnapshot returns a link to the last snapshot before a crash, if it has one.
-func (v View) lastSnapshot(c *v1alpha1.PodCrash) node {
-	name := c.Spec.Process.LastSnapshot
-	if name == "" {
-		return nil
+// missingCore returns Explanation.Core of a crash by a signal.
+func missingCore(c v1alpha1.CoreStatus) string {
+	switch {
+	case c.State == v1alpha1.CoreMissing:
+		return join(", ", "none", cmp.Or(c.Message, c.Reason))
+	case c.State != v1alpha1.CorePending:
+		return ""
+	case c.Size > 0:
+		return "not uploaded yet, " + bytesize.Format(c.Size)
 	}
-	return class("p", "lead", text("Last snapshot of this run: "), v.link(CrashPath(c.Namespace, name), name))
+	return "not uploaded yet"
 }

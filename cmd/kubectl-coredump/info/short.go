@@ -1,0 +1,138 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package info
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/util/duration"
+	"example.io/coredump/pkg/util/words"
+)
+
+const (
+	// maxLines is the height of the output without --all.
+	maxLines = 30
+	// maxFrames limits the frames of a stack in that output.
+	maxFrames = 8
+)
+
+// section is a title with lines that are safe for a terminal.
+type section struct {
+	title string
+	lines []string
+}
+
+// height returns the number of lines, with the empty one before the title.
+func (s section) height() int {
+	if len(s.lines) == 0 {
+		return 0
+	}
+	return len(s.lines) + 2
+}
+
+// short writes an explanation in at most maxLines lines, of which the caller writes reserved ones.
+func (d describer) short(e *explain.Explanation, reserved int) {
+	head := d.head(e)
+	memory := memorySection(e.Memory)
+	free := maxLines - reserved - len(head)
+	if memory.height() > free {
+		memory.lines = memory.lines[len(chart(e.Memory)):]
+	}
+	free -= memory.height()
+	log := logSection(e)
+	// The stacks get at least half of the space, and each of them a fair part of that.
+	forStacks := max(free-log.height(), free/2)
+	var stacks []section
+	for i, s := range e.Stacks {
+		share := max(forStacks/(len(e.Stacks)-i), min(forStacks, 5))
+		stacks = append(stacks, stackSection(s, min(share-2, maxFrames)))
+		forStacks -= stacks[i].height()
+		free -= stacks[i].height()
+	}
+	log.lines = log.lines[len(log.lines)-min(len(log.lines), max(free-2, 0)):]
+	for _, line := range head {
+		fmt.Fprintln(d.w, line)
+	}
+	for _, s := range slices.Concat(stacks, []section{memory, log}) {
+		d.print(s)
+	}
+}
+
+// head returns the lines before the sections, safe for a terminal.
+func (d describer) head(e *explain.Explanation) []string {
+	title := cli.Enclose("", e.Subject, ": ") + e.Title + cli.Enclose(", ", e.SinceStart, "")
+	log := e.Log.Short()
+	lines := slices.Concat(safe(title, e.Hang), log.Why, safe(log.Note), safe(e.Notes...), safe(e.Extent...))
+	if c := e.Change; c != nil && c.Summary != "" {
+		ago := duration.Words(d.app.Now().Sub(c.Time.Time))
+		lines = append(lines, cli.Change(fmt.Sprintf("Changed in %s, rolled out %s ago: %s", c.Version, ago, c.Summary)))
+		lines = append(lines, safe(cli.Enclose("Commit: ", c.CommitURL, ""))...)
+	}
+	details := safe(cli.Enclose("Change cause: ", e.ChangeCause, ""), cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""))
+	return slices.Concat(lines, details, safe(e.Advice...))
+}
+
+// stackSection returns at most n lines of a stack, from the function with the bug on.
+func stackSection(s explain.Stack, n int) section {
+	lines := safe(crash.FormatFrames(s.Frames)...)
+	switch {
+	case n < 2:
+		lines = nil
+	case len(lines) > n:
+		lines = append(lines[:n-1], "... "+words.Count(len(lines)-n+1, "more frame"))
+	}
+	if len(s.Reporting) > 0 {
+		s.Title += ", without the functions that report the error"
+	}
+	return section{cli.Line(s.Title), lines}
+}
+
+// logSection returns the end of the log, unless the head quotes all of it.
+func logSection(e *explain.Explanation) section {
+	log := e.Log.Short()
+	return section{log.Title, log.End}
+}
+
+// last writes the next command, and says where the details are. It names the crash or the group
+// once. kind is Crash, Snapshot or Group.
+func (d describer) last(e *explain.Explanation, namespace, kind, name string) {
+	fmt.Fprintln(d.w)
+	next := e.Next.Sentence(d.app.Scope(namespace))
+	if strings.Contains(next, " "+name+" ") {
+		d.lines(next, "--all shows the details of this "+strings.ToLower(kind)+".")
+	} else {
+		d.lines(next, kind+" "+name+"; --all shows its details.")
+	}
+}
+
+// lastLines is the greatest height of the output of last.
+const lastLines = 3
+
+func (d describer) print(s section) {
+	if len(s.lines) > 0 {
+		fmt.Fprintf(d.w, "\n%s\n  %s\n", s.title, strings.Join(s.lines, "\n  "))
+	}
+}
+
+// lines writes the texts that are not empty. They can come from the crashed process.
+func (d describer) lines(texts ...string) {
+	for _, line := range safe(texts...) {
+		fmt.Fprintln(d.w, line)
+	}
+}
+
+// safe returns the texts that are not empty, safe for a terminal.
+func safe(texts ...string) (lines []string) {
+	for _, text := range texts {
+		if text != "" {
+			lines = append(lines, cli.Line(text))
+		}
+	}
+	return lines
+}

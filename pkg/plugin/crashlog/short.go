@@ -1,0 +1,51 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package crashlog
+
+import "strings"
+
+// SimilarNote begins the note of a log that is from another crash.
+const SimilarNote = "This is the log of a similar crash"
+
+// Short is a log for one screen. Its lines are safe for a terminal.
+type Short struct {
+	// Why contains the lines that say why, with their labels.
+	Why []string
+	// Note says why the log is missing, or is "". It is not escaped.
+	Note string
+	// End contains the last lines below the heading Title. It is empty if Why has all of them.
+	Title string
+	End   []string
+}
+
+// Short returns the lines of Why and End. Their labels say whether they are from a similar crash.
+func (l Log) Short() Short {
+	s := Short{Note: l.Note, Title: "End of the log"}
+	label := l.Words.Label()
+	if l.ByKubelet {
+		label = "kubelet"
+	}
+	if strings.HasPrefix(l.Note, SimilarNote) {
+		label += " (similar crash)"
+		s.Title += " (similar crash)"
+		s.Note = ""
+	}
+	why := l.Why()
+	for i, line := range why {
+		if i > 0 && l.Words.HasEarlierError() {
+			label = "earlier error"
+		}
+		s.Why = append(s.Why, label+": "+printable(line))
+	}
+	quoted := strings.Join(why, "\n")
+	more := false
+	for _, line := range l.End() {
+		s.End = append(s.End, printable(line))
+		more = more || !strings.Contains(quoted, line)
+	}
+	if !more {
+		s.End = nil
+	}
+	return s
+}

@@ -1,0 +1,227 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+// Package explain decides what a user is told about a crash, a crash group, or the end of a
+// container without a record. Commands and pages print an Explanation, and choose no content.
+//
+// The package sends no request. Package inquiry adds what needs the cluster, such as the log. All
+// texts can contain data of a pod, and are not escaped.
+package explain
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/variables"
+	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/duration"
+	"example.io/coredump/pkg/util/words"
+)
+
+// Explanation is the answer to the question why something has died. Each field can be empty.
+type Explanation struct {
+	// Subject is the workload, such as deployment/pay.
+	Subject string
+	// Title is one line that begins with the error. Heading is its beginning, for a page, and
+	// Location the rest in short form.
+	Title, Heading, Location string
+	// SinceStart is a text such as "2 seconds after its start".
+	SinceStart string
+	// Hang is the sentence about a deadlock or another hang.
+	Hang string
+	// Notes are further facts, and Advice the next steps that are no commands. Both are sentences.
+	Notes, Advice []string
+	// Symbols says how to get missing function names, and Core why no core can be downloaded.
+	Symbols, Core string
+	// Extent contains sentences that say how often this happens, and whether it still does.
+	Extent []string
+	Memory *memory.Explanation
+	// Stacks are the stacks that matter, the most important one first.
+	Stacks []Stack
+	// Change is the rollout with which the crashes of a group began.
+	Change *v1alpha1.VersionChange
+	// Next is the command that a user should run next.
+	Next Command
+
+	// Log and ChangeCause can contain secrets, so they are only set on request. ChangeCause is the
+	// annotation kubernetes.io/change-cause of Change.
+	Log         crashlog.Log
+	ChangeCause string
+}
+
+// Stack is the stack of one or more threads.
+type Stack struct {
+	Title string
+	// Frames begin with the function that has the bug. Reporting are the functions above it, which
+	// only reported the error.
+	Reporting, Frames []v1alpha1.CrashFrame
+}
+
+// Command is a command of the plugin. Its arguments are safe for a shell.
+type Command struct {
+	// Purpose begins a sentence, as in "To debug it".
+	Purpose, Arguments string
+}
+
+// Line returns the command line, or "" for the zero value. scope contains the flags that select the
+// namespace and the cluster.
+func (c Command) Line(scope string) string {
+	if c.Arguments == "" {
+		return ""
+	}
+	return "kubectl coredump " + c.Arguments + " " + scope
+}
+
+// Sentence is like Line, with the purpose.
+func (c Command) Sentence(scope string) string {
+	return join(", run ", c.Purpose, c.Line(scope))
+}
+
+// OfCrash explains a crash or a snapshot. A record without a name is the end of a run.
+func OfCrash(c *v1alpha1.PodCrash) Explanation {
+	p := &c.Spec.Process
+	s := cmp.Or(c.Status.Summary, &v1alpha1.CrashSummary{})
+	e := Explanation{
+		Subject: c.Workload(), Title: Title(c), SinceStart: sinceStart(c), Hang: s.Hang,
+		Notes: nonEmpty(crash.FormatRemark(p), workerNote(p)), Advice: nonEmpty(advice(c)),
+		Symbols: symbolsHint(crash.SummaryCause(s)), Memory: memory.Explain(c), Stacks: stacksOf(p, s),
+	}
+	e.Heading, e.Location = crashHeading(c)
+	if c.Spec.WorkloadName == crash.SharedWorkload {
+		e.Subject = "pod/" + c.Spec.PodName
+	}
+	if p.Exit == nil {
+		e.Core = missingCore(c.Status.Core)
+	}
+	switch {
+	case isCrashName(c.Namespace, p.LastSnapshot):
+		e.Next = Command{"To see the last snapshot of this run", "info " + p.LastSnapshot}
+	case p.Exit == nil && c.Status.Core.State != v1alpha1.CoreMissing && isCrashName(c.Namespace, c.Name):
+		e.Next = Command{"To debug it", "debug " + c.Name}
+	}
+	return e
+}
+
+// OfGroup explains a crash group at a time. crashes are its newest records, newest first, and can
+// be empty.
+func OfGroup(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time) Explanation {
+	s := &g.Status
+	beginning, present := crashgroup.Describe(g, now)
+	e := Explanation{
+		Subject: g.Spec.Workload, Title: GroupTitle(g), Symbols: symbolsHint(s.Frames), Memory: memory.ExplainGroup(crashes),
+		Extent: nonEmpty(Extent(g, crashes, now), beginning, present), Change: crashgroup.ChangeOf(g),
+	}
+	e.Heading, e.Location = GroupHeading(g)
+	if len(crashes) > 0 {
+		e.Notes = nonEmpty(workerNote(&crashes[0].Spec.Process))
+		e.Advice = nonEmpty(advice(&crashes[0]))
+	}
+	if HasStack(s.Frames) {
+		e.Stacks = []Stack{{Title: "Stack of a typical crash", Frames: s.Frames}}
+	}
+	if isCrashName(g.Namespace, s.NewestDump) {
+		e.Next = Command{"To debug it", "debug " + s.NewestDump}
+	} else if crash.GroupExitKind(g) == "" {
+		e.Core = "no dump can be downloaded"
+	}
+	return e
+}
+
+// SetLog sets Log. If no command follows yet and the log is longer than its end, the next command
+// prints the log of the crash with a name.
+func (e *Explanation) SetLog(log crashlog.Log, namespace, name string) {
+	e.Log = log
+	longer := bytes.Count(log.Text, []byte("\n")) > len(log.End())
+	if longer && e.Next == (Command{}) && isCrashName(namespace, name) {
+		e.Next = Command{MoreLog, "logs " + name}
+	}
+}
+
+// MoreLog is the purpose of the command logs.
+const MoreLog = "To see more of the log"
+
+// Extent says how many crashes a group has, of how many pods, and when. crashes are some of its
+// records.
+func Extent(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time) string {
+	s := &g.Status
+	ago := duration.Words(now.Sub(s.LastTime.Time)) + " ago."
+	if crashgroup.RepeatsWait(s.RepeatsDueTime, now) {
+		ago += " Later crashes can wait on their node."
+	}
+	if s.Count == 1 {
+		return "1 crash, " + ago
+	}
+	pods := map[string]bool{}
+	known := int64(0)
+	for i := range crashes {
+		pods[cmp.Or(crashes[i].Spec.PodUID, crashes[i].Spec.PodName)] = true
+		known += crashes[i].Count()
+	}
+	var ofPods string
+	if known >= s.Count {
+		ofPods = " of " + words.Count(len(pods), "pod")
+	} else if len(pods) > 1 {
+		ofPods = " of at least " + words.Count(len(pods), "pod")
+	}
+	period := duration.Words(max(s.LastTime.Sub(s.FirstTime.Time), time.Second))
+	return fmt.Sprintf("%s%s in %s, the last %s", words.Count(s.Count, "crash"), ofPods, period, ago)
+}
+
+// CrashedStack and FirstStack are the titles of the first stack of a crash and of a snapshot.
+const CrashedStack, FirstStack = "Stack of the crashing thread", "Stack of the first thread"
+
+// stacksOf returns the stack of the crash, and the stacks that have a part in a hang. In a
+// snapshot, the first thread only matters if no other one does.
+func stacksOf(p *v1alpha1.Process, s *v1alpha1.CrashSummary) (all []Stack) {
+	for _, t := range s.Stacks {
+		if t.HangRole != "" {
+			all = append(all, Stack{Title: crash.FormatThreads(&t), Frames: t.Frames})
+		}
+	}
+	first := Stack{Title: FirstStack, Frames: s.Frames}
+	if !p.Snapshot {
+		first.Title = CrashedStack
+		first.Reporting, first.Frames = crash.SplitStack(s)
+	}
+	first.Title += crash.FormatRole(s.HangRole)
+	bystander := p.Snapshot && s.HangRole == "" && len(all) > 0
+	if !HasStack(s.Frames) || bystander {
+		return all
+	}
+	return slices.Insert(all, 0, first)
+}
+
+// HasStack reports whether frames are functions, and do not only repeat the error of an exit.
+func HasStack(frames []v1alpha1.CrashFrame) bool { return len(frames) > 0 && !crash.LacksStack(frames) }
+
+// CanCompare reports whether the command compare supports a group: whether it has several dumps,
+// and gdb can read the variables of the program.
+func CanCompare(g *v1alpha1.CrashGroup) bool {
+	unsupported := func(f v1alpha1.CrashFrame) bool { return !variables.Supports(stacktrace.Language(f.Language)) }
+	return g.Status.Dumps > 1 && !slices.ContainsFunc(g.Status.Frames, unsupported)
+}
+
+// isCrashName reports whether a name is valid. An invalid one could contain shell commands.
+func isCrashName(namespace, name string) bool {
+	_, err := storage.ParseName(namespace, name)
+	return err == nil
+}
+
+func nonEmpty(texts ...string) []string {
+	return slices.DeleteFunc(texts, func(s string) bool { return s == "" })
+}
+
+// join joins the texts that are not empty.
+func join(separator string, texts ...string) string {
+	return strings.Join(nonEmpty(texts...), separator)
+}

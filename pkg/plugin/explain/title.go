@@ -1,0 +1,94 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+)
+
+// Title returns Explanation.Title of a crash. For a snapshot, it names the hang if there is one.
+func Title(c *v1alpha1.PodCrash) string {
+	p := &c.Spec.Process
+	s := c.Status.Summary
+	if s != nil && p.Snapshot {
+		return cmp.Or(s.HangTitle, crash.Text("", s))
+	}
+	return cmp.Or(crash.Text(p.SignalName, s), crash.Reason(c))
+}
+
+// GroupTitle returns Explanation.Title of a group.
+func GroupTitle(g *v1alpha1.CrashGroup) string {
+	return cmp.Or(crash.GroupText(g), crash.GroupReason(g), g.Spec.SignalName)
+}
+
+// ShortTitle is like GroupTitle, without the callers of the function. It is for messages.
+func ShortTitle(g *v1alpha1.CrashGroup) string {
+	if where := crash.CausedIn(g.Status.Frames); where != "" && !g.Status.Ending.ByKubelet() {
+		return cmp.Or(crash.GroupReason(g), g.Spec.SignalName) + " in " + where
+	}
+	return GroupTitle(g)
+}
+
+// crashHeading returns Explanation.Heading and Location of a crash.
+func crashHeading(c *v1alpha1.PodCrash) (heading, location string) {
+	p := &c.Spec.Process
+	s := cmp.Or(c.Status.Summary, &v1alpha1.CrashSummary{})
+	switch {
+	case p.Snapshot:
+		return cmp.Or(crash.CrashedIn(s), "Snapshot"), "snapshot of a running process"
+	case crash.LacksStack(s.Frames):
+		return crash.Reason(c), crash.CrashedIn(s)
+	}
+	program := p.Executable[strings.LastIndexByte(p.Executable, '/')+1:]
+	return stackHeading(crash.Reason(c), p.SignalName, crash.SummaryCause(s), program)
+}
+
+// GroupHeading returns Explanation.Heading and Location of a group.
+func GroupHeading(g *v1alpha1.CrashGroup) (heading, location string) {
+	s := &g.Status
+	switch {
+	case crash.LacksStack(s.Frames):
+		return cmp.Or(crash.GroupReason(g), s.Text), crash.GroupCrashedIn(g)
+	case len(s.Frames) == 0 && s.Text != "":
+		return s.Text, ""
+	}
+	why := cmp.Or(crash.GroupReason(g), crash.SignalReason(g.Spec.SignalName, s.Frames), g.Spec.SignalName)
+	return stackHeading(why, g.Spec.SignalName, s.Frames, g.Spec.Program)
+}
+
+// stackHeading returns an error with its function, and its location with the signal unless the
+// error names the signal.
+func stackHeading(why, signal string, cause []v1alpha1.CrashFrame, program string) (heading, location string) {
+	function, location := Place(cause, program)
+	if strings.Contains(why, signal) {
+		signal = ""
+	}
+	return join(" in ", why, function), join(" · ", location, signal)
+}
+
+// Place returns the function with the bug, and its location in the source code or in the program.
+// cause is the result of crash.SummaryCause.
+func Place(cause []v1alpha1.CrashFrame, program string) (function, location string) {
+	own := crash.WithoutLibraryCall(cause)
+	if len(own) == 0 {
+		return "unknown function in " + cmp.Or(program, "unknown program"), ""
+	}
+	f := own[0]
+	switch {
+	case f.Function == "":
+		return cmp.Or(crash.CausedIn(own), f.Address), ""
+	case f.File != "":
+		location = fmt.Sprintf("%s:%d", path.Base(f.File), f.Line)
+	}
+	if len(own) < len(cause) {
+		location = strings.TrimPrefix(location+", in "+cause[0].Function, ", ")
+	}
+	return f.Function, location
+}

@@ -1,0 +1,256 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package inquiry
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/util/duration"
+)
+
+const (
+	// arrivalTime is the time within which a record usually arrives.
+	arrivalTime = 15 * time.Second
+	// captureKey is the annotation of a pod, or the label of a namespace, for opting out.
+	captureKey = coredump.GroupName + "/capture"
+	// maxRunning limits the running containers of which the log is read.
+	maxRunning = 3
+)
+
+// ordinaryWaits are the reasons of a waiting container that name no error of its start.
+var ordinaryWaits = []string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}
+
+// Run is the explanation of a run of a container, from its pod alone.
+type Run struct {
+	explain.Explanation
+	// Record is the record that a node would make of the end, without a name. It is nil if the run
+	// has not ended, or if its end is unknown or no crash.
+	Record *v1alpha1.PodCrash
+	// Missing says why the end has no record. Its first element is a sentence, and any others are
+	// possible reasons. AddMissing sets it.
+	Missing []string
+
+	run     *cluster.ContainerRun
+	verdict podexit.Verdict
+	// expected is true if the user can expect a record.
+	expected bool
+}
+
+// Unrecorded explains what the arguments of a command select, after err has ended the search for
+// their record. The last element is the most important one. The result is empty if no pod can
+// explain err, which Unrecorded then returns with a hint.
+func (r Reader) Unrecorded(ctx context.Context, t cluster.Target, filter cluster.Filter, args []string, err error) ([]Run, error) {
+	code := cli.ExitCode(ctx, err)
+	missing := code == cli.ExitNotFound
+	switch {
+	case missing && t.OnlyDumps:
+		return nil, fmt.Errorf("%w\nWith --facts or without --output, info also shows crashes that have no core dump", err)
+	case missing && t.Crash != "":
+		return nil, fmt.Errorf("%w\n%s", err, r.RemovalHint())
+	case t.OnlyDumps, t.Crash != "", code == cli.ExitUsage:
+		return nil, err
+	}
+	runs := r.Runs(ctx, filter, args...)
+	all := r.waiting(runs)
+	end := cluster.LastEnd(runs)
+	if end == nil {
+		return append(r.running(ctx, runs), all...), err
+	}
+	last := r.Run(ctx, end)
+	if missing {
+		r.AddMissing(ctx, &last, false)
+	}
+	return append(all, last), err
+}
+
+// Run explains a run that has ended, as a node does.
+func (r Reader) Run(ctx context.Context, run *cluster.ContainerRun) Run {
+	e := run.Evidence()
+	result := Run{run: run}
+	if stop := run.Stop(); stop != "" {
+		result.verdict = e.Conclude()
+		result.expected = run.DumpsCore() || result.verdict.IsCrash()
+		if !result.expected {
+			stop += ", which is no crash"
+		}
+		result.Title = "Pod " + run.Pod.Name + " " + stop + "."
+		result.Notes = r.kubeletReports(run.Pod.Status.Message)
+		if !result.expected || run.Lost() {
+			return result
+		}
+		e.Status.Message = "" // the notes have it
+	}
+	if run.Lost() {
+		result.Title = fmt.Sprintf("The status of pod %s shows that container %s was removed (%s), but not when or how it ended.",
+			run.Pod.Name, run.Container, run.Terminated.Reason)
+		return result
+	}
+	text, note := r.runLog(ctx, run, run.EndTime())
+	e.SetLog(text, lastwords.Trace(text, e.Finished))
+	e.Events = r.events(ctx, string(run.Pod.UID), run.Container, &e.Run, r.App.ErrOut)
+	result.verdict = e.Conclude()
+	result.expected = !run.Completed() || result.verdict.IsCrash()
+	c := e.Record(run.Pod, run.Container, result.verdict)
+	memory.Set(c, nil)
+	stop := result.Explanation
+	result.Record = c
+	result.Explanation = explain.OfCrash(c)
+	result.Subject = "pod/" + run.Pod.Name
+	result.Notes = slices.Concat(sentences(r.Ended(run), stop.Title), stop.Notes, result.Notes, sentences(remark(run, e, result.expected)))
+	if r.Private {
+		result.Log = crashlog.OfExit(c.Spec.Process.Exit, text, e.Words(result.verdict))
+		if c.Spec.Process.Exit.Ending != v1alpha1.EndingStartFailed { // it cannot have a log
+			result.Log.Note = note
+		}
+	}
+	if len(text) > 0 {
+		result.Next = explain.Command{Purpose: explain.MoreLog, Arguments: "logs " + run.Pod.Name + " -c " + run.Container}
+	}
+	return result
+}
+
+// remark returns a sentence about what the status of a pod does not show, or "".
+func remark(run *cluster.ContainerRun, e *podexit.Evidence, isCrash bool) string {
+	switch signal := corefile.SignalName(int(cluster.ExitSignal(e.Code).Signal)); {
+	case run.Terminated.Reason == crash.OOMKilled && e.Reason == "":
+		return "One of its processes ran out of memory at some time before."
+	case !isCrash:
+		return "This is no crash."
+	case e.Reason != crash.OOMKilled && signal != "":
+		return fmt.Sprintf("Exit code %d usually follows %s.", e.Code, signal)
+	}
+	return ""
+}
+
+// Ended returns a sentence that says which container has ended, and when.
+func (r Reader) Ended(run *cluster.ContainerRun) string {
+	return fmt.Sprintf("Container %s of pod %s ended %s ago.", run.Container, run.Pod.Name, duration.Words(r.App.Now().Sub(run.EndTime())))
+}
+
+// waiting explains the first container that cannot start, if there is one.
+func (r Reader) waiting(runs []cluster.ContainerRun) []Run {
+	for _, run := range runs {
+		if w := run.Waiting; w != nil && !slices.Contains(ordinaryWaits, w.Reason) {
+			title := fmt.Sprintf("Container %s of pod %s cannot start: %s", run.Container, run.Pod.Name, w.Reason)
+			return []Run{{Explanation: explain.Explanation{Title: title, Notes: r.kubeletReports(w.Message)}}}
+		}
+	}
+	return nil
+}
+
+// running returns the logs of the first containers that run. A supervisor reports there if its
+// workers end.
+func (r Reader) running(ctx context.Context, runs []cluster.ContainerRun) (all []Run) {
+	for _, run := range runs {
+		if run.Running == nil || len(all) == maxRunning {
+			continue
+		}
+		e := explain.Explanation{Title: fmt.Sprintf("Container %s of pod %s runs, and has not ended before.", run.Container, run.Pod.Name)}
+		if r.Private {
+			text, note := r.runLog(ctx, &run, time.Time{})
+			e.Log = crashlog.Log{Text: text, Last: lastwords.End(text), Note: note}
+		}
+		all = append(all, Run{Explanation: e})
+	}
+	return all
+}
+
+// kubeletReports returns a sentence with a message, which can contain the output of a hook.
+func (r Reader) kubeletReports(message string) []string {
+	if !r.Private {
+		return nil
+	}
+	return sentences(cli.Enclose("The kubelet reports: ", strings.TrimSpace(message), ""))
+}
+
+// runLog returns the log of a run, or a sentence that says why it is missing.
+func (r Reader) runLog(ctx context.Context, run *cluster.ContainerRun, until time.Time) (text []byte, note string) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	text, err := r.RunLog(ctx, run, until)
+	switch {
+	case err != nil:
+		note = fmt.Sprintf("The log is missing: %v.", err)
+	case len(text) == 0:
+		note = "The container has logged nothing."
+	}
+	return text, note
+}
+
+// AddMissing sets Missing for a result of Run, and the advice that follows from it. exitsOn is true
+// if a record shows that exits are recorded.
+func (r Reader) AddMissing(ctx context.Context, to *Run, exitsOn bool) {
+	if !to.expected {
+		return
+	}
+	run := to.run
+	why := to.verdict.Why
+	optedOut, known := r.optsOut(ctx, run.Pod)
+	switch {
+	case optedOut:
+		why = podexit.OptedOut
+	case run.DumpsCore(): // the kernel reports it in any case
+		why = ""
+	}
+	if why != "" {
+		to.Missing = []string{"This end has no record, because " + podexit.Reasons[why] + "."}
+		return
+	}
+	to.Missing = []string{"This end has no record. Possible reasons:"}
+	for _, reason := range []struct {
+		possible bool
+		text     string
+	}{
+		{r.App.Now().Sub(run.EndTime()) < arrivalTime, "The record has not arrived yet."},
+		{!run.DumpsCore() && !exitsOn, "The setting capture.exits is off, so only crashes with a core dump are recorded."},
+		{!known, "The pod or its namespace has opted out with " + captureKey + "."},
+		{run.DumpsCore(), "The process dropped root. Its crashes then have no record, or only administrators see them."},
+		{run.Pod.Generation > 1 && !run.DumpsCore(), "The kubelet stopped the container, because its pod was resized or got a new image."},
+		{true, "The record is late or has been deleted, or the node handler was not running or did not capture this pod."},
+		{true, "The node handler has not found the container runtime. An administrator can check that with helm test."},
+	} {
+		if reason.possible {
+			to.Missing = append(to.Missing, reason.text)
+		}
+	}
+}
+
+// optsOut reports whether a pod or its namespace has opted out. known is false if only a node can
+// tell: for other values, or if the namespace cannot be read.
+func (r Reader) optsOut(ctx context.Context, pod *corev1.Pod) (optedOut, known bool) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	own := pod.Annotations[captureKey]
+	var inherited string
+	ns, err := r.Core.CoreV1().Namespaces().Get(ctx, pod.Namespace, metav1.GetOptions{})
+	if err == nil {
+		inherited = ns.Labels[captureKey]
+	}
+	optedOut = cmp.Or(own, inherited) == "disabled"
+	return optedOut, optedOut || err == nil && own+inherited == ""
+}
+
+// sentences returns the texts that are not empty.
+func sentences(texts ...string) []string {
+	return slices.DeleteFunc(texts, func(s string) bool { return s == "" })
+}
