@@ -56,7 +56,8 @@ func TestNotesListWhatIsStored(t *testing.T) {
 		"recommended=true,capture.mode=none":                         all[2:],
 		"recommended=true,capture.mode=file":                         all[:1],
 		"capture.exitLogs=true":                                      all[:1],
-		"capture.mode=file,capture.exits=true,capture.exitLogs=true": all[:1],
+		"capture.mode=file,capture.exits=true,capture.exitLogs=true": {all[0], all[2], all[3]},
+		"capture.mode=file,capture.storeModules=true":                all[:1],
 		// The upgrade steps name these values for an installation without logs.
 		"capture.storeModules=true,capture.exits=true,retention.maxRecordsPerGroup=20": {all[0], all[1], all[2], all[5]},
 	} {
@@ -79,5 +80,19 @@ func TestAdviceOfNotesTurnsOffOnlyLogs(t *testing.T) {
 		if got, want := notes(t, values+","+advice[1]), before+" "+advice[2]; got != want {
 			t.Errorf("with %s and the advice %s, the notes are\n%s\nwant\n%s", values, advice[1], got, want)
 		}
+	}
+}
+
+func TestNotesWarnThatRecommendedRecordsNoExitsInFileMode(t *testing.T) {
+	t.Parallel()
+	const values, check = "capture.mode=file,recommended=true", "helm test coredump -n default --logs"
+	text := notes(t, values)
+	advice := regexp.MustCompile(`Warning: .* records no exits .* --set (\S+)`).FindStringSubmatch(text)
+	if advice == nil || strings.Contains(text, check) || strings.Contains(text, "stack traces") {
+		t.Fatalf("with %s, want a warning, and neither %q nor stack traces in the notes: %s", values, check, text)
+	}
+	text = notes(t, values+","+advice[1])
+	if strings.Contains(text, "Warning") || !strings.Contains(text, check) || !strings.Contains(text, "(capture.exitLogs)") {
+		t.Errorf("with the advice %s, want no warning, but logs and %q in the notes: %s", advice[1], check, text)
 	}
 }

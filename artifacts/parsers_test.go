@@ -62,6 +62,15 @@ func volumeSize(t *testing.T, value any) error {
 	return err
 }
 
+// temporarySize parses the limit of an emptyDir, of which gc gets a 32nd for each namespace.
+func temporarySize(t *testing.T, value any) error {
+	size, err := resource.ParseQuantity(plainText(t, value))
+	if err == nil && size.Value() < 64<<20 {
+		return errors.New("too small")
+	}
+	return err
+}
+
 // replicas parses the field of a Deployment. Without a replica, no namespace can be deleted.
 func replicas(t *testing.T, value any) error {
 	var spec appsv1.DeploymentSpec

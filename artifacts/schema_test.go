@@ -43,6 +43,7 @@ var (
 		"retention.namespaces.a.maxPerContainer": {gcField("maxPerContainer"), counts},
 		"retention.namespaces.b.keepLast":        {gcField("keepLast"), counts},
 		"quickStart.size":                        {volumeSize, sizes},
+		"quickStart.temporarySize":               {temporarySize, []any{"2Gi", "64Mi", "63Mi", "20GB", "1e9", 0, "0"}},
 		"apiserver.replicas":                     {replicas, counts},
 		"nodehandler.env.GOMEMLIMIT":             {memoryLimit, memory},
 		"apiserver.env.GOMEMLIMIT":               {memoryLimit, memory},

@@ -49,8 +49,8 @@ spec:
     ports:
     - {protocol: TCP, port: http}
 ---
-# Allows DNS, the Kubernetes API (443, 6443) and the store (443). Add a port if the store, a proxy
-# or a Pushgateway uses another one.
+# Allows DNS, the store (443) and the usual ports of kube-apiserver: 443, 6443, 8443 (minikube) and
+# 16443 (MicroK8s). Add a port if one of them, a proxy or a Pushgateway uses another one.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -67,3 +67,5 @@ spec:
     - {protocol: TCP, port: 53}
     - {protocol: TCP, port: 443}
     - {protocol: TCP, port: 6443}
+    - {protocol: TCP, port: 8443}
+    - {protocol: TCP, port: 16443}

@@ -25,6 +25,12 @@ quickStart:
   # production: the server has one replica and no encryption. Tenants can fill its volume. Each
   # object needs up to 20 KiB for its metadata.
   enabled: false
+  # Keeps the data in an emptyDir instead of a volume, so that a trial needs no StorageClass. The
+  # data is lost with the pod of the server. Requires capture.mode=none.
+  temporary: false
+  # Limit of that emptyDir, at least 64Mi. The chart lowers retention.maxBytes to an eighth of it,
+  # and retention.maxBytesPerNamespace to a quarter of that.
+  temporarySize: 2Gi
   # Image of the server.
   image: docker.io/versity/versitygw:v1.8.0
   # Size of the volume. During its upload, a compressed dump is on the disk of the server's node,
@@ -36,6 +42,11 @@ quickStart:
   # Restart the server after you change it. By default, Helm creates a password, and upgrades keep
   # it. Tools that only render the chart, such as Argo CD, would replace it each time.
   existingSecret: ""
+
+# Lets Helm read the port of kube-apiserver for the NetworkPolicy, and refuse a volume of quickStart
+# that cannot be bound. Helm then fails unless it may get EndpointSlices in the namespace default,
+# and read StorageClasses, PersistentVolumes and claims. By default, this is quickStart.temporary.
+inspectCluster: null
 
 # Name of the cluster, to distinguish clusters that share a bucket. Each dump contains it, so do not
 # change it later. Use a prefix for each cluster, because gc applies its limits to all dumps below
@@ -225,9 +236,9 @@ networkPolicy:
   # API server accepts port 8443 from any address, because no selector matches kube-apiserver. The
   # node handler accepts port 8080 from monitoring.namespace.
   enabled: true
-  # TCP ports of the Kubernetes API, the store and proxies. The chart adds the port of the endpoint
-  # in store.url.
-  egressPorts: [443, 6443]
+  # TCP ports of kube-apiserver, the store and proxies. The chart adds the port of the endpoint in
+  # store.url, and with inspectCluster that of kube-apiserver.
+  egressPorts: [443, 6443, 8443, 16443]
 
 monitoring:
   # Namespace of Prometheus, from which the NetworkPolicy allows connections.

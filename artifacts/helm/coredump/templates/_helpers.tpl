@@ -153,6 +153,15 @@ release. Helm would delete it, because the chart no longer contains it.
 {{- end }}
 {{- end }}
 
+{{/*
+"true" if templates may look up objects outside of the release. A lookup without permission fails
+the whole command, and a template cannot ask for its permissions. So this is never the default for
+values that an earlier release has accepted.
+*/}}
+{{- define "coredump.inspectCluster" -}}
+{{- if kindIs "bool" .Values.inspectCluster | ternary .Values.inspectCluster .Values.quickStart.temporary }}true{{ end }}
+{{- end }}
+
 {{- define "coredump.storeURL" -}}
 {{- if .Values.quickStart.enabled -}}
 s3://coredumps?endpoint=http://coredump-quick-start.{{ .Release.Namespace }}.svc:7070&region=us-east-1&path-style=true

@@ -17,3 +17,22 @@ contains its quotes. Whole numbers are usually meant as written, so NOTES.txt on
 {{- end }}
 {{- toYaml (dict "namespaces" $namespaces) }}
 {{- end }}
+
+{{/*
+The limits of gc on sizes, as YAML. With the temporary store, they are at most an eighth of its size,
+and a quarter of that for each namespace. The rest is for what gc does not count: crash records, the
+metadata of each object, and the logs since its last run.
+*/}}
+{{- define "coredump.sizeLimits" -}}
+{{- range $name, $divisor := dict "maxBytes" 8 "maxBytesPerNamespace" 32 }}
+{{- $limit := index $.Values.retention $name | toString }}
+{{- if include "coredump.temporary" $ }}
+{{- $mebibytes := divf (include "coredump.temporarySize" $ | include "coredump.bytes") 0x1p20 $divisor | int64 }}
+{{- $bytes := include "coredump.bytes" $limit | float64 }}
+{{- if or (not $bytes) (gt $bytes (mulf $mebibytes 0x1p20)) }}
+{{- $limit = printf "%dMi" $mebibytes }}
+{{- end }}
+{{- end }}
+{{ $name }}: {{ quote $limit }}
+{{- end }}
+{{- end }}

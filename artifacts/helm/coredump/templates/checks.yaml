@@ -1,4 +1,5 @@
 {{- include "coredump.checkQuantities" . }}
+{{- include "coredump.checkQuickStart" . }}
 {{- /* hostPath volumes require the Pod Security level "privileged". */}}
 {{- $label := "pod-security.kubernetes.io/enforce" }}
 {{- $namespace := lookup "v1" "Namespace" "" .Release.Namespace }}

@@ -1,5 +1,6 @@
 {{- $scope := merge (dict "program" "gc") . }}
 {{- $retention := .Values.retention }}
+{{- $sizes := include "coredump.sizeLimits" . | fromYaml }}
 {{ include "coredump.serviceAccount" $scope }}
 ---
 apiVersion: batch/v1
@@ -40,8 +41,8 @@ spec:
             - --config=/etc/coredump/gc/gc-policy.yaml
             - --max-age={{ $retention.maxAge }}
             - --max-per-container={{ $retention.maxPerContainer | int64 }}
-            - --max-bytes-per-namespace={{ $retention.maxBytesPerNamespace }}
-            - --max-bytes={{ $retention.maxBytes }}
+            - --max-bytes-per-namespace={{ $sizes.maxBytesPerNamespace }}
+            - --max-bytes={{ $sizes.maxBytes }}
             - --gone-namespace-grace={{ $retention.goneNamespaceGrace }}
             {{- if hasKey $retention "maxCrashAge" }}{{/* missing with --reuse-values after an upgrade */}}
             - --max-crash-age={{ $retention.maxCrashAge }}
@@ -51,7 +52,8 @@ spec:
             {{- end }}
             - --orphan-grace=24h
             - --unfinished-upload-grace=24h
-            - --max-delete-percent=50
+            {{- /* The temporary store could fill while gc postpones a removal. */}}
+            - --max-delete-percent={{ if include "coredump.temporary" . }}100{{ else }}50{{ end }}
             - --timeout=1h
             {{- range .Values.gc.extraArgs }}
             - {{ . | quote }}

@@ -48,9 +48,24 @@ spec:
     ports:
     - {protocol: TCP, port: http}
 ---
-# Allows DNS, the Kubernetes API (443, 6443) and the store (443). Add a port if the store, a proxy
-# or a Pushgateway uses another one.
-{{- $ports := .Values.networkPolicy.egressPorts }}
+# Allows DNS, the store (443) and the usual ports of kube-apiserver: 443, 6443, 8443 (minikube) and
+# 16443 (MicroK8s). Add a port if one of them, a proxy or a Pushgateway uses another one.
+{{- $ports := .Values.networkPolicy.egressPorts | default list | toStrings }}
+{{- /* --reuse-values keeps the default of release 0.2.0, which has no quickStart.temporary. */}}
+{{- if and (eq (join "," $ports) "443,6443") (not (hasKey .Values.quickStart "temporary")) }}
+{{- $ports = concat $ports (list "8443" "16443") }}
+{{- end }}
+{{- /* Policies apply to the port behind the Service. An upgrade without the lookup keeps it. */}}
+{{- $annotation := "coredump.example.io/kube-apiserver-port" }}
+{{- $found := dig "metadata" "annotations" $annotation "" (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace "egress") }}
+{{- if include "coredump.inspectCluster" . }}
+{{- range (lookup "discovery.k8s.io/v1" "EndpointSlice" "default" "kubernetes").ports }}
+{{- if eq .name "https" }}{{ $found = toString .port }}{{ end }}
+{{- end }}
+{{- end }}
+{{- with $found }}
+{{- $ports = append $ports . }}
+{{- end }}
 {{- with include "coredump.storeURL" . | regexFind "endpoint=https?://[^/&]+" | regexFind ":[0-9]+$" }}
 {{- $ports = append $ports (trimPrefix ":" .) }}
 {{- end }}
@@ -59,6 +74,10 @@ kind: NetworkPolicy
 metadata:
   name: egress
   namespace: {{ .Release.Namespace }}
+  {{- with $found }}
+  annotations:
+    {{ $annotation }}: {{ quote . }}
+  {{- end }}
 spec:
   podSelector:
     matchLabels:
@@ -72,7 +91,7 @@ spec:
     - {protocol: UDP, port: 5353} # the DNS server of OpenShift
     - {protocol: TCP, port: 5353}
     {{- end }}
-    {{- range $ports }}
+    {{- range uniq $ports }}
     - {protocol: TCP, port: {{ . }}}
     {{- end }}
 {{- end }}
