@@ -1,0 +1,221 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build integration
+
+package integration
+
+import (
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/required"
+)
+
+const (
+	trialValues  = "--set=quickStart.enabled=true,quickStart.temporary=true,capture.mode=none"
+	volumeValues = "--set=quickStart.enabled=true,capture.mode=none"
+	claimName    = "data-coredump-quick-start-0"
+
+	defaultClass = `{apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: example.com/none,
+  metadata: {name: standard, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}}`
+	otherClass   = `{apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: example.com/none, metadata: {name: gp2}}`
+	staticVolume = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: static},
+  spec: {capacity: {storage: 50Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /var/static}}}`
+
+	// installerRole allows only the kinds of the chart, and what release 0.2.0 has looked up.
+	installerRole = `{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: installer}, rules: [
+  {apiGroups: [""], resources: [configmaps, secrets, serviceaccounts, services], verbs: ["*"]},
+  {apiGroups: [""], resources: [namespaces], verbs: [get]},
+  {apiGroups: [apps, batch, policy, networking.k8s.io, scheduling.k8s.io, rbac.authorization.k8s.io,
+    apiregistration.k8s.io], resources: ["*"], verbs: ["*"]}]}`
+)
+
+// printedSteps matches the commands that replace the store, in a message of Helm or in a document.
+var printedSteps = regexp.MustCompile("(?m)^ *kubectl delete statefulset .*(\n[^`\n].*)*")
+
+// lookups runs Helm on a cluster in which no controller creates or binds claims.
+type lookups struct {
+	*fixture
+	chart string
+}
+
+func TestHelmLooksUpTheCluster(t *testing.T) {
+	t.Parallel()
+	f := lookups{fixture: newBareFixture(t)}
+	f.chart = filepath.Join(f.repo, "artifacts/helm/coredump")
+	f.admin(t, "create", "namespace", cluster.SystemNamespace)
+	server, err := url.Parse(f.cluster.Server)
+	required.NoError(t, err)
+	// This kube-apiserver does not publish its endpoint, because the address is a loopback one.
+	f.createObject(t, `{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: kubernetes, namespace: default},
+  addressType: IPv4, endpoints: [], ports: [{name: https, port: `+server.Port()+`}]}`)
+
+	f.step(t, "an installer with few rights upgrades release 0.2.0", f.testFewRights)
+	f.step(t, "the trial allows the port, and never loses its data silently", func(t *testing.T) { f.testTrial(t, server.Port()) })
+	f.step(t, "a pending claim can be left", f.testPendingClaim)
+	f.step(t, "a bound claim stays in use", f.testBoundClaim)
+	f.step(t, "only a volume that cannot be bound is refused", f.testUnbindableVolume)
+}
+
+func (f lookups) testFewRights(t *testing.T) {
+	f.createObject(t, installerRole)
+	f.admin(t, "create", "clusterrolebinding", "installer", "--clusterrole=installer", "--user=installer")
+	installer := "--kubeconfig=" + f.user(t, "installer", "", "")
+	released := t.TempDir()
+	shell(t, f.repo, "", "git archive 6252763b:artifacts/helm/coredump | tar -xC "+released)
+	old := lookups{f.fixture, released}
+	required.NoError(t, old.install(t, installer, volumeValues))
+	required.NoError(t, f.install(t, installer, "--reuse-values"))
+	f.wantPorts(t, "443", "6443", "8443", "16443")
+	required.NoError(t, f.install(t, installer, volumeValues))
+
+	f.mustHelm(t, "uninstall", "coredump", "--no-hooks")
+	wantError(t, f.install(t, installer, trialValues), `cannot get resource "endpointslices"`)
+	required.NoError(t, f.install(t, installer, trialValues, "--set=inspectCluster=false"))
+}
+
+func (f lookups) testTrial(t *testing.T, port string) {
+	required.NoError(t, f.install(t, trialValues, "--set=networkPolicy.egressPorts={443}"))
+	f.wantPorts(t, "443", port)
+	required.NoError(t, f.install(t, "--reuse-values", "--set=inspectCluster=false,retention.maxAge=7d"))
+	f.wantPorts(t, port)
+	for _, values := range []string{"quickStart.temporary=false", "quickStart.enabled=false,store.url=s3://coredumps", "podLabels.team=a"} {
+		wantError(t, f.install(t, "--reuse-values", "--set="+values), "lose its crashes")
+	}
+	f.follow(t, f.install(t, "--reuse-values", "--set=podLabels.team=a"))
+	required.NoError(t, f.install(t, "--reuse-values", "--set=podLabels.team=a,inspectCluster=true"))
+
+	f.createObject(t, defaultClass)
+	f.follow(t, f.install(t, "--reuse-values", "--set=capture.mode=socket"))
+	f.wantVolume(t, "socket")
+
+	f.mustHelm(t, "uninstall", "coredump", "--no-hooks")
+	required.NoError(t, f.install(t, trialValues))
+	f.runSteps(t, f.section(t, "## Change the capture mode"))
+	f.wantVolume(t, "pipe")
+}
+
+func (f lookups) testPendingClaim(t *testing.T) {
+	f.createObject(t, otherClass)
+	const class = "--set=quickStart.storageClassName=gp2"
+	required.NoError(t, f.install(t, volumeValues))
+	f.createClaim(t, "")
+	err := f.install(t, volumeValues, class)
+	wantError(t, err, "has no volume and no data")
+	f.follow(t, err)
+	required.NoError(t, f.install(t, volumeValues, class))
+
+	f.mustHelm(t, "uninstall", "coredump", "--no-hooks")
+	f.createClaim(t, "")
+	wantError(t, f.install(t, volumeValues, class, "--set=inspectCluster=true"), "has no volume and no data")
+	f.runSteps(t, f.section(t, "### Leave a pending claim"))
+	required.NoError(t, f.install(t, volumeValues, class, "--set=inspectCluster=true"))
+}
+
+func (f lookups) testBoundClaim(t *testing.T) {
+	f.createClaim(t, "static")
+	required.NoError(t, f.install(t, volumeValues, "--set=inspectCluster=true"))
+	wantError(t, f.install(t, volumeValues, "--set=quickStart.storageClassName=gp2"), "set quickStart.storageClassName=null")
+	err := f.install(t, trialValues)
+	wantError(t, err, "can contain crashes")
+	f.follow(t, err)
+	required.NoError(t, f.install(t, trialValues))
+	f.admin(t, "get", "pvc", claimName, "-n", cluster.SystemNamespace)
+}
+
+func (f lookups) testUnbindableVolume(t *testing.T) {
+	try := func(values string) error {
+		return f.install(t, "--dry-run=server", volumeValues, "--set=inspectCluster=true"+values)
+	}
+	wantError(t, try(""), "no default StorageClass", "quickStart.temporary=true")
+	f.createObject(t, otherClass)
+	wantError(t, try(""), "no default StorageClass", "its classes: gp2")
+	f.createObject(t, staticVolume)
+	required.NoError(t, try(""))
+	wantError(t, try(",quickStart.storageClassName=gp3"), "no StorageClass gp3")
+}
+
+// step runs a subtest, and then removes the release and its storage.
+func (f lookups) step(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, test)
+	f.mustHelm(t, "uninstall", "coredump", "--no-hooks", "--ignore-not-found")
+	f.admin(t, "delete", "pvc,storageclass", "--all", "-n", cluster.SystemNamespace)
+}
+
+// install installs or upgrades the chart. An existing certificate saves the time for new keys.
+func (f lookups) install(t *testing.T, args ...string) error {
+	t.Helper()
+	_, err := f.helm(t, append([]string{"upgrade", "--install", "coredump", f.chart,
+		"--set=image.registry=coredump.invalid,tls.existingSecret=tls"}, args...)...)
+	return err
+}
+
+// follow runs the commands that a refusal names.
+func (f lookups) follow(t *testing.T, refusal error) {
+	t.Helper()
+	if refusal == nil {
+		t.Fatal("Helm has succeeded, want a refusal")
+	}
+	f.runSteps(t, refusal.Error())
+}
+
+func (f lookups) runSteps(t *testing.T, text string) {
+	t.Helper()
+	steps := printedSteps.FindString(text)
+	if steps == "" {
+		t.Fatalf("want commands that replace the store in:\n%s", text)
+	}
+	chart := regexp.MustCompile(`CHART|oci://\S+ --version=\S+`)
+	f.run(t, "the steps", f.cluster.Admin, f.dir, chart.ReplaceAllLiteralString(steps, f.chart))
+}
+
+// section returns docs/install.md from a heading on.
+func (f lookups) section(t *testing.T, heading string) string {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(f.repo, "docs/install.md"))
+	required.NoError(t, err)
+	_, text, _ := strings.Cut(string(page), "\n"+heading+"\n")
+	return text
+}
+
+// createClaim creates the claim of the store, which is pending without a volume.
+func (f lookups) createClaim(t *testing.T, volume string) {
+	t.Helper()
+	f.createObject(t, `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: `+claimName+`, namespace: `+cluster.SystemNamespace+`},
+  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 20Gi}}, volumeName: "`+volume+`"}}`)
+	f.admin(t, "patch", "pvc", claimName, "-n", cluster.SystemNamespace, `--patch={"metadata": {"finalizers": null}}`)
+}
+
+func (f lookups) wantPorts(t *testing.T, want ...string) {
+	t.Helper()
+	got := strings.Fields(f.admin(t, "get", "networkpolicy/egress", "-n", cluster.SystemNamespace, "-o=jsonpath={.spec.egress[0].ports[*].port}"))
+	for _, port := range want {
+		if !slices.Contains(got, port) {
+			t.Errorf("the policy allows the ports %v, want %s among them", got, port)
+		}
+	}
+}
+
+// wantVolume checks that the store has a volume, and the release a capture mode.
+func (f lookups) wantVolume(t *testing.T, mode string) {
+	t.Helper()
+	contains(t, f.admin(t, "get", "statefulset/coredump-quick-start", "-n", cluster.SystemNamespace, "-o=yaml"), "volumeClaimTemplates")
+	contains(t, f.mustHelm(t, "get", "values", "coredump"), "mode: "+mode)
+}
+
+// createObject creates an object from its manifest.
+func (f *fixture) createObject(t *testing.T, manifest string) {
+	t.Helper()
+	cmd := f.cluster.Command(t.Context(), f.cluster.Admin, "create", "-f", "-")
+	cmd.Stdin = strings.NewReader("---\n" + manifest)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("kubectl create failed: %v\n%s\n%s", err, manifest, out)
+	}
+}
