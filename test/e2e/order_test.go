@@ -25,7 +25,7 @@ import (
 //  3. lastTests remove the installation.
 
 // lastTests run in this order, after all other tests.
-var lastTests = []string{"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease"}
+var lastTests = []string{"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore"}
 
 // sideBySide pauses a test until those that run alone have ended. It then returns the fixture with
 // the installation recommended. The test must change nothing but its own namespaces.

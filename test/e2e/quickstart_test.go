@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -21,6 +22,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/hack/images/image"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/drivers"
 	"example.io/coredump/pkg/storage/storagetest"
@@ -57,6 +59,77 @@ func TestQuickStartStoresWhatFitsItsVolume(t *testing.T) {
 			t.Errorf("%s does not have the stored content: %d of %d bytes, %v", key, len(got), len(want), err)
 		}
 	}
+}
+
+// TestTemporaryStore leaves a pending claim for the trial, replaces the pod of its store, and adds
+// a volume and cores. It runs the commands that Helm prints.
+func TestTemporaryStore(t *testing.T) {
+	f := &shared
+	f.removeDeployment(t)
+	f.quickStartVolume(t, filepath.Join(dir, "after-trial"), "local")
+	t.Cleanup(func() {
+		_, _ = f.cluster.Helm(context.WithoutCancel(t.Context()), f.helm, "uninstall", "coredump", "--wait")
+	})
+	step := stopwatch(t)
+	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
+	install := []string{"upgrade", "--install", "coredump", chart, "--create-namespace", "--timeout=2m",
+		"--set=quickStart.enabled=true,capture.mode=none,recommended=true,clusterName=test,apiserver.replicas=1",
+		"--set=image.registry=" + image.Registry + ",nodehandler.extraArgs={" + minFree + "}"}
+	awaitObject := func(condition, object string) {
+		t.Helper()
+		f.admin(t, "wait", "-n", cluster.SystemNamespace, "--for=create", object, "--timeout=2m")
+		f.admin(t, "wait", "-n", cluster.SystemNamespace, "--for="+condition, object, "--timeout=2m")
+	}
+	f.mustHelm(t, append(install, "--set=quickStart.storageClassName=missing")...)
+	awaitObject("jsonpath={.status.phase}=Pending", "pvc/data-coredump-quick-start-0")
+	install = append(install, "--set=quickStart.temporary=true")
+	_, err := f.cluster.Helm(t.Context(), f.helm, install...)
+	if err == nil {
+		t.Fatal("Helm replaces a claim by the temporary store, want a refusal")
+	}
+	f.runPrinted(t, err.Error())
+	notes, err := f.cluster.Helm(t.Context(), f.helm, append(install, "--wait")...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitObject("condition=Available", "apiservice/v1alpha1.coredump.example.io")
+	f.admin(t, "rollout", "status", "-n", cluster.SystemNamespace, "daemonset/coredump-nodehandler", "--timeout=2m")
+	step("leave the pending claim")
+
+	ns := f.namespace(t, "temporary")
+	record := func(name string) map[string][]v1alpha1.PodCrash {
+		t.Helper()
+		pod := crashing(ns, name, "/gocrash")
+		pod.Labels = map[string]string{"death": name}
+		f.create(t, pipe, pod)
+		return f.awaitDeaths(t, f.cluster.Admin, ns, []death{{name: name, cause: "Go panic"}})
+	}
+	record("before")
+	f.admin(t, "delete", "pod", "-n", cluster.SystemNamespace, "coredump-quick-start-0")
+	if crashes := record("after"); crashes["before"] != nil {
+		t.Errorf("the API lists a crash of the earlier store: %v", crashes["before"])
+	}
+	f.admin(t, "create", "job", "-n", cluster.SystemNamespace, "gc-now", "--from=cronjob/coredump-gc")
+	awaitObject("condition=Complete", "job/gc-now")
+	step("replace the pod of the store")
+
+	f.runPrinted(t, strings.Replace(string(notes), "coredump CHART", "coredump "+chart+" --set quickStart.storageClassName=local", 1))
+	f.admin(t, "rollout", "status", "-n", cluster.SystemNamespace, "daemonset/coredump-nodehandler", "--timeout=2m")
+	awaitObject("condition=Ready", "pod/coredump-quick-start-0")
+	f.awaitDump(t, pipe, f.cluster.Admin, f.create(t, pipe, crashing(ns, "core", "/crash")))
+	step("add a volume and cores")
+}
+
+// printedSteps matches the commands with which Helm's messages replace the store.
+var printedSteps = regexp.MustCompile(`(?m)^  kubectl delete statefulset .*(\n  .*)*`)
+
+func (f *fixture) runPrinted(t *testing.T, message string) {
+	t.Helper()
+	steps := printedSteps.FindString(message)
+	if steps == "" {
+		t.Fatalf("Helm has printed no steps:\n%s", message)
+	}
+	mustRun(t, "env", "PATH="+filepath.Dir(f.helm)+":"+f.path(), "KUBECONFIG="+f.cluster.Admin, "HOME="+t.TempDir(), "sh", "-ec", steps)
 }
 
 // storeAsReleased fills a volume as the store of release 21d51f4 did, with the object shop/earlier
