@@ -6,6 +6,7 @@ package artifacts
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -72,6 +73,7 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 			got := canonical(t, render(t, "--set="+values, "--set=tls.certManager=true,tls.existingSecret=", "--no-hooks", "--kube-version="+oldest))
 			want := canonical(t, build(t, "overlays/cert-manager", names...))
 			delete(want, "Namespace "+namespace)
+			maps.DeleteFunc(got, func(name string, _ any) bool { return strings.HasSuffix(name, " coredump-test") })
 			if d := diff.Diff(want, got); d != "" {
 				t.Errorf("kustomize (-) and Helm (+) differ:\n%s", d)
 			}

@@ -30,7 +30,7 @@ render coredump-uninstall uninstall.yaml uninstall/uninstall.yaml
 
 # The differences of each preset from the default values. Versions of Helm differ in empty lines.
 compare() {
-  "$helm" template coredump artifacts/helm/coredump --set=image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls "$@" | sed '/^$/d; /checksum\/config/d'
+  "$helm" template coredump artifacts/helm/coredump --skip-tests --set=image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls "$@" | sed '/^$/d; /checksum\/config/d'
 }
 mkdir -p "$out/helm/presets/rendered" "$out/helm/coredump/presets"
 for preset in artifacts/helm/presets/*.yaml; do

@@ -52,9 +52,12 @@ func (f *fixture) testModeNone(t *testing.T) {
 		t.Errorf("the chart refuses an upgrade that keeps mode none: %v", err)
 	}
 	step("explain the exits")
+	f.checkHelmTest(t)
+	step("helm test")
 
 	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
 	f.checkHostRestored(t, "")
+	f.checkOnlyVolumeLeft(t)
 	step("uninstall")
 
 	f.mustHelm(t, append(install, "--wait")...)
@@ -69,6 +72,20 @@ func (f *fixture) testModeNone(t *testing.T) {
 	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
 	f.checkHostRestored(t, "")
 	step("change to mode pipe, and keep the records")
+}
+
+// checkHelmTest checks that "helm test" passes, and that its exit causes no alert.
+func (f *fixture) checkHelmTest(t *testing.T) {
+	t.Helper()
+	out, err := f.cluster.Helm(t.Context(), f.helm, "test", "coredump", "--logs")
+	if err != nil || !strings.Contains(string(out), "has recorded the exit") {
+		t.Errorf("helm test returns %v, want success and a line about the record:\n%s", err, out)
+	}
+	got := f.admin(t, "get", "podcrashes", "-n", cluster.SystemNamespace, "--field-selector=spec.podName=coredump-test-exit",
+		"-o=jsonpath={.items[0].status.workload}")
+	if got != "pod/one-off-tasks" {
+		t.Errorf("the exit of helm test has the workload %q, want pod/one-off-tasks", got)
+	}
 }
 
 // checkExitsOfModeNone checks what the plugin says about exits and about a snapshot.

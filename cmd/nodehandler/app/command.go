@@ -9,7 +9,7 @@
 //	pods.go, spool.go          create the clients that identify pods, and open the spool
 //	process.go                 prepares the process
 //
-// install.go and the packages uninstall and importer are separate commands.
+// install.go and the packages uninstall, importer and check are separate commands.
 package app
 
 import (
@@ -22,6 +22,7 @@ import (
 	_ "k8s.io/component-base/logs/json/register" // --logging-format=json
 	"k8s.io/component-base/version/verflag"
 
+	"example.io/coredump/cmd/nodehandler/check"
 	"example.io/coredump/cmd/nodehandler/importer"
 	"example.io/coredump/cmd/nodehandler/uninstall"
 	"example.io/coredump/pkg/util/help"
@@ -116,7 +117,7 @@ func NewCommand(ctx context.Context) *cobra.Command {
 		},
 	}
 	cmd.CompletionOptions.DisableDefaultCmd = true // not useful in a pod
-	cmd.AddCommand(newInstall(ctx), uninstall.NewCommand(ctx), importer.NewCommand(ctx))
+	cmd.AddCommand(newInstall(ctx), uninstall.NewCommand(ctx), importer.NewCommand(ctx), check.NewCommand(ctx))
 	help.AddFlags(cmd, flags)
 	return cmd
 }
