@@ -11,7 +11,8 @@
 //	REGISTRY  registry and path, such as registry.example.com/coredump
 //	VERSION   version of the programs, and tag of the images. By default, this is the version of
 //	          hack/version.sh, and the images also get the tags of the current and the earlier
-//	          manifests. "make push" never changes a released tag.
+//	          manifests. "make push" never changes a released tag. If the registry has immutable
+//	          tags, these further tags keep their first image.
 //	ARCH      architectures, separated by spaces; by default "amd64 arm64"
 //
 // "make push" uses the credentials of "docker login", in ~/.docker/config.json. Each image contains
@@ -143,15 +144,22 @@ func references(tags []string, push bool) (map[string][]name.Tag, error) {
 	return names, nil
 }
 
-// publish uploads an image with all names, and prints its name with the digest.
+// publish uploads an image with all names, and prints its name with the digest. The last name is
+// the version, and must be set. The others stay unchanged if the registry refuses to move them.
 func publish(ctx context.Context, names []name.Tag, images []image.Image) error {
 	index, err := image.Index(images...)
 	if err != nil {
 		return err
 	}
-	for _, tag := range names { // a registry stores the content only once
-		if err := remote.WriteIndex(tag, index, release.Options(ctx)...); err != nil {
+	for i, tag := range slices.Backward(names) { // a registry stores the content only once
+		switch err := remote.WriteIndex(tag, index, release.Options(ctx)...); {
+		case err == nil:
+		case !release.RefusesToMove(ctx, tag, err):
 			return err
+		case i == len(names)-1:
+			return fmt.Errorf("the registry does not move the tag %s; commit your changes, or set another VERSION: %w", tag, err)
+		default:
+			fmt.Fprintf(os.Stderr, "Warning: %s keeps an earlier image, so use the tag %s: %v\n", tag, names[len(names)-1].TagStr(), err)
 		}
 	}
 	digest, err := index.Digest()

@@ -37,7 +37,10 @@ func (r *Release) Publish(ctx context.Context) error {
 		return err
 	}
 	for _, i := range r.images {
-		if err := remote.Tag(i.tag, i.index, Options(ctx)...); err != nil {
+		if err := remote.Tag(i.tag, i.index, Options(ctx)...); RefusesToMove(ctx, i.tag, err) {
+			return fmt.Errorf("the registry does not move the tag %s from an image of \"make push\"; "+
+				"delete that tag, or use another REGISTRY: %w", i.tag, err)
+		} else if err != nil {
 			return fmt.Errorf("tag %s: %w", i.tag, err)
 		}
 	}

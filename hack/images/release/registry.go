@@ -42,6 +42,17 @@ func Digest(ctx context.Context, tag name.Tag) (string, error) {
 	return found.Digest.String(), nil
 }
 
+// RefusesToMove reports whether err, the result of setting a tag, means that the tag is immutable.
+// Registries use different codes for that, so each lasting refusal for an existing tag counts.
+func RefusesToMove(ctx context.Context, tag name.Tag, err error) bool {
+	var response *transport.Error
+	if !errors.As(err, &response) || response.StatusCode/100 != 4 || response.Temporary() {
+		return false
+	}
+	_, exists, _ := lookUp(ctx, tag)
+	return exists
+}
+
 // lookUp returns the manifest of a tag. Only an explicit response means that it does not exist.
 func lookUp(ctx context.Context, tag name.Tag) (found *remote.Descriptor, exists bool, err error) {
 	found, err = getAsWriter(ctx, tag)
