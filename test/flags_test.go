@@ -1,6 +1,8 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build linux
+
 package test
 
 import (

@@ -5,17 +5,27 @@ package storagetest
 
 import (
 	"bytes"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
 	"runtime"
+	"syscall"
 	"testing"
 	"time"
 
 	"example.io/coredump/test/required"
 )
+
+const (
+	pause  = syscall.SIGSTOP
+	resume = syscall.SIGCONT
+)
+
+// insecure is sufficient to check whether the server responds.
+var insecure = &tls.Config{InsecureSkipVerify: true}
 
 // Server is a running store. It stops at the end of the test.
 type Server struct {

@@ -3,18 +3,7 @@
 
 package storagetest
 
-import (
-	"crypto/tls"
-	"syscall"
-)
+import "syscall"
 
 // dieWithParent kills the server when the test process is killed (prctl(2), PR_SET_PDEATHSIG).
 var dieWithParent = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-
-const (
-	pause  = syscall.SIGSTOP
-	resume = syscall.SIGCONT
-)
-
-// insecure is sufficient to check whether the server responds.
-var insecure = &tls.Config{InsecureSkipVerify: true}
