@@ -19,7 +19,7 @@ export GOFLAGS := $(strip $(subst $(BUILDFLAGS),,$(shell go env GOFLAGS)) $(BUIL
 
 # hack/verify-<check>.sh reports problems, and hack/update-<check>.sh repairs them. Quick
 # checks come first.
-CHECKS := format prose shell workflows licenses tidy lint codegen manifests docs
+CHECKS := format prose shell workflows licenses tidy portable lint codegen manifests docs
 
 ##@ Everyday
 
@@ -61,7 +61,7 @@ GOTEST := go test -vet=off $(if $(COREDUMP_STAGE),-json)
 
 .PHONY: test
 test: ## Run the quick tests. They need only Go, and do not change this machine.
-	COREDUMP_ALL_TESTS= $(GOTEST) ./...
+	COREDUMP_ALL_TESTS= $(GOTEST) $(if $(filter darwin,$(shell go env GOHOSTOS)),$$(go run ./hack/portable || echo ./...),./...)
 	@printf '%s\n' '' 'The quick tests have passed. They leave out these layers, which make test-all adds:' \
 		'  unit tests that need root, other programs or much time   make test-unit' \
 		'  the race detector                                        make test-race' \
