@@ -127,6 +127,9 @@ func open(root *os.File, name string, flags uint64) (*os.File, error) {
 // openLog opens a regular file below the root, and returns its size.
 func openLog(root *os.File, name string) (*os.File, int64, error) {
 	f, err := open(root, name, 0)
+	if errors.Is(err, unix.ELOOP) {
+		return nil, 0, fmt.Errorf("the log %s is a link, which is not followed: with Docker, use presets/docker.yaml", name)
+	}
 	if err != nil {
 		return nil, 0, err
 	}

@@ -32,7 +32,7 @@ func (r *Reporter) RuntimeMissing(ctx context.Context, problem string) {
 // DockerLogsUnreadable reports that the node runs Docker, and the directory of its logs is not set.
 func (r *Reporter) DockerLogsUnreadable(ctx context.Context) {
 	r.nodeEvent(ctx, LogsUnreadable, "Crashes on this node lack their logs and the causes in them, because it runs Docker: "+
-		"use the preset docker.yaml, which sets capture.dockerLogs (--docker-logs)")
+		"install the chart with presets/docker.yaml, which sets capture.dockerLogs (--docker-logs)")
 }
 
 // SpoolFull reports that the node does not have enough free space for dumps.
