@@ -43,7 +43,7 @@ func TestCrashHasOneTitleEverywhere(t *testing.T) {
 			groups.Add("id", &c)
 			group := crashgroup.Short(crashgroup.Publish(groups.Groups())[0], time.Now())
 			info := crash.Text(signal, c.Status.Summary)
-			// Without any named function, info prints the stored text, and this release had other words.
+			// Without named functions, info prints the stored text of the release.
 			oldWords := filepath.Base(file) == "21d51f4.jsonl" && info == c.Status.Summary.Text
 			if !oldWords && !strings.HasPrefix(info, want) {
 				t.Errorf("%s:%d: info begins with %q, want %q", file, i+1, info, want)
