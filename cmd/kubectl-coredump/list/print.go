@@ -18,6 +18,7 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/facts"
+	"example.io/coredump/pkg/util/safetext"
 )
 
 // print prints crashes in the format of --output.
@@ -141,6 +142,13 @@ func newTableWriter(out io.Writer, options printers.PrintOptions) *tableWriter {
 }
 
 func (t *tableWriter) print(rows *metav1.Table) error {
+	for _, row := range rows.Rows {
+		for i, cell := range row.Cells {
+			if text, ok := cell.(string); ok {
+				row.Cells[i] = safetext.Restore(text)
+			}
+		}
+	}
 	if err := t.printer.PrintObj(rows, t.columns); err != nil {
 		return err
 	}

@@ -25,8 +25,11 @@ func (a *App) Print(write func(io.Writer)) error {
 	return err
 }
 
-// Line returns text from a dump or a server on one line, safe for a terminal.
-func Line(s string) string { return safetext.Line(strings.ReplaceAll(s, "\n", " "), 1000) }
+// Line returns text from a dump or a server on one line, safe for a terminal. It shows the letters
+// that a node has escaped in a record.
+func Line(s string) string {
+	return safetext.Restore(safetext.Line(strings.ReplaceAll(s, "\n", " "), 1000))
+}
 
 // Lines is like Line, and keeps the line breaks.
 func Lines(s string) string { return safetext.Lines(s, len(s)) }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
@@ -73,7 +74,7 @@ func (c *Cluster) Expect(code int, texts []string, args ...string) {
 		}
 	}
 	for _, r := range output {
-		if r != '\n' && r != '\r' && r != '→' && (r < ' ' || r > '~') {
+		if r != '\n' && r != '\r' && r != '→' && (r < ' ' || r > '~') && !unicode.IsLetter(r) {
 			c.Errorf("%v: %q is not safe for a terminal", args, output)
 			return
 		}

@@ -3,13 +3,19 @@
 
 // Package safetext makes text from untrusted sources safe for terminals, logs and file names.
 // Untrusted are the names that processes and tenants choose, files in buckets and on nodes, and the
-// responses of servers. All functions return printable ASCII, bounded by a limit in bytes, which
-// must be at least 3.
+// responses of servers. A limit is a number of bytes, and must be at least 3.
+//
+// Line, Tail, Quote, Name and Fields return printable ASCII. Records contain their results, and the
+// groups of crashes depend on them, so they cannot change. Readable, Restore and Lines are for
+// people, and keep the letters of all languages.
 package safetext
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // ellipsis marks the place where a text was cut.
@@ -67,11 +73,54 @@ func Quote(s string, limit int) string {
 	return strconv.QuoteToASCII(s)
 }
 
+// isVisible reports whether a terminal shows a character as itself. That excludes controls, marks
+// that change the direction, spaces other than ASCII's, and characters without a shape.
+func isVisible(r rune) bool {
+	const blankBraille, textStyle, emojiStyle = '\u2800', '\ufe0e', '\ufe0f'
+	if r < utf8.RuneSelf || r == textStyle || r == emojiStyle {
+		return unicode.IsPrint(r)
+	}
+	return unicode.IsPrint(r) && r != utf8.RuneError && r != blankBraille &&
+		!unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
+}
+
+// Readable escapes only the characters of s that can harm or mislead a terminal, and bytes that are
+// not UTF-8. It keeps tabs, and does not limit the length.
+func Readable(s string) string {
+	var b strings.Builder
+	for s != "" {
+		r, size := utf8.DecodeRuneInString(s)
+		if r == '\t' || isVisible(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(escape(s[:size]))
+		}
+		s = s[size:]
+	}
+	return b.String()
+}
+
+// escaped matches an escaped backslash, or an escaped character.
+var escaped = regexp.MustCompile(`\\(\\|u[\da-f]{4}|U[\da-f]{8})`)
+
+// Restore returns a result of Line or Tail with the visible characters that those have escaped.
+func Restore(s string) string {
+	if !strings.Contains(s, `\`) {
+		return s
+	}
+	return escaped.ReplaceAllStringFunc(s, func(match string) string {
+		if r, _, _, err := strconv.UnquoteChar(match, 0); err == nil && r >= utf8.RuneSelf && isVisible(r) {
+			return string(r)
+		}
+		return match
+	})
+}
+
 // Lines returns the first limit bytes of s, with a question mark for each character that is neither
-// printable nor a newline. It adds no escapes, so that JSON and YAML keep their syntax.
+// visible nor a newline. It adds no escapes, so that JSON and YAML keep their syntax.
 func Lines(s string, limit int) string {
 	return strings.Map(func(r rune) rune {
-		if r != '\n' && (r < ' ' || r > '~') {
+		if r != '\n' && !isVisible(r) {
 			return '?'
 		}
 		return r

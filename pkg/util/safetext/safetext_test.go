@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode"
+	"unicode/utf8"
 )
 
 func TestFunctions(t *testing.T) {
@@ -32,7 +34,7 @@ func TestFunctions(t *testing.T) {
 		{"Tail", Tail, 9, "/a\nb", `/a\nb`},
 		{"Quote", Quote, 4, "a\nb", `"a\nb"`},
 		{"Quote", Quote, 4, "12345", `"1234"...`},
-		{"Lines", Lines, 99, "a\n\tb\x1b[mé\xff", "a\n?b?[m??"},
+		{"Lines", Lines, 99, "a\n\tb\x1b[mé\xff", "a\n?b?[mé?"},
 		{"Lines", Lines, 4, "12345", "1234"},
 		{"Name", Name, 99, "/bin/a b\n$(x)é.so_1-2", "_bin_a_b___x__.so_1-2"},
 		{"Name", Name, 4, "12345", "1234"},
@@ -68,11 +70,35 @@ func FuzzSafetext(f *testing.F) {
 		if got := Quote(s, limit); !IsPrintable(got) || len(got) > 4*limit+5 {
 			t.Errorf("Quote(%q, %d) = %q", s, limit, got)
 		}
-		if got := Lines(s, limit); !IsPrintable(strings.ReplaceAll(got, "\n", "")) || len(got) > limit {
+		for _, got := range []string{strings.ReplaceAll(Readable(s), "\t", ""), Restore(Line(s, limit))} {
+			if harms(got) {
+				t.Errorf("%q becomes %q, want no controls and valid UTF-8", s, got)
+			}
+		}
+		if got := Lines(s, limit); harms(strings.ReplaceAll(got, "\n", "")) || len(got) > limit {
 			t.Errorf("Lines(%q, %d) = %q", s, limit, got)
 		}
 		if got := Name(s, limit); !name.MatchString(got) || len(got) > limit {
 			t.Errorf("Name(%q, %d) = %q", s, limit, got)
 		}
 	})
+}
+
+func harms(s string) bool {
+	return !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.C, unicode.Zl, unicode.Zp) })
+}
+
+func TestOnlyHarmfulCharactersStayEscaped(t *testing.T) {
+	for s, want := range map[string]string{
+		"計算 größe 𠮷":                 "計算 größe 𠮷",
+		"\x1b[2J\u009b\xff":          `\x1b[2J\u009b\xff`,
+		"a\u202eb\u200b\u00a0\u3164": `a\u202eb\u200b\u00a0\u3164`,
+	} {
+		if readable, restored := Readable(s), Restore(Line(s, 100)); readable != want || restored != want {
+			t.Errorf("%q becomes %q by Readable and %q by Restore, want %q", s, readable, restored, want)
+		}
+	}
+	if got, want := Line("計算", 100), `\u8a08\u7b97`; got != want {
+		t.Errorf("Line returns %q, want %q, on which stored groups depend", got, want)
+	}
 }
