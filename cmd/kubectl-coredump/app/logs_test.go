@@ -29,7 +29,7 @@ func expectLog(c *clustertest.Cluster, want, note string, args ...string) {
 func TestStoredLogIsShownWithoutItsPod(t *testing.T) {
 	c := clustertest.New(t, Command)
 	crash := c.Exit("pay-0", time.Hour, "\x1b[31mFATAL\x1b[0m <hunter2>\x1b]0;x\a\u202e")
-	const safe = `FATAL <hunter2>\x1b]0;x\a\u202e`
+	const safe = `FATAL <hunter2>\u202e`
 	c.Expect(0, []string{crash.Name + "\nexit code 3, 5 minutes after its start\nlog: " + safe + "\n\nPod\n"}, "info", "pay")
 	for _, name := range []string{"pay", "pay-0", crash.Name, "group/" + crashgroup.Name(crash)} {
 		expectLog(c, "starting\n"+safe+"\n", "", name)

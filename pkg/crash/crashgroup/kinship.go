@@ -28,7 +28,7 @@ func kinshipOf(g, old *v1alpha1.CrashGroup) kinship {
 	switch {
 	case showsBug(g, old):
 		return certain
-	case old.Status.Rule >= int32(frames.Third): // no node of an earlier release has contributed
+	case old.Status.Rule >= int32(frames.Third): // later rules name their predecessors by aliases
 		return unrelated
 	case released && !isExit(old): // as release 5eb836a2 decides
 		return certain
@@ -39,15 +39,17 @@ func kinshipOf(g, old *v1alpha1.CrashGroup) kinship {
 }
 
 // canBeCorrected reports whether release 6252763b can have put exits into a group by mistake: for a
-// handled error, an error after a stop signal, a failed hook or a guessed probe.
+// handled error, an error after a stop signal, a failed hook, a guessed probe, or because it missed
+// a class or a trace in the log.
 func canBeCorrected(g *v1alpha1.CrashGroup) bool {
 	unnamed := g.Status.Ending == "" || g.Status.Ending == v1alpha1.EndingKubelet
-	return isUncaught(g) || isExit(g) && unnamed
+	return g.Status.Rule < int32(frames.Fourth) && (isUncaught(g) || isExit(g) && unnamed)
 }
 
 // kinshipAfterCorrection compares g with a group of canBeCorrected that has the former error of g.
 func kinshipAfterCorrection(g, old *v1alpha1.CrashGroup) kinship {
-	if !old.Status.FirstTime.Before(&g.Status.FirstTime) {
+	hasOwnPast := g.Status.Rule < int32(frames.Fourth)
+	if hasOwnPast || !old.Status.FirstTime.Before(&g.Status.FirstTime) {
 		return unrelated
 	}
 	return kinshipByTime(g, old)
@@ -68,7 +70,7 @@ func kinshipByTime(g, old *v1alpha1.CrashGroup) kinship {
 func showsBug(g, old *v1alpha1.CrashGroup) bool {
 	stack := cause.Blame{Stack: frames.Current.Classify(g.Status.Frames)}.User()
 	other := cause.Blame{Stack: frames.Current.Classify(old.Status.Frames)}.User()
-	upgrade := old.Status.Rule < g.Status.Rule
+	upgrade := old.Status.Rule < min(g.Status.Rule, int32(frames.Third)) // later rules blame the same frames
 	switch {
 	case signature.Alias(old) != "", stack.Contains(frames.Claimed):
 		return true

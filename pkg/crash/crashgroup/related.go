@@ -34,8 +34,13 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 			index[shared] = append(index[shared], i)
 		}
 		if canBeCorrected(groups[i]) {
-			shared := name(g.Spec.Workload, signature.Corrected(g.Spec.Program, g.Status.Reason))
-			corrected[shared] = append(corrected[shared], i)
+			for _, alias := range []string{
+				signature.Corrected(g.Spec.Program, g.Status.Reason),
+				signature.Coarser(g.Spec.Program, g.Status.Reason, g.Status.ErrorClass),
+			} {
+				shared := name(g.Spec.Workload, alias)
+				corrected[shared] = append(corrected[shared], i)
+			}
 		}
 	}
 	related := map[int][]*Group{}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/test/required"
 )
 
@@ -39,7 +40,7 @@ var exits = [][2]string{
 	{logOf(40, "stderr", traceback+"KeyError: 'DB_URL'"), "MissingSetting|KeyError: 'DB_URL'"},
 	{stderr(refused + "\npanic: cart 7\n\ngoroutine 1 [running]:\nmain.main()\n\ta.go:1 +0x1"), "|panic: cart 7|" + refused},
 	{stderr("thread 'main' panicked at a.rs:1:2:\ncart 7\nnote: run with"), "|thread 'main' panicked at a.rs:1:2:|cart 7"},
-	{stderr("Exception in thread \"main\" a.B: b\n\tat A.f(A.java:1)\nCaused by: a.C: c\n\t... 1 more"), "|Caused by: a.C: c"},
+	{stderr("Exception in thread \"main\" a.B: b\n\tat A.f(A.java:1)\nCaused by: a.C: c\n\t... 1 more"), `|Caused by: a.C: c|Exception in thread "main" a.B: b`},
 	// The program has survived the error, or may have.
 	{stderr(refused + "\n" + requests), ""},
 	{stderr(refused + "\nINFO a\nINFO b\nINFO c"), ""},
@@ -160,7 +161,9 @@ func FuzzOfExit(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, log, text string) {
 		w := OfExit([]byte(log+stderr(text)), 1, crashed)
-		invalid := func(l string) bool { return l == "" || len(l) > maxLine+len("...") || strings.Contains(l, "\n") }
+		invalid := func(l string) bool {
+			return l == "" || len(l) > logline.MaxLine+len("...") || strings.Contains(l, "\n")
+		}
 		if len(w.Lines) > maxLines || slices.ContainsFunc(w.Lines, invalid) || w.Before < 0 {
 			t.Errorf("the words are %+v, want at most three short lines", w)
 		}
@@ -168,6 +171,9 @@ func FuzzOfExit(f *testing.F) {
 			t.Errorf("the class is %q, want one of the list", w.Class)
 		}
 		End(FromAPI([]byte(log)))
+		if all := []byte(log + stderr(text)); len(Tail(all)) > tailLines || len(w.Why(all)) > 2 {
+			t.Errorf("Tail returns %q and Why %q, want at most ten and two lines", Tail(all), w.Why(all))
+		}
 		Relayed([]byte("Child (7"+relayedBegin+log), 7)
 	})
 }

@@ -9,15 +9,25 @@
 // dump, or a sentence from its moment. A program chooses its exit, so OfExit accepts any error
 // after which it did no more work. docs/reference/error-classes.md has the rules.
 //
+// Both policies, in dump.go and exit.go, decide by the levels and roles of package logline.
+//
 // The package reads no file and no clock. Tenants write the logs, so it examines only their ends.
 package lastwords
 
 import (
+	"bytes"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/stacktrace/logline"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 )
+
+// Window is the number of bytes at the end of a log that OfExit, End and Tail read.
+const Window = 256 << 10
 
 const (
 	// reportTime is the time that a program can need from its message to its end. For example, Go
@@ -25,13 +35,14 @@ const (
 	reportTime = 15 * time.Second
 	// pause separates two messages. It is also the precision of the time of a crash.
 	pause = time.Second
-	// maxLines limits the lines of Words, and maxLine their length in bytes.
-	maxLines, maxLine = 3, 400
+	// maxLines limits the lines of Words.
+	maxLines = 3
 )
 
 // Words are the last words of a program.
 type Words struct {
 	// Lines contains at most three lines without time and stream. They can contain any characters.
+	// The best line of an exit comes first. Those of a dump are in their order.
 	Lines []string
 	// Before is the time from them to the crash, in whole seconds.
 	Before time.Duration
@@ -57,87 +68,68 @@ var incidental = regexp.MustCompile(strings.Join([]string{
 // It can contain secrets, like the lines.
 func (w Words) Gist() string { return incidental.ReplaceAllString(strings.Join(w.Lines, "\x00"), "") }
 
-// Find returns the last words before a crash. They contain no line twice, and none of an earlier
-// crash that the log shows.
-func Find(log []byte, crash time.Time) (w Words) {
-	lines := slices.DeleteFunc(sincePrevious(log, crash), func(l line) bool { return l.time.After(crash.Add(2*pause)) || l.empty() })
-	found := lastError(lines, crash)
-	if len(found) == 0 {
-		found = lastSentence(lines, crash)
+// Of returns the last words in the log of a process. Only crashes have them.
+func Of(p *v1alpha1.Process, log []byte) Words {
+	if !p.HasGroup() {
+		return Words{}
 	}
-	seen := map[string]bool{}
-	found = slices.DeleteFunc(found, func(i int) bool {
-		message := digits.ReplaceAllString(lines[i].text(), "")
-		repeated := seen[message]
-		seen[message] = true
-		return repeated
-	})
-	if len(found) > maxLines {
-		found = slices.Delete(found, maxLines-1, len(found)-1)
+	if p.Exit != nil {
+		return OfExit(log, p.Exit.Code, p.Time.Time)
 	}
-	for _, i := range found {
-		w.Lines = append(w.Lines, lines[i].text())
-		w.Before = max(crash.Sub(lines[i].time).Truncate(time.Second), 0)
+	if lines, ok := Relayed(log, p.PID); ok && IsRelayed(p.Executable) {
+		return Words{Lines: lines}
 	}
-	return w
+	return Find(log, p.Time.Time)
 }
 
-// lastSentence returns the index of the last line on stderr, or of a later error on stdout,
-// provided that it is a sentence from the moment of the crash.
-func lastSentence(lines []line, crash time.Time) []int {
-	if i := slices.IndexFunc(lines, line.reportsCrash); i >= 0 {
-		lines = lines[:i] // the supervisor continues
+// Label returns a name for the lines. It contains their age if they may belong to another event.
+func (w Words) Label() string {
+	if w.Before > pause {
+		return "log, " + w.Before.String() + " earlier"
 	}
-	for i, l := range slices.Backward(lines) {
-		switch {
-		case crash.Sub(l.time) >= 2*pause:
-			return nil
-		case routine.MatchString(l.text()), l.stream == stdout && !complaint.MatchString(l.text()):
-		case l.sentence():
-			return []int{i}
-		default:
-			return nil
-		}
-	}
-	return nil
+	return "log"
 }
 
-// Start returns the index of the line that begins the report at the end of a log: the last fatal
-// error, or else the first line after the last pause. It returns len(log) if there is neither.
-func Start(log [][]byte) int {
-	lines := parse(log)
-	if len(lines) == 0 {
-		return len(log)
+// FromAPI converts the output of pods/log with timestamps to the format of this package. That
+// output does not name the streams, so each line gets the stream "output".
+func FromAPI(log []byte) (converted []byte) {
+	for raw := range bytes.Lines(log) {
+		converted = append(converted, bytes.Replace(raw, []byte(" "), []byte(" output "), 1)...)
 	}
-	if found := lastError(lines, lines[len(lines)-1].time); len(found) > 0 {
-		return lines[found[0]].index
-	}
-	for i := len(lines) - 1; i > 0; i-- {
-		if lines[i].time.Sub(lines[i-1].time) >= pause {
-			return lines[i].index
-		}
-	}
-	return len(log)
+	return converted
 }
 
-// lastError returns the indexes of the lines of the last fatal error within reportTime before end.
-func lastError(lines []line, end time.Time) (found []int) {
-	since := end.Add(-reportTime)
-	for i, l := range slices.Backward(lines) {
-		if l.time.Before(since) {
-			break
-		}
-		if !l.fatal() {
-			continue
-		}
-		if len(found) == 0 {
-			since = l.time.Add(-pause)
-		}
-		if strings.HasSuffix(l.text(), ":") && i+1 < len(lines) && !lines[i+1].fatal() { // the message follows, as in Rust
-			found = append(found, i+1)
-		}
-		found = append(found, i)
+// End returns the last three lines that are not empty. They need not say why the program ended.
+func End(log []byte) (texts []string) {
+	lines := slices.DeleteFunc(logline.Last(log, Window), logline.Line.Empty)
+	for _, l := range lines[max(len(lines)-maxLines, 0):] {
+		texts = append(texts, l.Head())
 	}
-	slices.Reverse(found)
-	return found
+	return texts
 }
+
+// Trace returns the stack trace with which a program ended at a time, or nil. It reads the last
+// logtrace.Tail bytes.
+func Trace(log []byte, end time.Time) *logtrace.Trace {
+	return traceIn(linesBefore(log, logtrace.Tail, end), end)
+}
+
+func traceIn(lines []logline.Line, end time.Time) *logtrace.Trace {
+	var finder logtrace.Finder
+	for _, l := range lines {
+		stream := 1
+		if l.Stdout {
+			stream = 0
+		}
+		finder.Add(stream, l.Content, end.Sub(l.Time))
+	}
+	return finder.Trace()
+}
+
+// linesBefore returns the last lines of a log, without those that are too old to explain an end.
+func linesBefore(log []byte, size int, end time.Time) []logline.Line {
+	return slices.DeleteFunc(logline.Last(log, size), func(l logline.Line) bool { return end.Sub(l.Time) > logtrace.Window })
+}
+
+// digits matches what differs if a message repeats, such as its time.
+var digits = regexp.MustCompile(`\d+`)

@@ -72,7 +72,7 @@ func TestFindIgnoresOtherEvents(t *testing.T) {
 		logOf(9, "stderr", "FATAL: a"):                                  "log, 9s earlier: FATAL: a",
 		logOf(9, "stderr", "FATAL: a") + logOf(0, "stdout", "PANIC: b"): "log: PANIC: b",
 		logOf(0, "stdout", "\x1b[31mFATAL\x1b[0m c"):                    "log: FATAL c",
-		logOf(0, "stdout", "panic:"+strings.Repeat("x", 999)):           "log: panic:" + strings.Repeat("x", maxLine-6) + "...",
+		logOf(0, "stdout", "panic:"+strings.Repeat("x", 999)):           "log: panic:" + strings.Repeat("x", 194) + "..." + strings.Repeat("x", 200),
 	} {
 		w := Find([]byte(log), crashed)
 		if got := w.Label() + ": " + strings.Join(w.Lines, "|"); got != want {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/stacktrace/logline"
 )
 
 func TestVarnishHasOnlyItsOwnLastWords(t *testing.T) {
@@ -19,8 +20,8 @@ func TestVarnishHasOnlyItsOwnLastWords(t *testing.T) {
 	for pid, want := range map[int64]string{27859: panicked, 27906: fault, 27993: panicked, 28065: fault} {
 		p := &v1alpha1.Process{Executable: "/usr/sbin/varnishd", PID: pid, SignalName: "SIGABRT"}
 		early, _, _ := bytes.Cut(log, fmt.Appendf(nil, "Error: Child (%d) died", pid))
-		lines := lastLines(early, Window)
-		p.Time.Time = lines[len(lines)-2].time.Truncate(pause) // as if it crashed right after its start
+		lines := logline.Last(early, Window)
+		p.Time.Time = lines[len(lines)-2].Time.Truncate(pause) // as if it crashed right after its start
 		if got := strings.Join(Of(p, log).Lines, "|"); got != want {
 			t.Errorf("the last words of %d are %q, want %q", pid, got, want)
 		}

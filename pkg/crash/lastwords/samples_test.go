@@ -13,12 +13,12 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
 
+	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/test/required"
 )
 
@@ -67,8 +67,8 @@ func readSamples(t *testing.T, name string) (all []sample) {
 
 // explainedBy reports whether the words contain a needed line.
 func (s sample) explainedBy(w Words) bool {
-	return slices.ContainsFunc(messages(lastLines(s.log, len(s.log))), func(m *message) bool {
-		return slices.Contains(s.Need, m.index+1) && slices.Contains(w.Lines, shorten(strings.TrimSpace(m.shown), maxLine))
+	return slices.ContainsFunc(logline.Messages(logline.Last(s.log, len(s.log))), func(m *logline.Message) bool {
+		return slices.Contains(s.Need, m.Index+1) && slices.Contains(w.Lines, m.Short())
 	})
 }
 

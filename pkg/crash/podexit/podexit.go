@@ -22,6 +22,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/signature"
+	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -107,9 +108,25 @@ func (e *Evidence) SetRecord(c *v1alpha1.PodCrash, v Verdict) {
 	}
 	crash.SetExit(c, e.Cause(v))
 	exit.Reason = e.Reason // only the summary has the actual one
+	signature.AddEarlier(c.Status.Summary.Group, e.formerGroups(c, v)...)
+}
+
+// formerGroups returns the aliases of the groups to which release 6252763b can have assigned a
+// crash. It does not repeat how that release read logs. It names the groups of the same exit
+// without its class, and without its logged trace.
+func (e *Evidence) formerGroups(c *v1alpha1.PodCrash, v Verdict) (aliases []string) {
+	program, class, s := c.Spec.Process.Executable, c.Spec.Process.Exit.ErrorClass, c.Status.Summary
 	if former := e.formerError(v); former != "" {
-		signature.AddEarlier(c.Status.Summary.Group, signature.Corrected(c.Spec.Process.Executable, former))
+		aliases = append(aliases, signature.Corrected(program, former))
 	}
+	code := crash.ExitError(e.Code, "")
+	if s.Logged || class != "" && s.Code == code {
+		aliases = append(aliases, signature.Coarser(program, code, ""))
+	}
+	if s.Logged && class != "" {
+		aliases = append(aliases, signature.Coarser(program, code, class))
+	}
+	return aliases
 }
 
 // isPlainTask reports whether a pod that runs once has failed without a trace or a fault.
@@ -120,18 +137,27 @@ func (e *Evidence) isPlainTask(v Verdict) bool {
 }
 
 // formerError returns the error of the group to which release 6252763b can have assigned a crash,
-// or "" if that release had the same verdict.
+// or "" if that release had the same verdict and trace.
 func (e *Evidence) formerError(v Verdict) string {
 	t := e.Log.Trace
 	dismissed := t != nil && !t.Logged && !e.hasStopCode() && e.Cause(v) == nil
 	unnamed := v.Ending == "" && lastwords.Signaled(e.Code) && e.canBeProbeKill() && !e.outOfMemory()
-	switch {
-	case dismissed:
+	switch cause := e.Cause(v); {
+	case dismissed, cause != nil && hadOtherFrames(t):
 		return t.Error
+	case cause != nil && t.Logged && t.Earlier != nil: // the error of a supervisor
+		return t.Earlier.Error
 	case unnamed, v.Ending == v1alpha1.EndingPostStartHook:
 		return crash.ExitError(e.Code, "")
 	}
 	return ""
+}
+
+// hadOtherFrames reports whether release 6252763b can have read fewer frames of a trace. It ended a
+// logged trace of .NET at an await, and missed the place of a syntax error of Node.js.
+func hadOtherFrames(t *logtrace.Trace) bool {
+	isPlace := len(t.Frames) > 1 && t.Frames[0].Function == ""
+	return t.Language == stacktrace.DotNet && t.Logged || t.Language == stacktrace.JavaScript && isPlace
 }
 
 // Conclude returns the verdict about the evidence of FromPod, to which nothing more will be added.

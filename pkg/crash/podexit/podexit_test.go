@@ -157,6 +157,7 @@ func TestLoopWithACorrectedVerdictIsNotNew(t *testing.T) {
 			add(hours, func(c *v1alpha1.PodCrash) {
 				c.Spec.Process.Exit = new(test.old)
 				crash.SetExit(c, test.oldTrace)
+				c.Status.Summary.Group.Rule = 3
 			})
 		}
 		e := Evidence{Run: NewRun(test.old.Code, "Error", "", second(0).Time, second(60).Time), Log: &Log{Trace: test.trace}}

@@ -96,3 +96,9 @@ func withFrames(c *v1alpha1.PodCrash, stack []v1alpha1.CrashFrame) *v1alpha1.Pod
 func Corrected(program, formerError string) string {
 	return alias(program, "", "corrected", formerError)
 }
+
+// Coarser is like Corrected, but only for the groups with a class, which can be empty. An exit has
+// it if release 6252763b can have missed its class or its logged trace.
+func Coarser(program, formerError, formerClass string) string {
+	return alias(program, "", "coarser", formerError, formerClass)
+}

@@ -27,4 +27,7 @@
 //   - A full heap has no function, because any one can be the next to allocate an object.
 //   - A module that the program has loaded is a part of it, also without names.
 //   - A trace from a log has its error instead of the signal. If memory ran out, it has no function.
+//
+// The third and the fourth rule compute the same hash for a record, but can read another class or
+// trace from a log. Corrected and Coarser connect their groups.
 package signature

@@ -7,13 +7,13 @@ package crashlog
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/stacktrace/logline"
+	"example.io/coredump/pkg/util/safetext"
 )
 
 // Log is what a user may read of the log of a crash. The zero value shows nothing.
@@ -88,7 +88,7 @@ type Line struct{ Label, Text string }
 // Lines returns the lines of Excerpt with their labels, safe for a terminal.
 func (l Log) Lines() (labeled []string) {
 	for _, line := range l.Excerpt() {
-		labeled = append(labeled, line.Label+": "+printable(line.Text))
+		labeled = append(labeled, line.Label+": "+Printable(line.Text))
 	}
 	return labeled
 }
@@ -104,21 +104,12 @@ func (l Log) All(timestamps bool) (lines []string) {
 				line = stamp + " " + line
 			}
 		}
-		lines = append(lines, printable(line))
+		lines = append(lines, Printable(line))
 	}
 	return lines
 }
 
-// printable removes colors, and escapes all other invisible characters except spaces and tabs.
-// Unlike package safetext, it keeps the letters of all languages.
-func printable(line string) string {
-	var b strings.Builder
-	for _, r := range lastwords.Invisible.ReplaceAllString(line, "") {
-		if r == '\t' || unicode.IsGraphic(r) {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
-		}
-	}
-	return b.String()
+// Printable returns a line of a log without colors, and safe for a terminal.
+func Printable(line string) string {
+	return safetext.Readable(strings.ReplaceAll(logline.WithoutColors(line), "\r", ""))
 }

@@ -16,8 +16,10 @@ import (
 )
 
 const (
-	// maxMessage limits the bytes of a message that are examined, and maxHeader those with its level.
-	maxMessage, maxHeader = 1 << 10, 100
+	// MaxMessage limits the bytes of a message that are examined.
+	MaxMessage = 1 << 10
+	// maxHeader limits the bytes in which its level is searched.
+	maxHeader = 100
 	// maxDepth limits the nesting of the fields of JSON that are read.
 	maxDepth = 2
 )
@@ -97,7 +99,7 @@ func Read(l Line) *Message {
 		}
 		m.Text = cmp.Or(strings.Join(appendTexts(nil, fields, maxDepth), ": "), m.Text)
 	}
-	m.Text = WithoutColors(Shorten(m.Text, maxMessage))
+	m.Text = WithoutColors(Shorten(m.Text, MaxMessage))
 	if m.Is(Frame) {
 		return m
 	}
@@ -191,7 +193,7 @@ func (m *Message) appendFields(all []string, prefix string, fields map[string]an
 				value = first
 			}
 		}
-		name := Shorten(prefix+key, maxHeader)
+		name := Shorten(prefix+strings.ReplaceAll(key, "\n", " "), maxHeader)
 		inner, nested := value.(map[string]any)
 		text, isText := value.(string)
 		first, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
@@ -202,7 +204,7 @@ func (m *Message) appendFields(all []string, prefix string, fields map[string]an
 		case !isText:
 			encoded, _ := json.Marshal(value) // it has just been decoded
 			all = append(all, name+"="+string(encoded))
-		case slices.Contains(textKeys, key) && (len(first) > maxMessage/2 || strings.Contains(m.Text, first)):
+		case slices.Contains(textKeys, key) && (len(first) > MaxMessage/2 || strings.Contains(m.Text, first)):
 		case strings.ContainsAny(text, " \"\n"):
 			all = append(all, name+"="+strconv.Quote(text))
 		default:

@@ -29,6 +29,8 @@ const (
 	Demand
 	// Step only says which step has failed, and leaves the reason to another line.
 	Step
+	// NoStart is about the start of the program, and has no reason after a colon.
+	NoStart
 	// Tolerated is an error that the program survives, or a counter without errors.
 	Tolerated
 	// Abort is an error after which a program or its runtime raises a signal.
@@ -79,6 +81,7 @@ var roles = [...]struct {
 	Demand: {phrases: NewPhrases(`must`)},
 	Step: {phrases: NewPhrases(`start|startup|starting|boot|init|initialize|initialization|connect|connection|config,
 		configuration|attempts|retries|command|npm`)},
+	NoStart: {pattern: regexp.MustCompile(`(?i)\bstart(ing|up)?\b[^:]*$`)},
 	Tolerated: {phrases: NewPhrases(`retrying|ignoring|ignored|continuing|skipping|deprecated, will retry, falling back,
 		using default|defaults, 0|no failed|errors, not delete|remove * no such file, setlocale, open env no such file,
 		to flush|export|upload traces|spans|metrics`)},
@@ -152,7 +155,7 @@ func (m *Message) Words() []string {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("/._-'", c)
 	}
 	words := []string{}
-	for word := range strings.FieldsFuncSeq(strings.ToLower(Shorten(m.Text, maxMessage+len("..."))), separates) {
+	for word := range strings.FieldsFuncSeq(strings.ToLower(Shorten(m.Text, MaxMessage+len("..."))), separates) {
 		switch word = strings.Trim(word, ".'"); {
 		case word == "cannot", word == "can't":
 			words = append(words, "can", "not")

@@ -22,6 +22,9 @@ var (
 // next line.
 const dotNetFatal = "fatal error of .NET"
 
+// dotNetAwait begins the line that separates the calls before and after an await.
+const dotNetAwait = "--- End of stack trace from previous location"
+
 type dotNetTrace struct {
 	err    string
 	frames stack
@@ -50,6 +53,9 @@ func (d *dotNetTrace) read(line string) bool {
 	d.done = d.done || further || len(d.frames) > 0 && logged.find(line) != nil
 	if d.done {
 		return false
+	}
+	if len(d.frames) > 0 && strings.HasPrefix(line, dotNetAwait) {
+		return true
 	}
 	if m := dotNetCall.find(line); m != nil {
 		d.frames.add(frame(m[1], m[2], m[3]))

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.io/coredump/pkg/stacktrace/logline"
 )
 
 const (
@@ -18,6 +20,9 @@ const (
 	// maxMessage limits the lines between an error and its calls.
 	maxMessage = 10
 )
+
+// supervisors are the errors that only say that another process has failed.
+var supervisors = []string{"gunicorn.errors.HaltServer", "subprocess.CalledProcessError"}
 
 // loggedSearch finds a trace that the program has logged itself, and after which it did no more
 // work. An age is the time from a line to the exit.
@@ -81,7 +86,8 @@ func (s *loggedSearch) read(stream, format int, line string, age time.Duration) 
 	if heading == "" && s.previousAge[stream]-age < justBefore {
 		heading = s.previous[stream]
 	}
-	t = &loggedTrace{loggedParser: p, survived: mentions(heading, survived), final: mentions(heading, final)}
+	m := logline.Plain(heading)
+	t = &loggedTrace{loggedParser: p, survived: m.Is(logline.Survived), final: m.Is(logline.Final)}
 	s.open[stream][format] = t
 	return t
 }
@@ -105,20 +111,20 @@ func (s *loggedSearch) advance(t *loggedTrace, age time.Duration) bool {
 
 // follow examines a line after the trace.
 func (t *loggedTrace) follow(previous, line string, age time.Duration) {
-	switch {
+	switch m := logline.Plain(line); {
 	case indented(line):
 		if !strings.ContainsAny(previous, " \t") { // a field in a message of pydantic
 			t.work = max(t.work-1, 0)
 		}
 	case strings.Contains(line, ` HTTP/1.1"`):
 		t.work += maxGap
-	case mentions(line, givesUp):
+	case m.Is(logline.GivesUp):
 		if t.age-age < justBefore && t.work < maxGap { // the lines before it belong to the message
 			t.final = true
 			t.work = 0
 		}
-	case mentions(line, aftermath), mentions(line, shutdown) && !mentions(line, ownReason):
-	case t.age-age >= justBefore && t.isOwnError(line):
+	case m.Is(logline.Aftermath), m.Is(logline.Closing) && !m.Is(logline.OwnReason):
+	case t.age-age >= justBefore && t.isOwnError(m):
 		t.work += maxGap
 	default:
 		t.work++
@@ -127,9 +133,9 @@ func (t *loggedTrace) follow(previous, line string, age time.Duration) {
 
 // isOwnError reports whether a line some time after the trace is another failure. A heading such as
 // "failed to start" can be about an optional part, without which the program has continued.
-func (t *loggedTrace) isOwnError(line string) bool {
-	afterWork := t.work > 0 && mentions(line, []string{"error"})
-	return afterWork || mentions(line, []string{"fatal"})
+func (t *loggedTrace) isOwnError(m *logline.Message) bool {
+	afterWork := t.work > 0 && m.Mentions("error")
+	return afterWork || m.Mentions("fatal")
 }
 
 // isCause reports whether the trace, which can be nil, explains an exit after the lines so far.

@@ -29,6 +29,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/stacktrace/logline"
 )
 
 // Window is the longest time from a trace to the exit. Python waits for its other threads.
@@ -119,7 +120,7 @@ func (f *Finder) Add(stream int, content []byte, age time.Duration) {
 
 // add passes a line to the searches for fatal traces, and returns its visible text.
 func (f *Finder) add(stream int, content []byte, skip skipped) string {
-	line := visible(content, controlSequence)
+	line := visible(content, logline.ControlSequence)
 	f.current.add(stream, line, skip, true)
 	f.earlier.add(stream, content, line, skip)
 	return line
@@ -142,10 +143,6 @@ func (f *Finder) Trace() *Trace {
 	}
 	return t
 }
-
-// controlSequence matches the control sequences, the commands such as links, and the other escape
-// sequences of a terminal; see ECMA-48, section 5.
-var controlSequence = regexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*\a?|[ -/]*[0-~])`)
 
 // shortened returns a line without its middle if it is long.
 func shortened(line []byte) []byte {

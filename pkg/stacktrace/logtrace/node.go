@@ -122,10 +122,13 @@ func (n *nodeTrace) read(line string) bool {
 }
 
 // The place of the throw statement is all that is known about a thrown string or a syntax error.
+// The calls of a syntax error have only loaded its file.
 func (n *nodeTrace) result() (Trace, bool) {
 	own := func(f stacktrace.Frame) bool { return f.File != "" && !strings.HasPrefix(f.File, "node:") }
 	frames := n.frames
-	if n.fatal && !slices.ContainsFunc(frames, own) && slices.ContainsFunc(n.thrown, own) {
+	inFile := len(n.thrown) > 0 && strings.HasPrefix(n.thrown[0].File, "/") // unlike a text of JSON.parse
+	unparsed := n.err == "SyntaxError" && inFile && len(frames) > 0 && strings.HasPrefix(frames[0].File, "node:internal/")
+	if n.fatal && (unparsed || !slices.ContainsFunc(frames, own)) && slices.ContainsFunc(n.thrown, own) {
 		frames = slices.Clone(n.thrown)
 		frames.add(n.frames...)
 	}

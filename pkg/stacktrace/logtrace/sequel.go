@@ -6,6 +6,8 @@ package logtrace
 import (
 	"strings"
 	"time"
+
+	"example.io/coredump/pkg/stacktrace/logline"
 )
 
 const (
@@ -15,13 +17,6 @@ const (
 	minWork, minWorkWithoutHeading = 2, 10
 	// headingTime is the longest time from a heading to its trace.
 	headingTime = 50 * time.Millisecond
-)
-
-var (
-	// continues matches the headings of errors after which the program says that it continues.
-	continues = []string{"will retry", "retrying", "continuing", "ignoring"}
-	// complaints matches the lines that can be the consequence of an error.
-	complaints = []string{"error", "exception", "traceback", "fatal", "critical", "fail"}
 )
 
 // sequel examines the lines after a fatal trace. Python prints an error that the main module has
@@ -62,7 +57,7 @@ func (s *sequel) add(found *search, stream int, line string, age time.Duration) 
 		s.lines = 0
 		s.work = 0
 	case s.trace == nil || s.work >= minWorkWithoutHeading || indented(line):
-	case s.age-age < justBefore, mentions(line, complaints), mentions(line, shutdown), mentions(line, aftermath):
+	case s.age-age < justBefore, logline.Plain(line).Is(logline.Consequence, logline.Closing, logline.Aftermath):
 		s.lines++
 	default:
 		s.lines++
@@ -72,7 +67,8 @@ func (s *sequel) add(found *search, stream int, line string, age time.Duration) 
 
 // continued reports whether the program has continued after a trace.
 func (s *sequel) continued(trace parser) bool {
-	announced := mentions(s.ownHeading, continues) && !mentions(s.ownHeading, []string{"warn"})
+	heading := logline.Plain(s.ownHeading)
+	announced := heading.Is(logline.Continues) && !heading.Mentions("warn")
 	switch {
 	case s.trace != trace:
 		return false
