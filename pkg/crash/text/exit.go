@@ -56,6 +56,28 @@ func Exit(c *v1alpha1.PodCrash) (title, stored string) {
 	return title, stored
 }
 
+// classAdvice names the usual causes of the classes that have a misleading name.
+var classAdvice = map[string]string{
+	"WrongProcessor": "The file is built for another processor, or it is a script that does not begin with #!. " +
+		"A byte order mark (BOM) before #! has the same effect.",
+	"FileNotFound": "If the file exists and is a program, its interpreter is missing: " +
+		"a script has Windows line endings (CRLF) or a wrong #! line, or the image lacks the C library of a binary.",
+}
+
+// ExitAdvice returns sentences about the usual causes of an exit that its title does not name, or
+// "". The exit can be nil. One with the code 0 must be a crash, which it is only in a loop.
+func ExitAdvice(c *v1alpha1.PodCrash) string {
+	e, s := c.Spec.Process.Exit, c.Status.Summary
+	switch {
+	case e == nil, s != nil && s.ErrorKind == v1alpha1.ErrorUncaught: // a trace shows that the program ran
+		return ""
+	case e.Code == 0 && e.Ending == "":
+		return "The command of the container ends without an error, and Kubernetes restarts it. " +
+			"This workload needs a program that keeps running. Use a Job for a task that ends."
+	}
+	return classAdvice[e.ErrorClass]
+}
+
 // Titled is like Sentence, for a summary of which only the title, the details, the text and the
 // frames from the cause on are known. Without a title, it returns the text.
 func Titled(s *v1alpha1.CrashSummary) string {
