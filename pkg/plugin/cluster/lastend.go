@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"path"
 	"slices"
 	"time"
 
@@ -96,12 +97,17 @@ func (r *ContainerRun) EndTime() time.Time {
 // DumpsCore reports whether the exit code is that of a signal with a core.
 func (r *ContainerRun) DumpsCore() bool { return ExitSignal(r.Terminated.ExitCode).Fatal() }
 
-// IsKnownBy reports whether a record can describe the end, or is newer. A core is older than the
-// end of its container by the time of the dump.
+// IsKnownBy reports whether a record can describe the end, or is newer. A run ends only once, so
+// its ID decides, unless the run can have survived the recorded crash. A core is older than the end
+// of its container by the time of the dump.
 func (r *ContainerRun) IsKnownBy(c *v1alpha1.PodCrash) bool {
 	since := r.EndTime()
+	exit := c.Spec.Process.Exit
+	sameRun := c.Spec.ContainerID != "" && path.Base(c.Spec.ContainerID) == path.Base(r.ID)
 	switch {
 	case c.Spec.Process.Snapshot:
+	case sameRun && exit != nil && exit.Ending != v1alpha1.EndingWorkerKilled, sameRun && exit == nil && r.EndsLike(c):
+		return true
 	case r.DumpsCore():
 		since = r.Terminated.StartedAt.Time
 	default:

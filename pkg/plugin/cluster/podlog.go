@@ -76,6 +76,10 @@ func (s *Session) logOfRun(ctx context.Context, r Record, run *ContainerRun, rep
 		log = crashlog.OfExit(p.Exit, text, s.wordsOfRun(ctx, &p, run, text))
 	}
 	if log.Note = note; len(text)+len(log.Words.Lines) == 0 {
+		// The node has seen output. So the status is late, and the next run has not logged yet.
+		if state := r.Status.Log; state != "" && state != v1alpha1.LogEmpty {
+			return crashlog.Log{}, errRunGone
+		}
 		log.Note = "The container has logged nothing before this crash."
 	}
 	return log, nil

@@ -21,6 +21,7 @@ var ErrRemoved = errors.New("the node has removed the log")
 
 // Read returns the end of the output of pods/log with timestamps, in the format of Log.Text. It
 // stops at the first line after until, unless that is zero. It keeps lastwords.Window bytes.
+// It returns ErrRemoved if all lines are later.
 func Read(r io.Reader, until time.Time) ([]byte, error) {
 	var log []byte
 	lines := bufio.NewReaderSize(r, maxLine)
@@ -38,6 +39,9 @@ func Read(r io.Reader, until time.Time) ([]byte, error) {
 				return nil, ErrRemoved
 			}
 			if !until.IsZero() && written.After(until) {
+				if log == nil { // the status of the pod is late, and this is the log of the next run
+					return nil, ErrRemoved
+				}
 				break
 			}
 			log = append(append(log, line...), '\n')
