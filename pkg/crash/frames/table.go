@@ -18,8 +18,8 @@ type Rule int32
 const (
 	// Second is the rule of release 5eb836a2.
 	Second Rule = 2
-	// Third is the rule of release 6252763b. It also knows the dependencies of Java, loaded modules,
-	// and more reporters.
+	// Third is the rule of release 6252763b. It also knows the dependencies of Java, loaded
+	// modules, and more reporters.
 	Third Rule = 3
 	// Fourth has the same tables. It finds more classes and traces in logs, and corrects verdicts
 	// about exits.

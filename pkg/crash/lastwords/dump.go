@@ -21,14 +21,16 @@ const (
 	maxLeveled = 2000
 	// relayTime is the time that a supervisor can need to report a crash.
 	relayTime = pause / 4
-	// previousCrash is the line that Separate adds. A program cannot write it, because it has no time.
+	// previousCrash is the line that Separate adds. It has no time, so no program can write it.
 	previousCrash = "(an earlier crash ended here)\n"
 )
 
 // Find returns the last words before a crash. They contain no line twice, and none of an earlier
 // crash that the log shows.
 func Find(log []byte, crash time.Time) (w Words) {
-	lines := slices.DeleteFunc(sincePrevious(log, crash), func(l logline.Line) bool { return l.Time.After(crash.Add(2*pause)) || l.Empty() })
+	lines := slices.DeleteFunc(sincePrevious(log, crash), func(l logline.Line) bool {
+		return l.Time.After(crash.Add(2*pause)) || l.Empty()
+	})
 	found := lastError(lines, crash)
 	if len(found) == 0 {
 		found = lastSentence(lines, crash)
@@ -60,7 +62,8 @@ func lastSentence(lines []logline.Line, crash time.Time) (found []int) {
 	closed := false
 	for i := len(lines) - 1; i >= max(len(lines)-maxLeveled, 0) && crash.Sub(lines[i].Time) < 2*pause; i-- {
 		m := logline.Read(lines[i])
-		isSentence := len(strings.Fields(m.Text)) >= 3 && strings.IndexAny(m.Text, " \t") != 0 // not a frame or a register
+		// Frames are indented, and registers have fewer words.
+		isSentence := len(strings.Fields(m.Text)) >= 3 && strings.IndexAny(m.Text, " \t") != 0
 		switch {
 		case m.Level == logline.Info, m.Is(logline.Routine), m.Stdout && !m.Complains():
 		case m.Level == logline.NoLevel && m.Is(logline.Closing, logline.Conclusion) && !m.Is(logline.OwnReason):
@@ -152,7 +155,9 @@ func sincePrevious(log []byte, crash time.Time) []logline.Line {
 	lines := logline.Last(log, maxDumpLog)
 	for _, end := range slices.Backward(lines) {
 		if end.Time.Before(crash) && reportsCrash(end) {
-			return slices.DeleteFunc(lines, func(l logline.Line) bool { return l.Time.Before(crash) && l.Time.Sub(end.Time) < relayTime })
+			return slices.DeleteFunc(lines, func(l logline.Line) bool {
+				return l.Time.Before(crash) && l.Time.Sub(end.Time) < relayTime
+			})
 		}
 	}
 	return lines

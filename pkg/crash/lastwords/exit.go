@@ -98,7 +98,8 @@ func clearest(errors, remarks []*message) *message {
 		afterBanner := first.Level == logline.NoLevel && m.Level == logline.Fatal
 		announced := first.class == "" && first.Is(logline.NoStart) && m.weight == first.weight &&
 			!m.Is(logline.Closing, logline.Conclusion)
-		if (afterBanner || announced) && m.Index > first.Index && !m.Is(logline.Step, logline.Hint) && !isHeading(m.Text) {
+		hasReason := !m.Is(logline.Step, logline.Hint) && !isHeading(m.Text)
+		if (afterBanner || announced) && m.Index > first.Index && hasReason {
 			return m
 		}
 	}

@@ -128,7 +128,8 @@ func traceIn(lines []logline.Line, end time.Time) *logtrace.Trace {
 
 // linesBefore returns the last lines of a log, without those that are too old to explain an end.
 func linesBefore(log []byte, size int, end time.Time) []logline.Line {
-	return slices.DeleteFunc(logline.Last(log, size), func(l logline.Line) bool { return end.Sub(l.Time) > logtrace.Window })
+	tooOld := func(l logline.Line) bool { return end.Sub(l.Time) > logtrace.Window }
+	return slices.DeleteFunc(logline.Last(log, size), tooOld)
 }
 
 // digits matches what differs if a message repeats, such as its time.

@@ -24,7 +24,7 @@ type Log struct {
 	Words lastwords.Words
 	// ByKubelet is true if Words are those of the kubelet, about a probe or a failed start.
 	ByKubelet bool
-	// Last contains up to three last lines if Words has none of the log. They need not be the cause.
+	// Last has up to three last lines if Words has none of the log. They need not be the cause.
 	Last []string
 	// Note contains sentences that say why Text is missing, or that it is from another run.
 	Note string
@@ -53,8 +53,8 @@ func (l Log) Why() []string {
 	return l.Words.Why(l.Text)
 }
 
-// Brief returns the best line for a cell of a list, or "". Of a structured line, it returns only the
-// message and the error. The text is not escaped.
+// Brief returns the best line for a cell of a list, or "". Of a structured line, it returns only
+// the message and the error. The text is not escaped.
 func (l Log) Brief() string { return l.Words.Brief() }
 
 // End returns up to ten last lines that are no frames, in their order, with repeats folded. They

@@ -11,8 +11,8 @@
 // Levels and roles determine the groups of exits. After a release, a change needs a new rule for
 // groups; see formerGroups in pkg/crash/podexit.
 //
-// Tenants write the logs, so the work for a line is linear in its length, and all texts are limited.
-// The texts can contain secrets and any characters.
+// Tenants write the logs, so the work for a line is linear in its length. The texts are limited,
+// but can contain secrets and any characters.
 package logline
 
 import (

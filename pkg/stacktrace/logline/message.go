@@ -24,7 +24,7 @@ const (
 	maxDepth = 2
 )
 
-// Level is the severity that a logger gives a line.
+// Level is the severity of a line.
 type Level int
 
 // NoLevel is the level of plain output. Info includes all lower levels.
@@ -74,7 +74,7 @@ var (
 // Message is a line without the format of its logger. It is not safe for concurrent use.
 type Message struct {
 	Line
-	// Text keeps its indent. Of a line of JSON, it is the message and the errors, if it has any.
+	// Text keeps its indent. Of a line of JSON, it is the message and the errors, if any.
 	Text  string
 	Level Level
 	// json is the object of a line of JSON.

@@ -127,7 +127,8 @@ func (n *nodeTrace) result() (Trace, bool) {
 	own := func(f stacktrace.Frame) bool { return f.File != "" && !strings.HasPrefix(f.File, "node:") }
 	frames := n.frames
 	inFile := len(n.thrown) > 0 && strings.HasPrefix(n.thrown[0].File, "/") // unlike a text of JSON.parse
-	unparsed := n.err == "SyntaxError" && inFile && len(frames) > 0 && strings.HasPrefix(frames[0].File, "node:internal/")
+	inLoader := len(frames) > 0 && strings.HasPrefix(frames[0].File, "node:internal/")
+	unparsed := n.err == "SyntaxError" && inFile && inLoader
 	if n.fatal && (unparsed || !slices.ContainsFunc(frames, own)) && slices.ContainsFunc(n.thrown, own) {
 		frames = slices.Clone(n.thrown)
 		frames.add(n.frames...)
