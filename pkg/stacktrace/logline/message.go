@@ -63,7 +63,7 @@ var (
 	// textKeys have the message and the errors, or objects that contain them.
 	textKeys = []string{"msg", "message", "Message", "@message", "event", "attr", "fields", "err", "error",
 		"errmsg", "error.message", "reason", "cause", "exception", "Exception", "exc_info", "stack_trace"}
-	// noiseKeys say when and where a line was written, and not what happened. They are in lower case.
+	// noiseKeys say when and where a line was written, and not what happened. They are lower case.
 	noiseKeys = strings.Fields(`time ts t timestamp @timestamp asctime pid hostname v @version ecs.version caller
 		stack stacktrace stack_trace exc_info errorverbose trace_id traceid span_id spanid`)
 	// textField matches the message and the error in the format logfmt.
