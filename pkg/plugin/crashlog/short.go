@@ -36,12 +36,12 @@ func (l Log) Short() Short {
 		if i > 0 && l.Words.HasEarlierError() {
 			label = "earlier error"
 		}
-		s.Why = append(s.Why, label+": "+printable(line))
+		s.Why = append(s.Why, label+": "+Printable(line))
 	}
 	quoted := strings.Join(why, "\n")
 	more := false
 	for _, line := range l.End() {
-		s.End = append(s.End, printable(line))
+		s.End = append(s.End, Printable(line))
 		more = more || !strings.Contains(quoted, line)
 	}
 	if !more {
