@@ -28,7 +28,7 @@ func TestNamesInTheFormatOfKubectl(t *testing.T) {
 
 func TestIncompleteCommandLines(t *testing.T) {
 	c := clustertest.New(t, Command)
-	for _, command := range []string{"download", "info", "debug"} {
+	for _, command := range []string{"download", "debug"} {
 		c.Expect(2, []string{"error: specify a pod, a crash, a crash group, a workload or --selector; `kubectl coredump list` shows the crashes\n"}, command)
 	}
 	c.Expect(2, []string{`unknown command "dowload". Did you mean download?`}, "dowload", "x")

@@ -24,19 +24,22 @@ type options struct {
 	symbols symbols.Flags
 	output  facts.Output
 	all     bool
+
+	allNamespaces bool
 }
 
 // Command returns the command info.
 func Command(a *cli.App) *cobra.Command {
 	o := &options{filter: cluster.Filter{Latest: 1}}
 	cmd := &cobra.Command{
-		Use:     "info NAME",
+		Use:     "info [NAME]",
 		Aliases: []string{"describe", "show"},
-		Short:   "Explain why a pod has crashed",
-		Long: "info explains a crash in at most 30 lines: its cause, how often it happens, and its stack, its memory or the end of its log. " +
+		Short:   "Show what fails now, or explain why a pod has crashed",
+		Long: overviewHelp + "\n\n" +
+			"With a name, info explains a crash in at most 30 lines: its cause, how often it happens, and its stack, its memory or the end of its log. " +
 			"--all adds the pod, all threads, the executable and libraries with their build IDs, and the stored files of the core dump. " +
 			"For a pod, a workload or a selector, it shows the newest crash that is not an echo. For a group of `kubectl coredump list --group`, it shows when, how often " +
-			"and where these crashes happened.\n\n" + cluster.NamesHelp + "\n\n" +
+			"and where these crashes happened. If the workload now fails for another reason, info begins with that.\n\n" + cluster.NamesHelp + "\n\n" +
 			"The first lines name the error, and quote the line of the log that says why. " +
 			"`kubectl coredump logs` prints more of that log.\n\n" +
 			"Without a record, info explains the last end of a container from the status, the Events and the log of its pod. " +
@@ -47,13 +50,14 @@ func Command(a *cli.App) *cobra.Command {
 			"If functions or lines are missing because the program was stripped, --symbols finds them in debug " +
 			"information: in /usr/lib/debug, in --symbol-path, and on the servers in $DEBUGINFOD_URLS. " +
 			"A group gets the symbols of its newest crash, as long as that is stored.",
-		Example: "  kubectl coredump info checkout.app.20261121t041500z-0123456789 -n shop\n" +
+		Example: "  kubectl coredump info -n shop\n" +
+			"  kubectl coredump info checkout.app.20261121t041500z-0123456789 -n shop\n" +
 			"  kubectl coredump info checkout -n shop\n" +
 			"  kubectl coredump info deployment/checkout -n shop --facts\n" +
 			"  kubectl coredump info -l app=checkout -n shop\n" +
 			"  kubectl coredump info group/checkout-0123456789 -n shop\n" +
 			"  kubectl coredump info checkout -n shop --symbol-path=./server",
-		Args:              cli.OneArgument,
+		Args:              o.arguments,
 		ValidArgsFunction: cluster.Complete(a, cluster.WithGroups(cluster.CrashNames)),
 		RunE:              cluster.Run(a, o.run),
 	}
@@ -61,12 +65,16 @@ func Command(a *cli.App) *cobra.Command {
 	f.BoolVar(&o.all, "all", false, "also show the pod, the stacks of all threads, the libraries and the stored files")
 	o.filter.AddFlags(f)
 	o.symbols.Add(f)
+	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "without a name, show what fails in all namespaces")
 	o.output.AddFlags(cmd)
 	return cmd
 }
 
-// run prints the crash or the crash group that the argument names.
+// run prints the crash or the crash group that the argument names, or else the overview.
 func (o *options) run(ctx context.Context, s *cluster.Session, args []string) error {
+	if len(args) == 0 && o.filter.Labels == "" {
+		return o.overview(ctx, s)
+	}
 	resolver, err := o.symbols.Open(s.App.ErrOut, o.output.SymbolsFormat())
 	if err != nil {
 		return err
@@ -75,8 +83,12 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	resolver.Connect(s)
 	o.filter.OnlyDumps = o.output.OnlyDumps()
 	t, err := s.Resolve(ctx, s.Namespace, o.filter, args...)
+	if cli.ExitCode(ctx, err) == cli.ExitUsage {
+		return err
+	}
+	present := readPresent(ctx, s, t, args)
 	if err != nil {
-		return o.withoutRecord(ctx, s, t, args, err)
+		return o.withoutRecord(ctx, s, t, args, present(), err)
 	}
 	if t.Group != "" {
 		if t.Labels+t.Container+t.UID != "" {
@@ -86,7 +98,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
-		return o.withoutRecord(ctx, s, t, args, err)
+		return o.withoutRecord(ctx, s, t, args, present(), err)
 	}
 	resolver.Crash(ctx, r.PodCrash)
 	if t.OnlyDumps {
@@ -95,10 +107,12 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	e := reader(s).Crash(ctx, r)
 	warnOfLaterEnd(ctx, s, t, args, r.PodCrash)
 	if o.output.Facts {
-		return o.output.Print(s.App.Out, facts.OfCrash(r).With(&e, s.App.Scope(r.Namespace)))
+		return o.output.Print(s.App.Out, facts.OfCrash(r).With(&e, s.App.Scope(r.Namespace)).WithState(present().state))
 	}
+	before := present().join(&e, r.PodCrash)
 	return s.App.Print(func(w io.Writer) {
 		d := describer{w, s.App}
+		d.raw(before)
 		if o.all {
 			d.all(r, &e)
 			return
@@ -107,7 +121,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		if r.Spec.Process.Snapshot {
 			kind = "Snapshot"
 		}
-		d.short(&e, lastLines)
+		d.short(&e, len(before)+lastLines)
 		d.last(&e, r.Namespace, kind, r.Name)
 	})
 }

@@ -6,6 +6,7 @@ package info
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -24,21 +25,23 @@ const installation = "With coredump installed, this explanation would outlive th
 // withoutRecord explains a target from its pods, after err has ended the search for its record. The
 // result has the exit code of err.
 func (o *options) withoutRecord(
-	ctx context.Context, s *cluster.Session, t cluster.Target, args []string, err error,
+	ctx context.Context, s *cluster.Session, t cluster.Target, args []string, p present, err error,
 ) error {
 	runs, err := reader(s).Unrecorded(ctx, t, o.filter, args, err)
-	if len(runs) == 0 {
+	if len(runs) == 0 && !p.fails() {
 		return err
 	}
 	d := describer{s.App.Out, s.App}
 	if o.output.Facts { // programs parse the standard output
 		d.w = s.App.ErrOut
-		if err := o.output.Print(s.App.Out, facts.OfRuns(runs, s.App.Scope(s.Namespace))); err != nil {
+		if err := o.output.Print(s.App.Out, facts.OfRuns(runs, s.App.Scope(s.Namespace)).WithState(p.state)); err != nil {
 			return err
 		}
 	} else {
+		before, runs := p.joinRuns(runs)
+		d.raw(before)
 		for i := range runs {
-			d.run(&runs[i], s.Namespace, o.all)
+			d.run(&runs[i], s.Namespace, o.all, len(before))
 		}
 	}
 	code := s.App.PrintError(ctx, err)
@@ -48,15 +51,33 @@ func (o *options) withoutRecord(
 	return cli.Exit(code)
 }
 
-// run writes the explanation of a run, and an empty line.
-func (d describer) run(r *inquiry.Run, namespace string, all bool) {
+// joinRuns is like join, for the result of Unrecorded. It also returns the runs that add something.
+func (p present) joinRuns(runs []inquiry.Run) (before []string, rest []inquiry.Run) {
+	if len(runs) == 0 {
+		return p.lines(), nil
+	}
+	last := &runs[len(runs)-1]
+	if last.Record != nil {
+		before = p.join(&last.Explanation, last.Record)
+	} else {
+		before = p.lines()
+	}
+	if before == nil {
+		return nil, runs
+	}
+	runs = slices.DeleteFunc(runs, func(r inquiry.Run) bool { return r.Waits })
+	return before, runs[max(len(runs)-1, 0):]
+}
+
+// run writes the explanation of a run, and an empty line. The caller writes reserved lines.
+func (d describer) run(r *inquiry.Run, namespace string, all bool, reserved int) {
 	if e := &r.Explanation; all && r.Record != nil {
 		d.why(e)
 		d.print(memorySection(e.Memory))
 		d.stacks(r.Record.Status.Summary, explain.CrashedStack)
 		d.print(logSection(e))
 	} else {
-		d.short(e, lastLines)
+		d.short(e, reserved+len(r.Missing)+lastLines+1)
 	}
 	if next := r.Next.Sentence(d.app.Scope(namespace)); next != "" {
 		d.section(cli.Line(next))
@@ -99,5 +120,5 @@ func warnOfLaterEnd(
 	}
 	run := reader(s).Run(ctx, end)
 	reader(s).AddMissing(ctx, &run, newest.Spec.Process.Exit != nil)
-	d.run(&run, s.Namespace, false)
+	d.run(&run, s.Namespace, false, 0)
 }

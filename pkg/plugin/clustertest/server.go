@@ -104,10 +104,13 @@ func (c *Cluster) handler() http.Handler {
 	})
 	mux.HandleFunc("GET /api/v1/namespaces/{namespace}/events", func(w http.ResponseWriter, r *http.Request) {
 		all, _ := selected(c, r, c.Events, func(e *corev1.Event) fields.Set {
-			return fields.Set{"involvedObject.uid": string(e.InvolvedObject.UID), "reason": e.Reason}
+			return fields.Set{"involvedObject.uid": string(e.InvolvedObject.UID), "reason": e.Reason, "type": e.Type}
 		})
 		Reply(w, &corev1.EventList{Items: all})
 	})
+	for _, path := range []string{"/api/v1/namespaces/{namespace}/services", "/apis/batch/v1/namespaces/{namespace}/jobs"} {
+		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) { Reply(w, struct{}{}) })
+	}
 	mux.HandleFunc("DELETE "+pods+"/{name}", func(w http.ResponseWriter, r *http.Request) {
 		c.Deleted = append(c.Deleted, r.PathValue("name"))
 		Reply(w, &metav1.Status{Status: metav1.StatusSuccess})

@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/inquiry"
+	"example.io/coredump/pkg/plugin/now"
 )
 
 // Help describes the flag.
@@ -83,6 +84,8 @@ type crashFacts struct {
 	LastTime metav1.Time `json:"lastTime"`
 	// Unrecorded is true if the facts come from the pod, because there is no record.
 	Unrecorded bool `json:"unrecorded,omitempty"`
+	// Now is the state of the workload or the pod that info was asked about.
+	Now *now.State `json:"now,omitempty"`
 	// Dump is the status of the CoreDump, if there is one, without the summary.
 	Dump *v1alpha1.CoreDumpStatus `json:"dump,omitempty"`
 }
@@ -126,9 +129,18 @@ func (c Crash) With(e *explain.Explanation, scope string) Crash {
 	return c
 }
 
+// WithState returns the facts with the present state, which can be nil.
+func (c Crash) WithState(s *now.State) Crash {
+	c.Facts.Now = s
+	return c
+}
+
 // OfRuns returns the facts of the most important of some runs without a record. The titles of the
 // others become notes. Without an end, the result has only the field facts.
 func OfRuns(runs []inquiry.Run, scope string) Crash {
+	if len(runs) == 0 {
+		return Crash{Facts: crashFacts{Unrecorded: true}}
+	}
 	last := &runs[len(runs)-1]
 	var c Crash
 	if last.Record != nil {

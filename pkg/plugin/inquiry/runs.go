@@ -49,6 +49,10 @@ type Run struct {
 	// Missing says why the end has no record. Its first element is a sentence, and any others are
 	// possible reasons. AddMissing sets it.
 	Missing []string
+	// Waits is true for a container that cannot start.
+	Waits bool
+	// LogError says why the log of an end is missing, or is nil.
+	LogError error
 
 	run     *cluster.ContainerRun
 	verdict podexit.Verdict
@@ -105,7 +109,8 @@ func (r Reader) Run(ctx context.Context, run *cluster.ContainerRun) Run {
 			run.Pod.Name, run.Container, run.Terminated.Reason)
 		return result
 	}
-	text, note := r.runLog(ctx, run, run.EndTime())
+	text, note, err := r.runLog(ctx, run, run.EndTime())
+	result.LogError = err
 	e.SetLog(text, lastwords.Trace(text, e.Finished))
 	e.Events = r.events(ctx, string(run.Pod.UID), run.Container, &e.Run, r.App.ErrOut)
 	result.verdict = e.Conclude()
@@ -152,7 +157,7 @@ func (r Reader) waiting(runs []cluster.ContainerRun) []Run {
 	for _, run := range runs {
 		if w := run.Waiting; w != nil && !slices.Contains(ordinaryWaits, w.Reason) {
 			title := fmt.Sprintf("Container %s of pod %s cannot start: %s", run.Container, run.Pod.Name, w.Reason)
-			return []Run{{Explanation: explain.Explanation{Title: title, Notes: r.kubeletReports(w.Message)}}}
+			return []Run{{Explanation: explain.Explanation{Title: title, Notes: r.kubeletReports(w.Message)}, Waits: true}}
 		}
 	}
 	return nil
@@ -167,7 +172,7 @@ func (r Reader) running(ctx context.Context, runs []cluster.ContainerRun) (all [
 		}
 		e := explain.Explanation{Title: fmt.Sprintf("Container %s of pod %s runs, and has not ended before.", run.Container, run.Pod.Name)}
 		if r.Private {
-			text, note := r.runLog(ctx, &run, time.Time{})
+			text, note, _ := r.runLog(ctx, &run, time.Time{})
 			e.Log = crashlog.Log{Text: text, Last: lastwords.End(text), Note: note}
 		}
 		all = append(all, Run{Explanation: e})
@@ -183,18 +188,18 @@ func (r Reader) kubeletReports(message string) []string {
 	return sentences(cli.Enclose("The kubelet reports: ", strings.TrimSpace(message), ""))
 }
 
-// runLog returns the log of a run, or a sentence that says why it is missing.
-func (r Reader) runLog(ctx context.Context, run *cluster.ContainerRun, until time.Time) (text []byte, note string) {
+// runLog returns the log of a run, or a sentence that says why it is missing, and its error.
+func (r Reader) runLog(ctx context.Context, run *cluster.ContainerRun, until time.Time) (text []byte, note string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
-	text, err := r.RunLog(ctx, run, until)
+	text, err = r.RunLog(ctx, run, until)
 	switch {
 	case err != nil:
 		note = fmt.Sprintf("The log is missing: %v.", err)
 	case len(text) == 0:
 		note = "The container has logged nothing."
 	}
-	return text, note
+	return text, note, err
 }
 
 // AddMissing sets Missing for a result of Run, and the advice that follows from it. exitsOn is true

@@ -1,0 +1,187 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package now
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/inquiry"
+	"example.io/coredump/pkg/stacktrace/logline"
+	"example.io/coredump/pkg/util/safetext"
+)
+
+const (
+	// maxDetails limits the workloads for which logs are read. maxCauses further ones are read
+	// because links lead to them.
+	maxDetails, maxCauses = 30, 10
+	// parallel is the number of workloads that are read at the same time.
+	parallel = 10
+	// maxQuotes limits the lines of a log, and maxQuote the length of each in bytes.
+	maxQuotes, maxQuote = 3, 400
+	// retryTime exceeds the longest pause of a controller that fails to create a pod.
+	retryTime = 20 * time.Minute
+)
+
+// investigate explains the workloads that fail, and their causes. If starting is true, it also
+// explains those that do not fail yet.
+func (r *reader) investigate(ctx context.Context, all []*workload, starting bool) {
+	suspects := filter(all, func(w *workload) bool { return w.Status != Failing && !w.completed && r.busyGroup(w) != nil })
+	for _, w := range suspects {
+		w.unchecked = true
+	}
+	r.unexplained = max(len(suspects)-maxDetails, 0)
+	inParallel(suspects[:len(suspects)-r.unexplained], func(w *workload) { r.checkWorkers(ctx, w) })
+	inParallel(all, func(w *workload) { r.quoteEvent(ctx, w, starting) })
+
+	batch := filter(all, func(w *workload) bool {
+		return (w.Status == Failing && !w.abandoned || starting) && w.finding.pod != nil
+	})
+	// Causes tend to fail before their consequences.
+	slices.SortStableFunc(batch, func(a, b *workload) int { return a.finding.since.Compare(b.finding.since) })
+	left := batch[min(len(batch), maxDetails):]
+	batch = batch[:len(batch)-len(left)]
+	for budget := maxCauses; len(batch) > 0; budget -= len(batch) {
+		inParallel(batch, func(w *workload) { r.readDetails(ctx, w) })
+		var causes []*workload
+		for _, w := range batch {
+			if c := r.link(ctx, w); c != nil && !c.investigated && len(causes) < budget {
+				r.quoteEvent(ctx, c, false)
+				causes = appendNew(causes, c)
+			}
+		}
+		batch = causes
+	}
+	r.unexplained += len(filter(left, func(w *workload) bool { return !w.investigated }))
+}
+
+func inParallel(all []*workload, f func(*workload)) {
+	var g errgroup.Group
+	g.SetLimit(parallel)
+	for _, w := range all {
+		g.Go(func() error {
+			f(w)
+			return nil
+		})
+	}
+	_ = g.Wait() // f returns no error
+}
+
+// quoteEvent quotes the newest Warning Event of a workload for which the state gives no reason.
+// Only an Event shows that a controller other than a Deployment fails to create its pods.
+func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
+	f := &w.finding
+	var e *corev1.Event
+	switch {
+	case w.Quotes != nil || w.Crashes:
+	case f.reason == lacksPods:
+		if e = r.warning(ctx, w.namespace, w.controller.GetUID()); e == nil || r.now.Sub(lastSeen(e)) > retryTime {
+			return
+		}
+		w.Status = Failing
+	case f.pod != nil && (w.Status == Failing || starting):
+		// The times of a pod follow those of the Events that explain them by some probes.
+		if e = r.warning(ctx, w.namespace, f.pod.UID); e != nil && f.pod.DeletionTimestamp == nil && f.since.Sub(lastSeen(e)) > startTime {
+			return
+		}
+	}
+	if e != nil {
+		w.Quotes = appendText(nil, quote(cmp.Or(e.Source.Component, e.ReportingController, "event"), e.Message))
+	}
+}
+
+// readDetails adds what the log, the records and the ConfigMaps say about a workload.
+func (r *reader) readDetails(ctx context.Context, w *workload) {
+	w.investigated = true
+	f := &w.finding
+	switch {
+	case w.Crashes:
+		r.explainCrash(ctx, w)
+	case f.run != nil && f.run.Running != nil:
+		r.explainWait(ctx, w)
+	}
+	if f.run != nil && len(f.pod.Spec.Containers)+len(f.pod.Spec.InitContainers) > 1 {
+		w.Reason += " (container " + cli.Line(w.Container) + ")"
+	}
+	if f.pod != nil && w.Status == Failing {
+		r.noteConfigMaps(ctx, w)
+	}
+}
+
+// explainCrash sets the reason of a workload to the title of its crash. The pod has the newest log,
+// but a record knows more about a signal, such as the stack of a core or what has used the memory.
+func (r *reader) explainCrash(ctx context.Context, w *workload) {
+	f := &w.finding
+	inquire := inquiry.Reader{Session: r.in(w.Namespace), Private: true}
+	c := f.workers
+	var run inquiry.Run
+	if c == nil {
+		run = inquire.Run(ctx, f.run)
+		if len(run.Log.Text) == 0 || cluster.ExitSignal(f.run.Terminated.ExitCode).Signal > 0 {
+			w.vagueEnd = f.run
+			c = r.recordOf(ctx, w, f.run)
+		}
+		if run.Record != nil && lastwords.Signaled(f.run.Terminated.ExitCode) {
+			r.warning(ctx, w.namespace, f.pod.UID) // notes if the Events, which name a probe, are missing
+		}
+	}
+	e := run.Explanation
+	if c != nil {
+		e = inquire.Crash(ctx, cluster.Record{PodCrash: c})
+	}
+	if len(e.Log.Text) == 0 && cli.ExitCode(ctx, run.LogError) != cli.ExitNotFound {
+		r.failed("logs", run.LogError)
+	}
+	w.title = e.Title
+	if f.workers != nil {
+		w.Reason += ": " + cli.Line(e.Title)
+	} else if c != nil || run.Record != nil {
+		w.Reason = cli.Line(e.Title)
+	}
+	excerpt := e.Log.Excerpt()
+	for _, line := range excerpt[:min(len(excerpt), maxQuotes)] {
+		w.Quotes = appendText(w.Quotes, quote(line.Label, line.Text))
+	}
+	if w.address = addressOfEnd(e.Title, e.Log); f.workers != nil {
+		w.address.logged = c.LastTime()
+	} else {
+		w.address.logged = f.run.EndTime()
+	}
+}
+
+// explainWait quotes the log of a container that runs, but is not ready or does not end.
+func (r *reader) explainWait(ctx context.Context, w *workload) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	text, err := r.RunLog(ctx, w.finding.run, time.Time{})
+	if cli.ExitCode(ctx, err) != cli.ExitNotFound {
+		r.failed("logs", err)
+	}
+	shown, a := addressOfWait(entries(crashlog.Log{Text: text}), w.finding.waits, r.now)
+	w.Quotes = appendText(w.Quotes, quote("log", shown))
+	w.address = a
+}
+
+// quote returns a message after its source, on one line and safe for a terminal, or "".
+func quote(source, message string) string {
+	message = strings.Join(strings.Fields(logline.WithoutColors(message)), " ")
+	return cli.Enclose(cli.Line(source)+": ", safetext.Line(message, maxQuote), "")
+}
+
+func appendText(texts []string, text string) []string {
+	if text == "" {
+		return texts
+	}
+	return append(texts, text)
+}

@@ -1,0 +1,86 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package now
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/explain"
+)
+
+// Workload returns the state of the pod or the workload with a name in the namespace of the
+// session. If the name is empty, a label selector selects the pods. Of several workloads, it
+// returns one that fails. The result is nil if there is none, or if the pods cannot be listed. It
+// reads no records, which the caller relates to the state.
+func Workload(ctx context.Context, s *cluster.Session, name, selector string) *State {
+	r := newReader(s)
+	byLabels, err := labels.Parse(selector)
+	if err != nil || r.load(ctx, s.Namespace) != nil {
+		return nil
+	}
+	all := r.namespaces[s.Namespace].named(name, byLabels, r.now)
+	if len(all) == 0 {
+		return nil
+	}
+	urgency := []Status{Running, Starting, Failing}
+	w := slices.MaxFunc(all, func(a, b *workload) int { return slices.Index(urgency, a.Status) - slices.Index(urgency, b.Status) })
+	w.allPods = w.pods
+	if w.Status == Running {
+		return &w.State
+	}
+	r.investigate(ctx, []*workload{w}, true)
+	if run := w.finding.run; run != nil && run.Waiting != nil {
+		w.Reason += ": " + cli.Line(run.Waiting.Reason)
+	}
+	return &w.State
+}
+
+// named returns the workloads that a name and a selector select. A pod comes before a workload with
+// the same name, and stands alone.
+func (n *namespace) named(name string, selector labels.Selector, now time.Time) []*workload {
+	for _, w := range n.workloads {
+		for _, p := range w.pods {
+			if cluster.Names(name, "pod/"+p.Name) {
+				alone := &workload{State: State{Namespace: n.name, Workload: "pod/" + p.Name}, namespace: n, pods: []*corev1.Pod{p}}
+				alone.assess(now)
+				return []*workload{alone}
+			}
+		}
+	}
+	return filter(n.workloads, func(w *workload) bool {
+		matches := func(p *corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
+		return (name == "" || cluster.Names(name, w.Workload)) && (selector.Matches(w.template) || slices.ContainsFunc(w.pods, matches))
+	})
+}
+
+// CrashesLike reports whether the workload fails with the crash of a record, or with a repeat.
+func (s *State) CrashesLike(c *v1alpha1.PodCrash) bool {
+	if end := s.vagueEnd; end != nil && end.EndsLike(c) && (end.DumpsCore() || !end.Follows(c)) {
+		return true
+	}
+	return s.Crashes && s.title == explain.Title(c)
+}
+
+// RecoveredFrom reports whether the workload is ready, and the container of a crash runs no more.
+// The workers in a container can keep crashing while it is ready.
+func (s *State) RecoveredFrom(c *v1alpha1.PodCrash) bool {
+	return s.Status == Running && s.ReadyPods > 0 && runningPod(s.allPods, c) == nil
+}
+
+// Cause returns the workload that s fails to reach, if that fails too or is scaled to 0. It returns
+// nil otherwise.
+func (s *State) Cause() *State {
+	if s.Link == nil {
+		return nil
+	}
+	return s.Link.cause
+}

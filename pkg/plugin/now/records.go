@@ -1,0 +1,151 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package now
+
+import (
+	"context"
+	"io"
+	"path"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
+)
+
+const (
+	// minWorkerCrashes is the number of recent crashes from which workers keep crashing.
+	minWorkerCrashes = 3
+	// groupsTimeout limits the wait for the API server, which can be a part of the outage.
+	groupsTimeout = 10 * time.Second
+	records       = "the records of crashes"
+)
+
+// readGroups reads the crash groups of a namespace or of all. It returns the namespaces that the
+// server has skipped.
+func (r *reader) readGroups(ctx context.Context, namespace string) (skipped []string) {
+	ctx, cancel := context.WithTimeout(ctx, groupsTimeout)
+	defer cancel()
+	s, gaps := r.WithGaps()
+	s.WithoutStacks = true
+	groups, err := s.WorkloadGroups(ctx, namespace, "")
+	if cli.ExitCode(ctx, err) == cli.ExitForbidden { // it is also the answer if nothing is installed
+		if denied := s.RequirePermissions(ctx, namespace, cluster.ListPermission); cli.APIMissing(denied) {
+			return nil
+		}
+	}
+	if cli.APIMissing(err) || r.failed(records, err) {
+		return nil
+	}
+	r.setGroups(groups)
+	return cli.SortedKeys(gaps.Skipped)
+}
+
+func (r *reader) setGroups(groups []v1alpha1.CrashGroup) {
+	r.groups = map[[2]string][]*v1alpha1.CrashGroup{}
+	for i, g := range groups {
+		key := [2]string{g.Namespace, g.Spec.Workload}
+		r.groups[key] = append(r.groups[key], &groups[i])
+	}
+}
+
+func (r *reader) groupsOf(w *workload) []*v1alpha1.CrashGroup {
+	return r.groups[[2]string{w.Namespace, w.Workload}]
+}
+
+// lastDay counts the groups that have crashed in the last day. It returns nil without records.
+func (r *reader) lastDay() *LastDay {
+	if r.groups == nil {
+		return nil
+	}
+	d := &LastDay{}
+	for _, groups := range r.groups {
+		recent := len(filter(groups, func(g *v1alpha1.CrashGroup) bool { return r.now.Sub(g.Status.LastTime.Time) < day }))
+		d.Groups += recent
+		d.Workloads += min(recent, 1)
+	}
+	return d
+}
+
+// isRecent reports whether crashes have happened recently, or further ones can wait on their node.
+func (r *reader) isRecent(last time.Time, status *v1alpha1.CrashGroupStatus) bool {
+	return r.now.Sub(last) < stableTime || crashgroup.RepeatsWait(status.RepeatsDueTime, r.now)
+}
+
+// busyGroup returns the group of a workload that keeps crashing and has crashed last, or nil.
+func (r *reader) busyGroup(w *workload) *v1alpha1.CrashGroup {
+	busy := filter(r.groupsOf(w), func(g *v1alpha1.CrashGroup) bool {
+		return g.Status.Count >= minWorkerCrashes && r.isRecent(g.Status.LastTime.Time, &g.Status)
+	})
+	if len(busy) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(busy, func(a, b *v1alpha1.CrashGroup) int { return a.Status.LastTime.Compare(b.Status.LastTime.Time) })
+}
+
+// checkWorkers lets a workload fail if the crashes of its busyGroup happen in containers that still
+// run. The status of their pods does not show them.
+func (r *reader) checkWorkers(ctx context.Context, w *workload) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	g := r.busyGroup(w)
+	crashes, err := r.GroupCrashes(ctx, g)
+	w.unchecked = r.failed(records, err)
+	var f finding
+	var count int64
+	for i := range crashes {
+		c := &crashes[i]
+		p := runningPod(w.pods, c)
+		if p == nil || !r.isRecent(c.LastTime(), &g.Status) {
+			continue
+		}
+		if count += c.Count(); f.workers == nil {
+			f = finding{status: Failing, reason: "its workers keep crashing", since: g.Status.FirstTime.Time, pod: p, workers: c}
+		}
+	}
+	if count >= minWorkerCrashes {
+		w.set(f)
+	}
+}
+
+// runningPod returns the pod in which the container of a crash still runs, or nil.
+func runningPod(pods []*corev1.Pod, c *v1alpha1.PodCrash) *corev1.Pod {
+	for _, p := range pods {
+		for _, run := range cluster.RunsOf(p) {
+			if run.Running != nil && p.DeletionTimestamp == nil && path.Base(run.ID) == path.Base(c.Spec.ContainerID) {
+				return p
+			}
+		}
+	}
+	return nil
+}
+
+// recordOf returns the record that describes an end, or nil. It knows more than the pod, such as
+// the stack of a core, or what has used the memory.
+func (r *reader) recordOf(ctx context.Context, w *workload, end *cluster.ContainerRun) *v1alpha1.PodCrash {
+	if r.groupsOf(w) == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	filter := cluster.Filter{Latest: 1, Container: end.Container, UID: string(end.Pod.UID)}
+	record, err := r.in(w.Namespace).FindRecord(ctx, cluster.Target{Filter: filter, Pod: end.Pod.Name})
+	if err != nil || !end.EndsLike(record.PodCrash) || end.Follows(record.PodCrash) {
+		return nil
+	}
+	return record.PodCrash
+}
+
+// in returns the session for a namespace. It prints no warnings, because the notes have them.
+func (r *reader) in(namespace string) *cluster.Session {
+	s := *r.Session
+	s.Namespace = namespace
+	s.App = new(*s.App)
+	s.App.ErrOut = io.Discard
+	return &s
+}

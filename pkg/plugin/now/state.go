@@ -1,0 +1,278 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package now
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/util/duration"
+)
+
+const (
+	// scheduleTime and startTime are the times for which a new pod may lack a node, and be unready.
+	scheduleTime = 30 * time.Second
+	startTime    = 2 * time.Minute
+	// stableTime is the length of a run after which the kubelet no longer sees a crash loop.
+	stableTime = 10 * time.Minute
+	// day is the time for which a Job or a pod that has failed counts.
+	day = 24 * time.Hour
+
+	lacksPods = "lacks pods"
+)
+
+// finding is what the objects of the API show about a pod or a controller.
+type finding struct {
+	status              Status
+	reason, quote, note string
+	since               time.Time
+	pod                 *corev1.Pod
+	// run is the run of a container that has ended, that is not ready, or that cannot start.
+	run *cluster.ContainerRun
+	// waits is true if run is that of an init container that does not end.
+	waits bool
+	// workers is the newest record, if processes keep crashing in a container that continues.
+	workers *v1alpha1.PodCrash
+}
+
+func (f *finding) ended() bool { return f.run != nil && f.run.Terminated != nil }
+
+// assess sets the state of a workload from its controller and its pods. It sends no request.
+func (w *workload) assess(now time.Time) {
+	var failing, starting *finding
+	active := 0
+	for _, p := range w.pods {
+		if hasEnded(p) || p.DeletionTimestamp != nil {
+			continue
+		}
+		active++
+		switch f := assessPod(p, now); {
+		case f.status == Failing:
+			failing = cmp.Or(failing, &f)
+		case f.status == Starting:
+			starting = cmp.Or(starting, &f)
+		case isReady(p):
+			w.ReadyPods++
+		}
+	}
+	if w.controller == nil {
+		w.WantedPods = active
+	}
+	missing := active < w.WantedPods || active == 0 && w.controller == nil
+	if missing && failing == nil {
+		failing = w.lostPod(now)
+	}
+	switch expired := w.job && w.condition.status != "" && now.Sub(w.condition.since) > day; {
+	case w.completed || expired || w.controller == nil && active == 0 && failing == nil:
+		w.completed = true
+		w.set(finding{status: Running})
+	case failing != nil && (w.job || !failing.since.Before(w.condition.since) || w.condition.reason != lacksPods):
+		w.set(*failing)
+	case w.condition.status != "":
+		w.set(w.condition)
+	case starting != nil:
+		w.set(*starting)
+	case missing && (!w.job || len(w.pods) == 0):
+		w.set(finding{status: Starting, reason: lacksPods})
+	default:
+		w.set(finding{status: Running})
+	}
+}
+
+// lostPod returns the finding about a pod that has failed or cannot be deleted, or nil. A newer pod
+// replaces one that has failed.
+func (w *workload) lostPod(now time.Time) *finding {
+	for i, p := range w.pods {
+		if deadline := p.DeletionTimestamp; deadline != nil {
+			if now.Sub(deadline.Time) > startTime && !hasEnded(p) {
+				return &finding{status: Failing, reason: "its pod does not terminate", since: deadline.Time, pod: p, note: silentNode(p)}
+			}
+			continue
+		}
+		if p.Status.Phase != corev1.PodFailed || i > 0 && !(w.job && w.condition.status != "") {
+			continue
+		}
+		f := &finding{status: Failing, reason: "failed", since: condition(p, corev1.PodReady).LastTransitionTime.Time, pod: p}
+		if end := cluster.LastEnd(cluster.RunsOf(p)); end != nil && !end.Lost() && p.Status.Reason == "" {
+			f = new(ofEnd(end))
+			f.since = end.EndTime()
+		} else {
+			f.quote = quote("kubelet", cmp.Or(p.Status.Message, p.Status.Reason))
+		}
+		if now.Sub(f.since) < day {
+			w.abandoned = metav1.GetControllerOf(p) == nil
+			return f
+		}
+	}
+	return nil
+}
+
+// set makes a finding the state of a workload.
+func (w *workload) set(f finding) {
+	w.finding = f
+	w.Status = f.status
+	w.Reason = f.reason
+	w.Crashes = f.ended() || f.workers != nil
+	w.Quotes = appendText(nil, f.quote)
+	w.Notes = appendText(nil, f.note)
+	if !w.Crashes && !f.since.IsZero() {
+		w.Since = &metav1.Time{Time: f.since}
+	}
+	if f.pod != nil {
+		w.Pod = f.pod.Name
+	}
+	if f.run != nil {
+		w.Container = f.run.Container
+		w.Restarts = statusOf(f.run).RestartCount
+	}
+}
+
+// ordinaryWaits are the reasons of a waiting container that name no error of its start.
+var ordinaryWaits = []string{"", "ContainerCreating", "PodInitializing", backOff}
+
+const backOff = "CrashLoopBackOff"
+
+// assessPod returns the finding about a pod that has not ended, and is not being deleted.
+func assessPod(p *corev1.Pod, now time.Time) finding {
+	f := finding{status: Failing, pod: p, since: condition(p, corev1.PodReady).LastTransitionTime.Time}
+	after := func(grace time.Duration, reason string) finding {
+		if f.since.IsZero() && grace > 0 { // nothing shows that it takes too long
+			return finding{status: Running}
+		}
+		if f.reason = reason; now.Sub(f.since) < grace {
+			f.status = Starting
+		}
+		return f
+	}
+	if c := condition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
+		message, _, _ := strings.Cut(c.Message, " preemption:") // it repeats the number of nodes
+		f.quote = quote("scheduler", message)
+		return after(scheduleTime, "cannot be scheduled")
+	}
+	if f.note = silentNode(p); f.note != "" {
+		return after(0, "not ready")
+	}
+	// Init containers come first, because the others depend on them.
+	runs := cluster.RunsOf(p)
+	runs = slices.Concat(filter(runs, func(r cluster.ContainerRun) bool { return r.Init }),
+		filter(runs, func(r cluster.ContainerRun) bool { return !r.Init }))
+	for _, r := range runs {
+		if w := r.Waiting; w != nil && !slices.Contains(ordinaryWaits, w.Reason) {
+			f.run = &r
+			f.quote = quote("kubelet", cmp.Or(w.Message, w.Reason))
+			return after(0, "cannot start")
+		}
+		if r.Terminated != nil && stillFails(&r, now) {
+			return ofEnd(&r)
+		}
+	}
+	if isReady(p) {
+		return finding{status: Running}
+	}
+	for _, r := range runs {
+		c := statusOf(&r)
+		task := r.Init && !restarts(&r)
+		if r.Running == nil || c.Ready && !task {
+			continue
+		}
+		f.run = &r
+		f.since = duration.Later(f.since, r.Running.StartedAt.Time)
+		if f.waits = task; task {
+			return after(startTime, "waits for its init container")
+		}
+		return after(startTime+allowedDelay(p, c), "not ready")
+	}
+	if p.Status.Phase != corev1.PodRunning || slices.ContainsFunc(runs, func(r cluster.ContainerRun) bool { return r.Waiting != nil }) {
+		return after(startTime, "has not started")
+	}
+	if len(p.Spec.ReadinessGates) > 0 {
+		f.quote = quote("kubelet", condition(p, corev1.PodReady).Message)
+		return after(startTime, "not ready")
+	}
+	return finding{status: Running} // some of its containers have completed
+}
+
+// stillFails reports whether an end is the last one of its container, and a failure from which the
+// container has not recovered. A container without a readiness probe is ready between its crashes.
+func stillFails(end *cluster.ContainerRun, now time.Time) bool {
+	c := statusOf(end)
+	switch {
+	case end.Terminated.ExitCode == 0 && !restarts(end), end.IsStop():
+		return false
+	case c.State.Terminated != nil:
+		return !end.Previous
+	case c.State.Running == nil:
+		return c.State.Waiting != nil && c.State.Waiting.Reason == backOff
+	}
+	length := end.Terminated.FinishedAt.Sub(end.Terminated.StartedAt.Time)
+	loops := c.RestartCount > 1 && length < stableTime && !end.Lost()
+	again := now.Sub(duration.Later(c.State.Running.StartedAt.Time, end.Terminated.FinishedAt.Time))
+	return (loops || !c.Ready) && again < min(max(2*length, startTime), stableTime)
+}
+
+// ofEnd returns the finding about a run that has ended. Its log can give a better reason.
+func ofEnd(end *cluster.ContainerRun) finding {
+	reason := fmt.Sprintf("exit code %d", end.Terminated.ExitCode)
+	if end.Evidence().Reason == crash.OOMKilled {
+		reason = "out of memory"
+	}
+	since := condition(end.Pod, corev1.PodReady).LastTransitionTime.Time
+	return finding{status: Failing, reason: reason, since: since, pod: end.Pod, run: end}
+}
+
+// silentNode returns a sentence if the control plane has marked a pod as not ready, and otherwise
+// "". It does so when the node stops reporting, and leaves the other conditions as they were.
+func silentNode(p *corev1.Pod) string {
+	marked := condition(p, corev1.PodReady).Status == corev1.ConditionFalse &&
+		condition(p, corev1.ContainersReady).Status == corev1.ConditionTrue
+	if !marked || len(p.Spec.ReadinessGates) > 0 {
+		return ""
+	}
+	return "Its containers were ready when node " + cli.Line(p.Spec.NodeName) + " last reported them."
+}
+
+// allowedDelay returns the time for which the probes of a container expect it to be unready.
+func allowedDelay(p *corev1.Pod, c corev1.ContainerStatus) time.Duration {
+	var seconds int64
+	for _, spec := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		if probe := spec.ReadinessProbe; probe != nil && spec.Name == c.Name {
+			seconds += int64(probe.InitialDelaySeconds)
+		}
+		if probe := spec.StartupProbe; probe != nil && spec.Name == c.Name && c.Started != nil && !*c.Started {
+			seconds += int64(probe.InitialDelaySeconds) + int64(probe.FailureThreshold)*int64(probe.PeriodSeconds)
+		}
+	}
+	return time.Duration(min(seconds, int64(day.Seconds()))) * time.Second
+}
+
+// restarts reports whether the container of a run starts again after any end, as a sidecar does.
+func restarts(r *cluster.ContainerRun) bool {
+	role := podexit.RoleOf(r.Pod, r.Container)
+	return role.Restarts() && !role.Init
+}
+
+// statusOf returns the status of the container of a run.
+func statusOf(r *cluster.ContainerRun) corev1.ContainerStatus {
+	all := r.Pod.Status.ContainerStatuses
+	if r.Init {
+		all = r.Pod.Status.InitContainerStatuses
+	}
+	return all[slices.IndexFunc(all, func(c corev1.ContainerStatus) bool { return c.Name == r.Container })]
+}
+
+// filter returns the elements for which keep is true, in a new slice.
+func filter[T any](all []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
+}

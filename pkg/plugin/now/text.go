@@ -1,0 +1,239 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package now
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/util/duration"
+	"example.io/coredump/pkg/util/words"
+)
+
+const (
+	// maxLines limits the items of a namespace. With the lines around them, there are at most 40.
+	maxLines = 27
+	// maxListed is the number of names in a line, and of consequences below a cause.
+	maxListed = 6
+	// maxIdle is the number of lines about Services that select nothing.
+	maxIdle = 3
+)
+
+// Line is a line of an overview, safe for a terminal. The zero value separates two items.
+type Line struct {
+	// Depth is the level of indentation.
+	Depth int
+	// State is the workload with whose name Text begins, or nil.
+	State *State
+	Text  string
+}
+
+// String returns the line with its indentation.
+func (l Line) String() string { return strings.Repeat("  ", l.Depth) + l.Text }
+
+// Lines returns the text of an overview without the commands that follow it.
+func (o *Overview) Lines(now time.Time) (lines []Line) {
+	if o.Namespace == "" {
+		lines = []Line{{Text: o.Counts.sentence("all namespaces")}}
+	}
+	for _, n := range o.Namespaces {
+		if lines != nil {
+			lines = append(lines, Line{})
+		}
+		lines = append(lines, n.lines(now)...)
+	}
+	var notes []string
+	if o.Failing == 0 {
+		notes = []string{"This checks the state of pods and their controllers. Ready pods can still answer with errors."}
+	}
+	if o.Skipped != nil {
+		notes = append(notes, "The server has left out the records of "+some(o.Skipped)+".")
+	}
+	return append(lines, paragraph(append(notes, o.Notes...))...)
+}
+
+func (c Counts) sentence(scope string) string {
+	switch {
+	case c.Workloads == 0:
+		return "Found no workload in " + scope + "."
+	case c.Failing == 1:
+		return fmt.Sprintf("1 of %s in %s fails now.", words.Count(c.Workloads, "workload"), scope)
+	}
+	return fmt.Sprintf("%d of %s in %s fail now.", c.Failing, words.Count(c.Workloads, "workload"), scope)
+}
+
+func (n *Namespace) lines(now time.Time) []Line {
+	p := printer{home: n.Name, now: now, all: n.Failures, shown: map[*State]bool{}}
+	var items [][]Line
+	var abandoned []string
+	for _, s := range n.Failures {
+		switch {
+		case s.abandoned:
+			abandoned = append(abandoned, cli.Line(s.Pod)+" ("+s.Reason+")")
+		case !p.shown[s]:
+			items = append(items, p.item(s))
+		}
+	}
+	lines := fit(items)
+	var notes []string
+	hidden := len(n.Failures) - len(abandoned) - len(filter(lines, func(l Line) bool { return l.State != nil }))
+	if hidden > 0 {
+		notes = append(notes, fmt.Sprintf("Not shown: %s. --facts prints all.", words.Count(hidden, "failing workload")))
+	}
+	notes = appendText(notes, cli.Enclose("Failed pods without an owner: ", some(abandoned), ""))
+	notes = appendText(notes, cli.Enclose("Not ready yet: ", cli.Line(some(n.Starting)), ""))
+	if idle := n.IdleServices; len(idle) > maxIdle {
+		notes = append(append(notes, idle[:maxIdle-1]...), fmt.Sprintf("%d more Services select no pod.", len(idle)-maxIdle+1))
+	} else {
+		notes = append(notes, idle...)
+	}
+	return slices.Concat([]Line{{Text: n.sentence(cli.Line(n.Name))}}, lines, paragraph(notes))
+}
+
+// fit joins items to at most maxLines. If they are too long, later ones have only their first line.
+func fit(items [][]Line) (lines []Line) {
+	const room = maxLines - 3 // for the notes of a namespace
+	for i, item := range items {
+		reserved := min(len(items)-i-1, maxListed)
+		if i > 0 && len(lines)+1+len(item)+reserved+min(reserved, 1) > room {
+			lines = append(lines, Line{})
+			for _, rest := range items[i:] {
+				first := rest[slices.IndexFunc(rest, func(l Line) bool { return l.State != nil })]
+				lines = append(lines, Line{State: first.State, Text: first.Text})
+			}
+			break
+		}
+		lines = append(append(lines, Line{}), item...)
+	}
+	return lines[:min(len(lines), room)]
+}
+
+// printer turns the failures of a namespace into items.
+type printer struct {
+	home  string
+	now   time.Time
+	all   []*State
+	shown map[*State]bool
+}
+
+// item returns the lines about a failure without an earlier cause, and about its consequences.
+func (p *printer) item(s *State) []Line {
+	if s.inCycle() {
+		names := []string{p.name(s)}
+		for _, other := range s.causes() {
+			names = appendNew(names, p.name(other))
+		}
+		return append([]Line{{Text: strings.Join(names, " and ") + " need each other, in a cycle:"}}, p.tree(s, 1, true)...)
+	}
+	same := filter(p.all, func(other *State) bool { return !p.shown[other] && sameOutside(s, other) })
+	if len(same) < 2 {
+		return p.tree(s, 0, true)
+	}
+	lines := []Line{{Text: fmt.Sprintf("%d workloads fail to reach %s, which is no Service of this namespace:",
+		len(same), s.Link.Addresses[0])}}
+	return append(lines, p.list(same, 1, true)...)
+}
+
+// sameOutside reports whether two workloads fail to reach the same address outside the namespace.
+func sameOutside(a, b *State) bool {
+	outside := func(s *State) bool { return s.Link != nil && s.Link.Fact == "" }
+	return outside(a) && outside(b) &&
+		slices.ContainsFunc(a.Link.Addresses, func(address string) bool { return slices.Contains(b.Link.Addresses, address) })
+}
+
+// tree returns the lines about a workload and its consequences.
+func (p *printer) tree(s *State, depth int, details bool) []Line {
+	p.shown[s] = true
+	lines := []Line{{depth, s, p.name(s) + ": " + s.Summary(p.now)}}
+	if details {
+		for _, text := range slices.Concat(s.Quotes, s.facts()) {
+			lines = append(lines, Line{Depth: depth + 1, Text: text})
+		}
+	}
+	for _, first := range p.all {
+		if first.Cause() != s || p.shown[first] {
+			continue
+		}
+		fact := first.Link.Fact
+		same := filter(p.all, func(other *State) bool { return other.Cause() == s && !p.shown[other] && other.Link.Fact == fact })
+		lines = append(lines, Line{Depth: depth + 1, Text: "Its " + strings.Replace(fact, "Pod ", "pod ", 1) + " These fail to reach it:"})
+		lines = append(lines, p.list(same, depth+2, false)...)
+	}
+	return lines
+}
+
+// list returns the trees of the first workloads. With details, the first one has them.
+func (p *printer) list(all []*State, depth int, details bool) (lines []Line) {
+	for i, s := range all {
+		if tree := p.tree(s, depth, details && i == 0); i < maxListed {
+			lines = append(lines, tree...)
+		}
+	}
+	if more := len(all) - maxListed; more > 0 {
+		lines = append(lines, Line{Depth: depth, Text: fmt.Sprintf("and %d more", more)})
+	}
+	return lines
+}
+
+func (p *printer) name(s *State) string {
+	if s.Namespace != p.home {
+		return cli.Line(s.Workload + " in namespace " + s.Namespace)
+	}
+	return cli.Line(s.Workload)
+}
+
+// Summary returns the reason, and how long or how often the workload fails.
+func (s *State) Summary(now time.Time) string {
+	text := s.Reason
+	if s.Since != nil {
+		text += ", for " + duration.Words(now.Sub(s.Since.Time))
+	}
+	if s.Restarts > 0 {
+		text += ", " + words.Count(s.Restarts, "restart")
+	}
+	if s.ReadyPods > 0 {
+		text += "; " + words.Count(s.ReadyPods, "pod") + " ready"
+	}
+	return text
+}
+
+// Context returns the sentences about the link, the cause and the notes of a workload alone.
+func (s *State) Context(now time.Time) []string {
+	lines := s.facts()
+	if c := s.Cause(); c != nil {
+		p := printer{home: s.Namespace}
+		lines = slices.Insert(lines, 1, "Behind it, "+p.name(c)+": "+c.Summary(now))
+	}
+	return lines
+}
+
+// facts returns the fact of the link, and the notes.
+func (s *State) facts() (lines []string) {
+	if s.Link != nil {
+		lines = appendText(lines, s.Link.Fact)
+	}
+	return append(lines, s.Notes...)
+}
+
+// paragraph returns texts after an empty line, or nothing.
+func paragraph(texts []string) (lines []Line) {
+	for i, text := range texts {
+		if i == 0 {
+			lines = []Line{{}}
+		}
+		lines = append(lines, Line{Text: text})
+	}
+	return lines
+}
+
+// some joins the first elements of a list.
+func some(all []string) string {
+	if more := len(all) - maxListed; more > 0 {
+		all = append(all[:maxListed:maxListed], fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(all, ", ")
+}
