@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/plugin/symbols"
 	"example.io/coredump/pkg/storage"
@@ -26,6 +27,9 @@ import (
 // snapshotTimeout limits how long the first page waits for snapshots. The server reads all records
 // to find them, but only the histories to find the groups.
 const snapshotTimeout = 3 * time.Second
+
+// presentTimeout limits how long the first page waits for pods and their logs.
+const presentTimeout = 5 * time.Second
 
 // shownFiles are the files of a crash context that pages show, in their order.
 var shownFiles = []string{contextarchive.PodFile, contextarchive.ContainerFile}
@@ -65,6 +69,30 @@ func (d *data) logLines(ctx context.Context, groups []v1alpha1.CrashGroup) map[s
 		lines[pages.GroupPath(group(row).Namespace, group(row).Name)] = line
 	}
 	return lines
+}
+
+// Present implements pages.Cluster. A page about one workload or selector has no overview.
+func (d *data) Present(ctx context.Context, groups []v1alpha1.CrashGroup) pages.Present {
+	ctx, cancel := context.WithTimeout(ctx, presentTimeout)
+	defer cancel()
+	o, err := now.ReadWithGroups(ctx, d.Session, d.scope, groups)
+	if err != nil {
+		return pages.Present{Problem: "What fails now is unknown: " + cli.Message(err)}
+	}
+	p := pages.Present{Recovered: o.Runs}
+	if d.target.Name()+d.target.Labels != "" {
+		return p
+	}
+	for _, l := range o.Lines(d.ServerTime()) {
+		line := pages.PresentLine{Depth: l.Depth, Text: l.Text}
+		if s := l.State; s != nil {
+			line.Namespace = s.Namespace
+			line.Workload = s.Workload
+			line.Crashes = s.Crashes
+		}
+		p.Lines = append(p.Lines, line)
+	}
+	return p
 }
 
 // Snapshots implements pages.Cluster. Like the command list, it omits old snapshots without a dump.

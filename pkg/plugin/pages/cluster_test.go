@@ -315,6 +315,8 @@ func newCluster(bugs ...bug) *cluster {
 
 func (c *cluster) Groups(context.Context) (Groups, error) { return Groups{Items: c.groups}, nil }
 
+func (c *cluster) Present(context.Context, []v1alpha1.CrashGroup) Present { return Present{} }
+
 func (c *cluster) Snapshots(context.Context) ([]v1alpha1.PodCrash, error) { return nil, nil }
 
 func (c *cluster) Group(_ context.Context, namespace, name string) (*v1alpha1.CrashGroup, error) {

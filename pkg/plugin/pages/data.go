@@ -17,6 +17,8 @@ type Cluster interface {
 	// Groups returns all crash groups in the scope of the user interface, with their claims about
 	// versions.
 	Groups(ctx context.Context) (Groups, error)
+	// Present returns what fails now in the same scope. groups are the result of Groups.
+	Present(ctx context.Context, groups []v1alpha1.CrashGroup) Present
 	// Snapshots returns the snapshots in the same scope, the newest first. They can lack stacks.
 	Snapshots(ctx context.Context) ([]v1alpha1.PodCrash, error)
 	// Group returns a crash group.

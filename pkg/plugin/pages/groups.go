@@ -39,7 +39,7 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 		i := -1
 		if g.state == onOneNode {
 			i = slices.IndexFunc(*rows, func(r row) bool { return r.groups[0].node == g.node })
-		} else if g.assessment.Active {
+		} else if g.assessment.Active && !v.current.recovered(g) {
 			rows = &sections[crashesNow]
 		}
 		if i >= 0 {
@@ -63,8 +63,12 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 	if len(snapshots.Items) > 0 {
 		summary += ", " + words.Count(len(snapshots.Items), "snapshot")
 	}
+	var overview node
+	if filter == "" {
+		overview = v.present(v.current)
+	}
 	return v.page("Crashes",
-		el("h1", attributes{"class", "hidden"}, text("Crashes")),
+		el("h1", attributes{"class", "hidden"}, text("Crashes")), overview,
 		el("form", attributes{"role", "search"},
 			el("input", attributes{
 				"type", "search", "name", "filter", "id", "filter", "value", filter,

@@ -119,9 +119,12 @@ func (s *Server) groups(ctx context.Context, v View, r *http.Request) ([]byte, e
 		items, err := s.cluster.Snapshots(ctx)
 		snapshots <- Snapshots{items, err}
 	}()
+	present := make(chan Present, 1)
+	go func() { present <- s.cluster.Present(ctx, groups.Items) }()
 	assessed := make(chan []assessedGroup, 1)
 	go func() { assessed <- v.assess(groups.Items) }()
 	found := awaitSnapshots(snapshots, groups.Items, v.Now)
+	v.current = <-present
 	return v.firstPage(<-assessed, found, r.FormValue("filter")), nil
 }
 

@@ -38,7 +38,8 @@ type View struct {
 
 	warnings []string          // see Groups
 	logLines map[string]string // see Groups
-	firstDay bool              // all groups began in the last 24 hours
+	current  Present
+	firstDay bool // all groups began in the last 24 hours
 }
 
 // ContentSecurityPolicy returns a policy that allows the style sheet and the script of the pages,

@@ -1,0 +1,58 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package ui
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/pages"
+)
+
+func firstPage(c *clustertest.Cluster) string {
+	s := pages.NewServer(dataOf(c, "shop"), "127.0.0.1:1", "", c.App().Now)
+	w := httptest.NewRecorder()
+	s.ServeHTTP(w, httptest.NewRequest(http.MethodGet, s.URL(""), nil))
+	_, body, _ := strings.Cut(w.Body.String(), "<main>")
+	return body
+}
+
+func activeGroup(c *clustertest.Cluster, deployment string) {
+	g := c.Group(deployment+"-0123456789", "open", 3, time.Minute)
+	g.Spec.Workload = "deployment/" + deployment
+	g.Status.Versions = nil
+}
+
+func TestFirstPageBeginsWithWhatFailsNow(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Replay("edited-database")
+	activeGroup(c, "billing")
+	page := firstPage(c)
+	rest := page
+	for _, text := range []string{
+		"3 of 4 workloads in shop fail now", ">statefulset/warehouse</a>", "These fail to reach it", "in &lt;module&gt;", "Crashing now",
+	} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, text); !found {
+			t.Fatalf("the page lacks %q at its place:\n%s", text, page)
+		}
+	}
+}
+
+func TestCrashingNowOmitsAWorkloadThatHasRecovered(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Replay("over")
+	activeGroup(c, "cart")
+	if page := firstPage(c); strings.Contains(page, "Crashing now") || !strings.Contains(page, "cart-0123456789") {
+		t.Errorf("the page must have the group in another section than Crashing now:\n%s", page)
+	}
+	c.Denied["pods"] = true
+	if page := firstPage(c); !strings.Contains(page, "Crashing now") || !strings.Contains(page, "What fails now is unknown") {
+		t.Errorf("without the pods, the page must say so, and keep the section Crashing now:\n%s", page)
+	}
+}
