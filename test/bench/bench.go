@@ -108,16 +108,22 @@ type control struct {
 
 // startControl starts a control plane. The caller must stop it, also after an error.
 func (b *bench) startControl(ctx context.Context) (*control, error) {
+	c, err := b.startKubernetes(ctx)
+	if err == nil {
+		c.system, err = cluster.Install(ctx, c.Cluster, b.store, b.bin, b.repo)
+	}
+	return c, err
+}
+
+// startKubernetes is like startControl, without the project.
+func (b *bench) startKubernetes(ctx context.Context) (*control, error) {
 	c := &control{}
 	// Not the same name again: client-go caches the certificate authority of a file.
 	dir, err := os.MkdirTemp(b.dir, "controlplane-")
 	if err != nil {
 		return c, err
 	}
-	if c.Cluster, err = cluster.Start(ctx, cluster.Options{Dir: dir, Assets: b.assets}); err != nil {
-		return c, err
-	}
-	c.system, err = cluster.Install(ctx, c.Cluster, b.store, b.bin, b.repo)
+	c.Cluster, err = cluster.Start(ctx, cluster.Options{Dir: dir, Assets: b.assets})
 	return c, err
 }
 
