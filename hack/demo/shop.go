@@ -39,6 +39,14 @@ spec:
         resources: {limits: {memory: 64Mi}}
 `
 
+// paymentsService is the address at which orders expects payments.
+const paymentsService = `---
+apiVersion: v1
+kind: Service
+metadata: {name: payments}
+spec: {selector: {app: payments}, ports: [{port: 8080}]}
+`
+
 // shopProgram returns the path of a version of the shop, which hack/demo.sh has compiled.
 func shopProgram(version string) string { return "_output/demo/shop-" + version }
 
@@ -50,8 +58,8 @@ func deployShop(ctx context.Context, node *cluster.Node) error {
 			return err
 		}
 	}
-	var manifests string
-	for _, name := range []string{"cart", "checkout", "payments", "search"} {
+	manifests := paymentsService
+	for _, name := range []string{"cart", "checkout", "orders", "payments", "search"} {
 		manifests += fmt.Sprintf(service, name, shopImage+goodVersion)
 	}
 	c := node.Cluster
@@ -71,7 +79,7 @@ func deployShop(ctx context.Context, node *cluster.Node) error {
 	return writeUserDir(c)
 }
 
-// awaitCrashes blocks until the three broken services have a crash group, and cart has a dump.
+// awaitCrashes blocks until three broken services have a crash group, and cart has a dump.
 func awaitCrashes(ctx context.Context) error {
 	_, err := awaitOutput(ctx, "kubectl coredump list --group -n shop", "applyCoupon", "payments", "search")
 	if err != nil {

@@ -26,7 +26,11 @@ type step struct {
 }
 
 var steps = []step{{
-	sentence: "Three services of a shop keep crashing, and one command says why.",
+	sentence: "Four services of a shop are down. One command says why, and which one fails because of another.",
+	command:  "kubectl coredump info -n shop",
+	shows:    "These fail to reach it",
+}, {
+	sentence: "The crashes are counted in groups, which outlive the pods.",
 	command:  "kubectl coredump list --group -n shop",
 }, {
 	sentence: "info shows where the segmentation fault happened, and what the program logged before it.",

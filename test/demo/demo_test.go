@@ -31,6 +31,7 @@ func TestDemoExplainsCrashesToUserOfSudo(t *testing.T) {
 	pid, out := runUntil(t, "until you press Ctrl-C")
 	defer func() { _ = syscall.Kill(-pid, syscall.SIGKILL) }()
 	contains(t, out, "kernel.core_pattern", "out of memory", "exit code 1: file not found",
+		"These fail to reach it:\n    deployment/orders: exit code 1",
 		"null pointer in main.applyCoupon", "log: pricing order 1042", "id = 1042, cents = 5990",
 		"index out of range", "image 1.0.0 → 1.1.0")
 

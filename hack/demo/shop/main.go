@@ -8,6 +8,7 @@ package main
 import (
 	"bytes"
 	"log"
+	"net"
 	_ "net/http/pprof" // for the heap profile of search
 	"os"
 	"os/signal"
@@ -29,6 +30,10 @@ func main() {
 		priceOrder(&order{id: 1042, cents: 5990, code: "SUMMER"})
 	case "payments":
 		if _, err := os.ReadFile("/etc/shop/bank.yaml"); err != nil {
+			log.Fatal("FATAL ", err)
+		}
+	case "orders":
+		if _, err := net.Dial("tcp", "payments:8080"); err != nil {
 			log.Fatal("FATAL ", err)
 		}
 	case "search":
