@@ -43,9 +43,10 @@ var (
 		`(?:i/o|connect|connection) ?timeout|timeout expired|deadline exceeded|(?:failed to|not|n't|unable to) connect|` +
 		`no route to host|unreachable|\behostunreach\b`)
 
-	// notPeers matches credentials, the resolver, the local end of a connection, and the fields in
-	// which servers describe a request that they have received.
+	// notPeers matches credentials, the resolver, the local end of a connection, links to manuals,
+	// and the fields in which servers describe a request that they have received.
 	notPeers = regexp.MustCompile(`[^\s/@"']*@|\S+:53\b|[\d.]+:\d+->|\[[\da-f:]+\]:\d+->|` +
+		`\b(?:see|visit|read|error at|information|details|help|docs?)\b(?: at|:)* https?://\S+|` +
 		`\b(?:client|remote|referr?er|origin|listen)\w*"?[:=] ?\S+`)
 	ipPattern = regexp.MustCompile(`(?:^|[^\w.-])(\d{1,3}(?:\.\d{1,3}){3})(?:` + portPattern + `)|` +
 		`\[([\da-f:.]+)\]:(\d{1,5})\b|(?:refused |\()([\da-f]*:[\da-f:]*[\da-f])` + portPattern)

@@ -19,6 +19,7 @@ import (
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/inquiry"
 	"example.io/coredump/pkg/stacktrace/logline"
+	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/safetext"
 )
 
@@ -91,8 +92,12 @@ func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 		}
 		w.Status = Failing
 	case f.pod != nil && (w.Status == Failing || starting):
-		// The times of a pod follow those of the Events that explain them by some probes.
-		if e = r.warning(ctx, w.namespace, f.pod.UID); e != nil && f.pod.DeletionTimestamp == nil && f.since.Sub(lastSeen(e)) > startTime {
+		// An Event from before the pod had a node, or from long before its failure, is over.
+		earliest := condition(f.pod, corev1.PodScheduled).LastTransitionTime.Time
+		if f.pod.DeletionTimestamp == nil {
+			earliest = duration.Later(earliest, f.since.Add(-startTime))
+		}
+		if e = r.warning(ctx, w.namespace, f.pod.UID); e != nil && lastSeen(e).Before(earliest) {
 			return
 		}
 	}

@@ -74,11 +74,14 @@ func (w *workload) assess(now time.Time) {
 	if missing && failing == nil {
 		failing = w.lostPod(now)
 	}
+	if failing != nil && w.condition.reason == lacksPods && failing.since.Before(w.condition.since) {
+		failing = nil // the version that should replace the pod has no pods
+	}
 	switch expired := w.job && w.condition.status != "" && now.Sub(w.condition.since) > day; {
 	case w.completed || expired || w.controller == nil && active == 0 && failing == nil:
 		w.completed = true
 		w.set(finding{status: Running})
-	case failing != nil && (w.job || !failing.since.Before(w.condition.since) || w.condition.reason != lacksPods):
+	case failing != nil:
 		w.set(*failing)
 	case w.condition.status != "":
 		w.set(w.condition)

@@ -16,7 +16,7 @@ import (
 
 const (
 	// maxLines limits the items of a namespace. With the lines around them, there are at most 40.
-	maxLines = 27
+	maxLines = 24
 	// maxListed is the number of names in a line, and of consequences below a cause.
 	maxListed = 6
 	// maxIdle is the number of lines about Services that select nothing.
@@ -96,10 +96,9 @@ func (n *Namespace) lines(now time.Time) []Line {
 
 // fit joins items to at most maxLines. If they are too long, later ones have only their first line.
 func fit(items [][]Line) (lines []Line) {
-	const room = maxLines - 3 // for the notes of a namespace
 	for i, item := range items {
 		reserved := min(len(items)-i-1, maxListed)
-		if i > 0 && len(lines)+1+len(item)+reserved+min(reserved, 1) > room {
+		if i > 0 && len(lines)+1+len(item)+reserved+min(reserved, 1) > maxLines {
 			lines = append(lines, Line{})
 			for _, rest := range items[i:] {
 				first := rest[slices.IndexFunc(rest, func(l Line) bool { return l.State != nil })]
@@ -109,7 +108,7 @@ func fit(items [][]Line) (lines []Line) {
 		}
 		lines = append(append(lines, Line{}), item...)
 	}
-	return lines[:min(len(lines), room)]
+	return lines[:min(len(lines), maxLines)]
 }
 
 // printer turns the failures of a namespace into items.
