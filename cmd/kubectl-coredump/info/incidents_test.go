@@ -72,6 +72,10 @@ func runFor(p *corev1.Pod, d time.Duration, ready bool) *corev1.Pod {
 	}
 	c := &p.Status.ContainerStatuses[0]
 	c.Ready = ready
+	if end := c.LastTerminationState.Terminated; end != nil && d > time.Minute { // it precedes the run
+		end.StartedAt = before(d + 2*time.Second)
+		end.FinishedAt = before(d)
+	}
 	c.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: before(d)}}
 	return p
 }

@@ -154,6 +154,29 @@ func TestInfoOfAWorkloadBeginsWithWhatFailsNow(t *testing.T) {
 	expectOutput(s.Cluster, "info "+s.Crashes[0].Name, "!secret")
 }
 
+func TestInfoBeginsWithTheCrashOfAPodThatStarts(t *testing.T) {
+	s := newScene(t)
+	p := runFor(s.ready("pay"), time.Minute, false)
+	s.Exit(p.Name, time.Second, "FATAL DATABASE_URL is not set")
+	expectOutput(s.Cluster, "info sts/pay", `\Astatefulset/pay: exit code 3`)
+	runFor(p, time.Hour, false)
+	expectOutput(s.Cluster, "info sts/pay", `\Astatefulset/pay: not ready, for 60 minutes\n\nNewest crash: exit code 3`)
+}
+
+func TestInfoWithAStateFitsOnOneScreen(t *testing.T) {
+	s := newScene(t)
+	p := s.ready("pay")
+	record := s.Exit(p.Name, time.Hour, "FATAL DATABASE_URL is not set")
+	for i := range 30 {
+		record.Status.Summary.Frames = append(record.Status.Summary.Frames, v1alpha1.CrashFrame{Function: fmt.Sprint("f", i)})
+		s.Cluster.Logs[record.Name].Text += before(time.Hour).Format(time.RFC3339) + " stdout " + strings.Repeat("word ", i+1) + "\n"
+	}
+	cannotStart(runFor(p, time.Minute, false), "no image")
+	if expectOutput(s.Cluster, "info sts/pay", "no image", "End of the log", "more frames"); strings.Count(s.Out.String(), "\n") > maxLines {
+		t.Errorf("info prints more than %d lines:\n%s", maxLines, &s.Out)
+	}
+}
+
 func TestInfoOfAWorkloadShowsItsLink(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Replay("edited-database")

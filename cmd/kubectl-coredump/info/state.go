@@ -66,8 +66,11 @@ func (p present) join(e *explain.Explanation, c *v1alpha1.PodCrash) (before []st
 		return p.lines()
 	case s.CrashesLike(c):
 		e.Notes = append(e.Notes, p.context()...)
-	case p.fails():
+	case p.fails() && (s.Since == nil || c.LastTime().Before(s.Since.Time)):
 		e.Subject = "Earlier crash"
+		return p.lines()
+	case s.Status == now.Failing: // a pod that only starts says less than its crash
+		e.Subject = "Newest crash"
 		return p.lines()
 	case s.RecoveredFrom(c):
 		e.Subject = s.Workload + " runs now. Past crash"

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// found returns the addresses that a line of a crash gives to a link, or "-".
+// found returns the addresses in a line of a crash, or "-".
 func found(line string) string {
 	a := lastAddress([]entry{{text: line}}, false)
 	return cmp.Or(strings.Join(a.texts(), ","), "-")

@@ -79,7 +79,7 @@ func inParallel(all []*workload, f func(*workload)) {
 	_ = g.Wait() // f returns no error
 }
 
-// quoteEvent quotes the newest Warning Event of a workload for which the state gives no reason.
+// quoteEvent quotes the newest Warning Event of a workload if its state has no message.
 // Only an Event shows that a controller other than a Deployment fails to create its pods.
 func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 	f := &w.finding

@@ -241,8 +241,8 @@ func (r *reader) serves(p *corev1.Pod) bool {
 	return isReady(p) && assessPod(p, r.now).status == Running
 }
 
-// aboutService returns what is true of a Service, and the workload because of which it does not
-// answer a client, or nil.
+// aboutService returns what is true of a Service, and the workload behind it if that is the reason
+// why a client gets no answer.
 func (r *reader) aboutService(p peer, client *workload) (fact string, cause *workload) {
 	s := p.service
 	it := serviceName(s.Name, s.Namespace, client.Namespace)

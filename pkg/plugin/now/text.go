@@ -27,7 +27,7 @@ const (
 type Line struct {
 	// Depth is the level of indentation.
 	Depth int
-	// State is the workload with whose name Text begins, or nil.
+	// State is the workload that Text names at its beginning, or nil.
 	State *State
 	Text  string
 }
