@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// present is the state of the workload that the user has named. Its state is nil if that is unknown.
+// present contains the state of the workload that the user has named, or nil if that is unknown.
 type present struct {
 	state   *now.State
 	session *cluster.Session

@@ -50,8 +50,8 @@ var (
 		`\b(?:client|remote|referr?er|origin|listen)\w*"?[:=] ?\S+`)
 	ipPattern = regexp.MustCompile(`(?:^|[^\w.-])(\d{1,3}(?:\.\d{1,3}){3})(?:` + portPattern + `)|` +
 		`\[([\da-f:.]+)\]:(\d{1,5})\b|(?:refused |\()([\da-f]*:[\da-f:]*[\da-f])` + portPattern)
-	// A word can be a host only after one of these, because "cache:57" is also a place in a program.
-	// After the first words it needs a port, because "cannot connect to postgres" names no host.
+	// A word is a host only after certain words, because "cache:57" is also a place in a program.
+	// After most, it also needs a port, because "cannot connect to postgres" names no host.
 	withPort = regexp.MustCompile(`(?:\b(?:to|at|tcp[46]?|reach|for|connect|connecting|econnrefused|etimedout|address|addr|host|server|endpoint)` +
 		`"?[:=]? ?["'(]?)\b` + hostPattern + portPattern)
 	withoutPort = regexp.MustCompile(`(?:://|server at "|host name "|upstream "|\blookup |resolve host:? |resolve '|` +

@@ -125,8 +125,8 @@ type State struct {
 type Link struct {
 	// Addresses are the names and IP addresses in the log, with their port if it is known.
 	Addresses []string `json:"addresses"`
-	// Fact says what is true of the Service or the pod with that address. It is empty for an address
-	// outside the namespace.
+	// Fact says what is true of the Service or the pod with that address. It is empty for an
+	// address outside the namespace.
 	Fact string `json:"fact,omitempty"`
 	// Cause is the workload behind the address, if it fails or is scaled to 0.
 	Cause          string `json:"cause,omitempty"`

@@ -27,7 +27,7 @@ type workload struct {
 	controller metav1.Object
 	template   labels.Set
 	pods       []*corev1.Pod // the newest first
-	// job is true for a Job, and completed for a Job or a pod that has succeeded or failed long ago.
+	// job is true for a Job. completed is true after a success, or long after a failure.
 	job, completed bool
 	// condition is a failure that the controller reports. Its status is empty if there is none.
 	condition finding
@@ -128,7 +128,7 @@ func ofController(o metav1.Object) *workload {
 	return w
 }
 
-// behind returns the workloads that have a template or a pod with the labels that a Service selects.
+// behind returns the workloads with a template or a pod that a Service selects.
 func (n *namespace) behind(s *corev1.Service) (found []*workload) {
 	selector := labels.ValidatedSetSelector(s.Spec.Selector)
 	for _, w := range n.workloads {
