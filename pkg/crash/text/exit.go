@@ -60,14 +60,18 @@ func Exit(c *v1alpha1.PodCrash) (title, stored string) {
 var classAdvice = map[string]string{
 	"WrongProcessor": "The file is built for another processor, or it is a script that does not begin with #!. " +
 		"A byte order mark (BOM) before #! has the same effect.",
-	"FileNotFound": "If the file exists and is a program, its interpreter is missing: " +
-		"a script has Windows line endings (CRLF) or a wrong #! line, or the image lacks the C library of a binary.",
+	"FileNotFound": MissingInterpreter,
 }
+
+// MissingInterpreter is the advice for a missing file. It applies only if that file is a program.
+const MissingInterpreter = "If the file exists and is a program, its interpreter is missing: " +
+	"a script has Windows line endings (CRLF) or a wrong #! line, or the image lacks the C library of a binary."
 
 // ExitAdvice returns sentences about the usual causes of an exit that its title does not name, or
 // "". The exit can be nil. One with the code 0 must be a crash, which it is only in a loop.
 func ExitAdvice(c *v1alpha1.PodCrash) string {
-	e, s := c.Spec.Process.Exit, c.Status.Summary
+	e := c.Spec.Process.Exit
+	s := c.Status.Summary
 	switch {
 	case e == nil, s != nil && s.ErrorKind == v1alpha1.ErrorUncaught: // a trace shows that the program ran
 		return ""

@@ -28,6 +28,9 @@ type Log struct {
 	Last []string
 	// Note contains sentences that say why Text is missing, or that it is from another run.
 	Note string
+
+	// ranked is true if the best line of Words comes first. The lines of a dump keep their order.
+	ranked bool
 }
 
 // OfExit returns the log of a container that ended without a core.
@@ -35,7 +38,7 @@ func OfExit(e *v1alpha1.ContainerExit, text []byte, words lastwords.Words) Log {
 	if len(words.Lines) == 0 {
 		return Log{Text: text, Last: lastwords.End(text)}
 	}
-	l := Log{Text: text, Words: words, ByKubelet: e.Ending != ""}
+	l := Log{Text: text, Words: words, ByKubelet: e.Ending != "", ranked: true}
 	if e.Ending.ByKubelet() { // the log often says what the program was waiting for
 		end := slices.DeleteFunc(lastwords.End(text), func(line string) bool { return line == words.Lines[0] })
 		l.Last = end[max(len(end)-2, 0):]
@@ -45,9 +48,10 @@ func OfExit(e *v1alpha1.ContainerExit, text []byte, words lastwords.Words) Log {
 
 // Why returns the best line, with all its fields if it is structured. A second line is the message
 // after a heading, the note that the output of a probe is older, or the last different error before
-// a mere symptom. Words.HasEarlierError reports the last case. The lines are not escaped.
+// a mere symptom. Words.HasEarlierError reports the last case. For a dump, Why returns all lines
+// of Words. The lines are not escaped.
 func (l Log) Why() []string {
-	if l.ByKubelet {
+	if l.ByKubelet || !l.ranked {
 		return l.Words.Lines
 	}
 	return l.Words.Why(l.Text)

@@ -33,7 +33,7 @@ func (l Log) Short() Short {
 	}
 	why := l.Why()
 	for i, line := range why {
-		if i > 0 && l.Words.HasEarlierError() {
+		if i > 0 && l.ranked && !l.ByKubelet && l.Words.HasEarlierError() {
 			label = "earlier error"
 		}
 		s.Why = append(s.Why, label+": "+Printable(line))

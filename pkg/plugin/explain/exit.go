@@ -11,6 +11,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -65,8 +66,11 @@ func workerNote(p *v1alpha1.Process) string {
 	return ""
 }
 
-// advice returns sentences about an end that the log cannot explain, or "".
-func advice(c *v1alpha1.PodCrash) string {
+// advice returns Explanation.Advice.
+func advice(c *v1alpha1.PodCrash) []string { return nonEmpty(text.ExitAdvice(c), evidenceAdvice(c)) }
+
+// evidenceAdvice says how to get what the record lacks to explain an end, or returns "".
+func evidenceAdvice(c *v1alpha1.PodCrash) string {
 	switch p := &c.Spec.Process; {
 	case p.Exit == nil, p.Exit.Ending == v1alpha1.EndingWorkerKilled:
 	case c.Status.Core.Reason == crash.ReasonModeNone:

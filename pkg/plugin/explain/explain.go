@@ -12,6 +12,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/variables"
 	"example.io/coredump/pkg/stacktrace"
@@ -93,7 +95,7 @@ func OfCrash(c *v1alpha1.PodCrash) Explanation {
 	s := cmp.Or(c.Status.Summary, &v1alpha1.CrashSummary{})
 	e := Explanation{
 		Subject: c.Workload(), Title: Title(c), SinceStart: sinceStart(c), Hang: s.Hang,
-		Notes: nonEmpty(crash.FormatRemark(p), workerNote(p)), Advice: nonEmpty(advice(c)),
+		Notes: nonEmpty(crash.FormatRemark(p), workerNote(p)), Advice: advice(c),
 		Symbols: symbolsHint(crash.SummaryCause(s)), Memory: memory.Explain(c), Stacks: stacksOf(p, s),
 	}
 	e.Heading, e.Location = crashHeading(c)
@@ -124,7 +126,7 @@ func OfGroup(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time)
 	e.Heading, e.Location = GroupHeading(g)
 	if len(crashes) > 0 {
 		e.Notes = nonEmpty(workerNote(&crashes[0].Spec.Process))
-		e.Advice = nonEmpty(advice(&crashes[0]))
+		e.Advice = advice(&crashes[0])
 	}
 	if HasStack(s.Frames) {
 		e.Stacks = []Stack{{Title: "Stack of a typical crash", Frames: s.Frames}}
@@ -137,10 +139,16 @@ func OfGroup(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time)
 	return e
 }
 
-// SetLog sets Log. If no command follows yet and the log is longer than its end, the next command
-// prints the log of the crash with a name.
+// startsProgram matches the errors of runtimes and shells about a program that cannot start.
+var startsProgram = regexp.MustCompile(`exec|interpreter|env: `)
+
+// SetLog sets Log, and removes the advice that it refutes. If no command follows yet and the log is
+// longer than its end, the next command prints the log of the crash with a name.
 func (e *Explanation) SetLog(log crashlog.Log, namespace, name string) {
 	e.Log = log
+	if why := log.Words.Lines; len(why) > 0 && !startsProgram.MatchString(why[0]) {
+		e.Advice = slices.DeleteFunc(e.Advice, func(s string) bool { return s == text.MissingInterpreter })
+	}
 	longer := bytes.Count(log.Text, []byte("\n")) > len(log.End())
 	if longer && e.Next == (Command{}) && isCrashName(namespace, name) {
 		e.Next = Command{MoreLog, "logs " + name}

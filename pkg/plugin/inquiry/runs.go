@@ -122,8 +122,11 @@ func (r Reader) Run(ctx context.Context, run *cluster.ContainerRun) Run {
 	result.Explanation = explain.OfCrash(c)
 	result.Subject = "pod/" + run.Pod.Name
 	result.Notes = slices.Concat(sentences(r.Ended(run), stop.Title), stop.Notes, result.Notes, sentences(remark(run, e, result.expected)))
+	if !result.verdict.IsCrash() && e.Code == 0 { // it would describe a loop
+		result.Advice = nil
+	}
 	if r.Private {
-		result.Log = crashlog.OfExit(c.Spec.Process.Exit, text, e.Words(result.verdict))
+		result.SetLog(crashlog.OfExit(c.Spec.Process.Exit, text, e.Words(result.verdict)), "", "")
 		if c.Spec.Process.Exit.Ending != v1alpha1.EndingStartFailed { // it cannot have a log
 			result.Log.Note = note
 		}

@@ -15,6 +15,7 @@ import (
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/duration"
+	"example.io/coredump/pkg/util/safetext"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -28,7 +29,7 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 	}
 	p := &c.Spec.Process
 	e := explain.OfCrash(c)
-	e.Log = v.Log
+	e.SetLog(v.Log, c.Namespace, c.Name)
 	var problems node
 	if len(s.Problems) > 0 {
 		problems = class("p", "dim", text("Incomplete: "+strings.Join(s.Problems, "; ")+"."))
@@ -84,8 +85,9 @@ func (v View) Run(e *explain.Explanation, namespace string, missing []string) []
 // follows the location, and can be nil.
 func top(e *explain.Explanation, namespace string, state node) node {
 	return all(
-		class("p", "where", text(join(" in ", e.Subject, "namespace "+namespace))), el("h1", nil, text(cmp.Or(e.Heading, e.Title))),
-		class("p", "lead", text(join(" · ", e.Location, e.SinceStart)+" "), state), lead(e.Hang), lastWords(e.Log),
+		class("p", "where", text(join(" in ", e.Subject, "namespace "+namespace))), el("h1", nil, text(safetext.Restore(cmp.Or(e.Heading, e.Title)))),
+		class("p", "lead", text(safetext.Restore(join(" · ", e.Location, e.SinceStart))+" "), state),
+		lead(safetext.Restore(e.Hang)), lastWords(e.Log),
 		lead(e.Notes...), lead(e.Advice...))
 }
 

@@ -29,7 +29,7 @@ func (v View) Group(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups 
 	typical := typicalCrash(crashes)
 	versions := versions(g, groups)
 	e := explain.OfGroup(g, crashes, v.Now)
-	e.Log = v.Log
+	e.SetLog(v.Log, g.Namespace, g.Status.NewestCrash)
 
 	var trace, source, threads, debug node
 	if explain.HasStack(g.Status.Frames) {

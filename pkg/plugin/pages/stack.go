@@ -13,6 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/util/safetext"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -98,7 +99,7 @@ func frame(f v1alpha1.CrashFrame, isCause bool) node {
 	if f.Omitted > 0 {
 		omitted = class("div", "frame dim", text(words.Count(f.Omitted, "more call")))
 	}
-	function := el("span", nil, text(cmp.Or(f.Function, "??")))
+	function := el("span", nil, text(safetext.Restore(cmp.Or(f.Function, "??"))))
 	return all(class("div", style, function, el("span", attributes{"title", f.File}, text(at))), omitted)
 }
 
