@@ -34,7 +34,7 @@ var guestContainerdConfig = template.Must(template.New("").Parse(`version = 2
 
 // startGuestContainerd starts the service of Debian, and copies the journal of the guest to a log.
 func (n *Node) startGuestContainerd(ctx context.Context) (*Process, error) {
-	config, err := n.write(ctx, "containerd.toml", guestContainerdConfig, map[string]string{"Pause": pauseImage})
+	config, err := n.write(ctx, "containerd.toml", guestContainerdConfig, map[string]string{"Pause": PauseImage})
 	if err != nil {
 		return nil, err
 	}

@@ -96,19 +96,56 @@ func (n *Node) ctr(ctx context.Context, args ...string) *exec.Cmd {
 // loadPause builds and loads the image of the pause container, which holds the namespaces of a pod.
 func (n *Node) loadPause(ctx context.Context) error {
 	if n.Assets.Pause != "" {
-		return n.LoadImage(ctx, pauseImage, image.Image{Files: map[string]string{"pause": n.Assets.Pause}})
+		return n.LoadImage(ctx, PauseImage, image.Image{Files: map[string]string{"pause": n.Assets.Pause}})
 	}
-	program := n.Cluster.file("pause")
-	source := filepath.Join(n.Cluster.Dir, "pause.go")
-	if err := os.WriteFile(source, []byte(pauseSource), 0o600); err != nil {
+	pause, err := Pause(ctx, n.Cluster.Dir, n.Machine.Architecture())
+	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", program, source)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GO111MODULE=off", "GOARCH="+n.Machine.Architecture())
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build pause: %w: %s", err, out)
+	return n.LoadImage(ctx, PauseImage, pause)
+}
+
+// Pause compiles the program of PauseImage in dir, and returns the image.
+func Pause(ctx context.Context, dir, architecture string) (image.Image, error) {
+	program := filepath.Join(dir, "pause")
+	if err := os.WriteFile(program+".go", []byte(pauseSource), 0o600); err != nil {
+		return image.Image{}, err
 	}
-	return n.LoadImage(ctx, pauseImage, image.Image{Files: map[string]string{"pause": program}})
+	cmd := exec.CommandContext(ctx, "go", "build", "-o", program, program+".go")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GO111MODULE=off", "GOARCH="+architecture)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return image.Image{}, fmt.Errorf("build pause: %w: %s", err, out)
+	}
+	return image.Image{Files: map[string]string{"pause": program}}, nil
+}
+
+// Busybox returns an image with the busybox of this machine, under the names of these commands.
+func Busybox(ctx context.Context, commands ...string) (image.Image, error) {
+	files, err := Programs(ctx, "busybox")
+	if err != nil {
+		return image.Image{}, err
+	}
+	for _, name := range commands {
+		if files["bin/"+name], err = exec.LookPath("busybox"); err != nil {
+			return image.Image{}, err
+		}
+	}
+	return image.Image{Files: files}, nil
+}
+
+// QuickStartImage is the image of the store in the Helm chart.
+const QuickStartImage = "docker.io/versity/versitygw:v1.8.0"
+
+// QuickStart returns a replacement for QuickStartImage with the program s3server. It has busybox,
+// like Alpine, the base of the real image.
+func QuickStart(ctx context.Context, s3server string) (image.Image, error) {
+	i, err := Busybox(ctx, "sh", "rm", "mkdir")
+	if err != nil {
+		return i, err
+	}
+	i.Files["s3server"] = s3server
+	i.Entrypoint = []string{"/s3server"}
+	return i, nil
 }
 
 const pauseSource = `package main

@@ -82,8 +82,8 @@ func (n *Node) startScheduler(context.Context) error {
 	return err
 }
 
-// pauseImage is the image of pod sandboxes. It is imported, not pulled.
-const pauseImage = "registry.example.com/pause:1"
+// PauseImage is the image of pod sandboxes. It is imported, not pulled.
+const PauseImage = "registry.example.com/pause:1"
 
 // containerdConfig has version 2, which containerd 1 and 2 can read.
 var containerdConfig = template.Must(template.New("").Parse(`version = 2
@@ -161,7 +161,7 @@ func (n *Node) startContainerd(ctx context.Context) error {
 }
 
 func (n *Node) startLocalContainerd(ctx context.Context) (*Process, error) {
-	config, err := n.write(ctx, "containerd.toml", containerdConfig, map[string]string{"Pause": pauseImage, "Runc": n.Assets.Runc, "CNI": n.Assets.CNI})
+	config, err := n.write(ctx, "containerd.toml", containerdConfig, map[string]string{"Pause": PauseImage, "Runc": n.Assets.Runc, "CNI": n.Assets.CNI})
 	if err != nil {
 		return nil, err
 	}

@@ -174,18 +174,11 @@ func (f *fixture) startQuickStart(t *testing.T, class, accessKey, secretKey stri
 // StorageClass for it.
 func (f *fixture) quickStartVolume(t *testing.T, data, class string) {
 	t.Helper()
-	files, err := cluster.Programs(t.Context(), "busybox") // as in Alpine, the base of the real image
+	server, err := cluster.QuickStart(t.Context(), os.Getenv("COREDUMP_S3SERVER"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"sh", "rm", "mkdir"} {
-		if files[name], err = exec.LookPath("busybox"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	files["s3server"] = os.Getenv("COREDUMP_S3SERVER")
-	server := image.Image{Files: files, Entrypoint: []string{"/s3server"}}
-	if err := f.node.LoadImage(t.Context(), "docker.io/versity/versitygw:v1.8.0", server); err != nil {
+	if err := f.node.LoadImage(t.Context(), cluster.QuickStartImage, server); err != nil {
 		t.Fatal(err)
 	}
 	mustRun(t, "mkdir", "--mode=777", data) // as provisioners of local volumes do
