@@ -12,10 +12,14 @@
 #   hack/build-tools.sh azurite        an emulator of Azure Blob Storage; needs Node.js and npm
 #   hack/build-tools.sh node           kube-scheduler kubelet
 #   hack/build-tools.sh node-arm64     the same, with a kubelet for ARM64
+#   hack/build-tools.sh kube-proxy     kube-proxy; needs micromamba
+#   hack/build-tools.sh oldcluster     the oldest supported Kubernetes, with kube-proxy; needs micromamba
 #   hack/build-tools.sh demonode       kube-controller-manager kube-scheduler kubelet, from dl.k8s.io
 #   hack/build-tools.sh aptruntime     containerd and runc in the versions of this distribution; needs apt
 #   hack/build-tools.sh containerd     containerd containerd-shim-runc-v2 ctr
 #   hack/build-tools.sh runc           runc; needs gcc and libseccomp-dev
+#   hack/build-tools.sh docker         dockerd docker; needs Debian
+#   hack/build-tools.sh cri-dockerd    cri-dockerd, with which kubelet uses Docker
 #   hack/build-tools.sh cni            bridge host-local loopback
 #   hack/build-tools.sh helm           helm
 #   hack/build-tools.sh krew           krew, which installs plugins of kubectl
@@ -156,6 +160,18 @@ build_node-arm64() {
   GOARCH=arm64 kubernetes "$1" kubelet
 }
 
+build_kube-proxy() {
+  packages['kube-proxy']=kubernetes-node=$kubernetes_version
+  prebuilt "$1" kube-proxy
+}
+
+build_oldcluster() {
+  local version=1.25.3
+  micromamba create --quiet --yes --no-deps --prefix="$1/conda" --channel=conda-forge kubernetes-{server,node}=$version >&2
+  cp "$1"/conda/bin/{kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet} "$1"
+  rm -rf "$1/conda"
+}
+
 build_demonode() {
   local program url sum missing=() get=(curl -fsSL --connect-timeout 5 --speed-limit 100000 --speed-time 10)
   url=https://dl.k8s.io/release/$(go list -m -f '{{.Version}}' k8s.io/kubernetes)/bin/linux/$(go env GOARCH)
@@ -197,6 +213,14 @@ build_containerd() {
 build_runc() {
   CGO_ENABLED=1 go build -trimpath -tags 'seccomp netgo osusergo' -gcflags={'all=-N -l -dwarf=false',std=} \
     -ldflags '-s -w -linkmode external -extldflags "-static"' -o "$1/runc" github.com/opencontainers/runc
+}
+
+build_docker() {
+  ./download.sh "$1" >&2
+}
+
+build_cri-dockerd() {
+  compile "$1/cri-dockerd" github.com/Mirantis/cri-dockerd
 }
 
 build_cni() {
@@ -295,7 +319,7 @@ for name in "$@"; do
   declare -F "build_$name" >/dev/null || { echo "build-tools.sh: unknown tool $name" >&2; exit 2; }
   case $name in
   controlplane | controllers) if [ -n "${KUBEBUILDER_ASSETS:-}" ]; then echo "$KUBEBUILDER_ASSETS"; else build "$name" kubernetes; fi ;;
-  node | node-arm64 | demonode) build "$name" kubernetes ;;
+  node | node-arm64 | demonode | kube-proxy | oldcluster) build "$name" kubernetes ;;
   aptruntime) build "$name" containerd ;;
   vm | vm-*) build "$name" ../vm/image ;;
   allreleases) build "$name" release ;;

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Installs missing Debian packages for the tests, the checks, the benchmarks, the tests on a node,
-# the soak or the virtual machine:
+# Installs missing Debian packages for the tests, the checks, the benchmarks, the tests on a node
+# or on nested nodes, the soak or the virtual machine:
 #
-#   hack/install-deps.sh [test] [verify] [bench] [node] [soak] [vm] [arm64]
+#   hack/install-deps.sh [test] [verify] [bench] [node] [nested] [soak] [vm] [arm64]
 #
 # If it cannot install a package, for example without root, it prints the missing programs and
 # succeeds. Tests that need them are skipped, and checks fail.
@@ -51,6 +51,10 @@ ip          iproute2        node    configures the network namespace
 openssl     openssl         node    artifacts/make-certs.sh
 prometheus-alertmanager prometheus-alertmanager node delivers the alerts of notify
 gcc         libseccomp-dev  node    required by runc
+ip          iproute2        nested  connects the nodes
+openssl     openssl         nested  creates the certificates of the cluster
+xtables-legacy-multi iptables nested required by kube-proxy
+busybox     busybox         nested  runs in the pods
 gcc         gcc             soak    builds the program that crashes
 gcc         libc6-dev       soak    builds the program that crashes
 ip          iproute2        soak    configures the network namespace

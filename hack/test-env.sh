@@ -4,6 +4,7 @@
 #
 #   node      the programs of a node
 #   kubelet   of these, only kubelet and the scheduler; kubelet-arm64: with a kubelet for ARM64
+#   nested    the programs of nested nodes, for test/platforms; docker: also Docker and cri-dockerd
 #   stores    the servers for the tests of the storage drivers
 #   runtimes  compilers, runtimes and debuggers that Debian lacks, for crashes in many languages
 #   cosign    cosign, for the rehearsal of a release
@@ -36,6 +37,14 @@ for programs in "$@"; do
   kubelet-arm64)
     COREDUMP_NODE=$(hack/build-tools.sh node-arm64)
     export COREDUMP_NODE
+    ;;
+  nested | docker)
+    if command -v micromamba >/dev/null && grep -qsx ID=debian /etc/os-release; then
+      COREDUMP_NESTED=$(hack/build-tools.sh aptruntime cni node kube-proxy | paste -sd:)
+      COREDUMP_OLDCLUSTER=$(hack/build-tools.sh oldcluster)
+      if [ "$programs" = docker ]; then COREDUMP_NESTED+=:$(hack/build-tools.sh docker cri-dockerd | paste -sd:); fi
+      export COREDUMP_NESTED COREDUMP_OLDCLUSTER
+    fi
     ;;
   stores)
     COREDUMP_GCSSERVER=$(hack/build-tools.sh gcsserver)/fake-gcs-server
