@@ -67,6 +67,7 @@ test: ## Run the quick tests. They need only Go, and do not change this machine.
 		'  the race detector                                        make test-race' \
 		'  a control plane and an S3 server                         make test-integration' \
 		'  a node with crashing pods, a release and the demo        make e2e test-demo' \
+		'  a node like k3s, with the oldest Kubernetes              make e2e-k3s' \
 		'  a virtual machine                                        make e2e-vm test-unit-vm' \
 		'  random kills and outages                                 make soak'
 
@@ -80,7 +81,7 @@ test-all: begin-stages ## Run all tests. As root, installs packages and temporar
 # The integration tests also mostly wait, so the unit tests run beside them.
 .PHONY: test-stages
 test-stages:
-	@failed=0; $(MAKE) --keep-going --jobs=1 stage-e2e stage-test-demo stage-e2e-vm || failed=1; \
+	@failed=0; $(MAKE) --keep-going --jobs=1 stage-e2e stage-e2e-k3s stage-test-demo stage-e2e-vm || failed=1; \
 	$(MAKE) --keep-going --jobs=2 stage-test-unit-vm stage-soak SOAK=1m || failed=1; \
 	$(MAKE) stage-test-tools || failed=1; \
 	$(MAKE) --keep-going --jobs=2 stage-test-integration test-packages && exit $$failed
@@ -154,6 +155,22 @@ e2e: build ## Test the programs on a node with crashing pods. Needs root. E2E=NA
 test-demo: build ## Test make demo: its output, its page and its cleanup. Needs root.
 	@hack/install-deps.sh test node
 	@. hack/test-env.sh; KUBEBUILDER_ASSETS=$$COREDUMP_CONTROLPLANE $(GOTEST) -tags grpcnotrace,e2e -count=1 -timeout 30m -v ./test/demo
+
+# The tests on nested nodes. With COREDUMP_HOLD=1, the nodes remain after each test until Ctrl-C.
+nested = hack/install-deps.sh nested; . hack/test-env.sh $(1); \
+	cd test/platforms; $(GOTEST) -tags grpcnotrace,e2e -count=1 -timeout $(if $(COREDUMP_HOLD),0,30m) -v -run='$(or $(E2E),$(2))'
+
+.PHONY: e2e-k3s
+e2e-k3s: build ## Test the trial of the README on a node like k3s, with Kubernetes 1.25. Needs root and cgroup v1.
+	@$(call nested,nested,TestK3s)
+
+.PHONY: e2e-presets
+e2e-presets: build ## Test the presets for Docker and Bottlerocket on such nodes. E2E=NAME selects tests.
+	@$(call nested,docker,TestDocker|TestBottlerocket)
+
+.PHONY: e2e-kind
+e2e-kind: build ## Test mode pipe on one and two nodes like kind. Temporarily sets core_pattern.
+	@$(call nested,nested,TestKind)
 
 # With E2E_UPDATE=1, the unit test rewrites its tables for the new stacks.
 .PHONY: corpus

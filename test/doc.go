@@ -5,6 +5,7 @@
 //
 //	integration  with a Kubernetes control plane and an S3 server, but without pods
 //	e2e          on a node with a kubelet, containerd and crashing pods
+//	platforms    on nested nodes that imitate k3s, Docker and kind, with the Helm chart
 //	demo         runs "make demo", and checks that it leaves nothing behind
 //	snapshots    with running programs, also on emulated processors
 //	policies     with the accounts and policies of artifacts/s3
