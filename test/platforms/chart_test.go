@@ -44,7 +44,11 @@ func trial(t *testing.T) string {
 // prints the state of the installation.
 func (c *nested) install(t *testing.T, flags string) {
 	t.Helper()
-	t.Cleanup(func() { c.explainFailure(t) })
+	t.Cleanup(func() {
+		if !c.stepFailed {
+			c.explainFailure(t)
+		}
+	})
 	c.mustRun(t, "kubectl create namespace "+cluster.SystemNamespace)
 	c.mustRun(t, "helm install coredump "+chart+system+" --values="+testdata+"/no-dns.yaml "+flags)
 	c.awaitReady(t)
@@ -93,10 +97,11 @@ func (c *nested) explainFailure(t *testing.T) {
 // step runs a subtest that later steps do not depend on. Its failure prints the state at once,
 // because those steps replace the node handlers.
 func (c *nested) step(t *testing.T, name string, f func(*testing.T)) {
-	t.Run(name, func(t *testing.T) {
+	passed := t.Run(name, func(t *testing.T) {
 		t.Cleanup(func() { c.explainFailure(t) })
 		f(t)
 	})
+	c.stepFailed = c.stepFailed || !passed
 }
 
 // prints returns a check that a command succeeds, and that its output matches all patterns.

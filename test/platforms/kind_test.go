@@ -22,7 +22,7 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// withCores is the installation from the sources in the README, and of examples/kind.yaml.
+// withCores is the installation of examples/kind.yaml, which has the default mode pipe.
 const withCores = "--set=quickStart.enabled=true,recommended=true"
 
 // TestKindWithTwoNodesLeavesTheCoreHandler installs mode pipe on nodes whose corepipe the kernel
@@ -33,7 +33,7 @@ func TestKindWithTwoNodesLeavesTheCoreHandler(t *testing.T) {
 
 	c.step(t, "each node says why it has no cores", func(t *testing.T) {
 		for _, node := range c.nodes {
-			await(t, "a Warning Event of "+node+" that names the reason", c.prints(warningsOf(node), `(?m)^CoreDump.*(nested|in a container)`))
+			await(t, "a Warning Event of "+node+" that names the reason", c.prints(warningsOf(node), `(?m)^CoreDump.*node is a container`))
 			if warnings := c.mustRun(t, warningsOf(node)); strings.Contains(warnings, "SELinux") {
 				t.Errorf("the Events of %s blame SELinux, which is not the reason:\n%s", node, warnings)
 			}

@@ -73,6 +73,8 @@ type nested struct {
 	// programs are the directories with the programs of the nodes.
 	programs []string
 	nodes    []string
+	// stepFailed means that a step has already printed the state of the cluster.
+	stepFailed bool
 }
 
 // start starts a cluster that ends with the test. It has the images of the chart and busybox, but

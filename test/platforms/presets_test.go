@@ -32,7 +32,7 @@ func TestDockerWithoutItsPresetRecordsExits(t *testing.T) {
 		{pod: "probe", title: "liveness probe failed"},
 		{pod: "leak", title: "out of memory"},
 	})
-	const preset = `presets/docker\.yaml`
+	const preset = `preset.*docker\.yaml`
 	await(t, "info or an Event to name the preset", func(ctx context.Context) error {
 		info := c.prints("kubectl coredump info setting --namespace=shop", preset)(ctx)
 		event := c.prints("kubectl get events --all-namespaces", preset)(ctx)
