@@ -24,9 +24,12 @@ func TestK3sRunsTheTrialOfTheREADME(t *testing.T) {
 	c.step(t, "helm test passes", c.checkHelmTest)
 
 	c.step(t, "a wrong socket is reported", func(t *testing.T) {
-		c.upgrade(t, "--set=capture.runtimeSocket="+containerdSocket)
+		// containerdSocket would not do, because that value also starts the search.
+		const wrong = "/run/other/containerd/containerd.sock"
+		c.startContainerd(t, "node-1", wrong)
+		c.upgrade(t, "--set=capture.runtimeSocket="+wrong)
 		await(t, "a Warning Event of the node that names the socket and the remedy",
-			c.prints(warningsOf("node-1"), `(?m)^CoreDumpRuntimeMissing.*`+regexp.QuoteMeta(containerdSocket), `capture\.runtimeSocket`))
+			c.prints(warningsOf("node-1"), `(?m)^CoreDumpRuntimeMissing.*`+regexp.QuoteMeta(wrong), `capture\.runtimeSocket`))
 		// Each pod is unready at its start, so the test also asks the node handler itself.
 		pod := strings.TrimSpace(c.mustRun(t, "kubectl get pods --no-headers --output=custom-columns=:metadata.name"+nodeHandlers))
 		out, err := c.run(t.Context(), "kubectl get --raw=/api/v1/namespaces/"+cluster.SystemNamespace+"/pods/"+pod+":8080/proxy/readyz")

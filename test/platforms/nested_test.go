@@ -219,16 +219,20 @@ func (c *nested) startPart(t *testing.T, node string, args ...string) {
 	c.mustRunOn(t, node, append([]string{c.script("start.sh")}, args...)...)
 }
 
+func (c *nested) startContainerd(t *testing.T, node, socket string) {
+	t.Helper()
+	c.startPart(t, node, "containerd", socket)
+	c.awaitSuccess(t, node, "ctr", "--address="+socket, "version")
+}
+
 // startRuntime starts the container runtime of a node, and loads image archives.
 func (c *nested) startRuntime(t *testing.T, node string, archives []string) {
 	t.Helper()
-	c.startPart(t, node, "containerd", containerdSocket)
-	c.awaitSuccess(t, node, "ctr", "version")
+	c.startContainerd(t, node, containerdSocket)
 	load := []string{"ctr", "--address=" + c.socket, "--namespace=k8s.io", "images", "import"}
 	switch c.socket {
 	case k3sSocket:
-		c.startPart(t, node, "containerd", k3sSocket)
-		c.awaitSuccess(t, node, "ctr", "--address="+k3sSocket, "version")
+		c.startContainerd(t, node, k3sSocket)
 	case dockerSocket:
 		c.startPart(t, node, "dockerd")
 		c.awaitSuccess(t, node, "docker", "version")
