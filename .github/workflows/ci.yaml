@@ -18,8 +18,8 @@ jobs:
     - run: make verify
     - run: make test
 
-  # These tests need root on Debian, micromamba, cgroup v1 and no Docker, so the runners of GitHub do
-  # not suit them. The variable TEST_RUNNER is the label of your own runner.
+  # These tests need root on Debian, micromamba, cgroup v1 and no Docker, so the runners of GitHub
+  # do not suit them. The variable TEST_RUNNER is the label of your own runner.
   all:
     if: github.event_name == 'push' && vars.TEST_RUNNER != ''
     runs-on: ${{ vars.TEST_RUNNER }}
