@@ -99,8 +99,11 @@ func (f *fixture) removeDeployment(t *testing.T) {
 	if hostSettings() != f.before {
 		f.uninstall(t)
 	}
+	// If the namespace still had a pod of apiserver, its deletion would pause for half of the grace
+	// period of that pod.
+	f.admin(t, "delete", "deployments,replicasets,daemonsets,statefulsets", "-n", cluster.SystemNamespace, "--all")
+	f.admin(t, "delete", "pods", "-n", cluster.SystemNamespace, "--all", "--grace-period=1")
 	f.admin(t, "delete", "--ignore-not-found", "-k", filepath.Join(f.deployment.Dir, "overlay"), "--wait=false")
-	f.admin(t, "delete", "pods", "-n", cluster.SystemNamespace, "--all", "--grace-period=1") // apiserver would wait for downloads
 	f.admin(t, "wait", "--for=delete", "namespace/"+cluster.SystemNamespace, "--timeout=2m")
 }
 
