@@ -52,7 +52,7 @@ func (r *reader) noteConfigMaps(ctx context.Context, w *workload) {
 func lastWrite(c *metav1.PartialObjectMetadata) (written time.Time, manager string) {
 	for _, m := range c.ManagedFields {
 		var fields map[string]json.RawMessage
-		if m.Time == nil || m.FieldsV1 == nil || json.Unmarshal(m.FieldsV1.Raw, &fields) != nil {
+		if m.Time == nil || m.FieldsV1 == nil || json.Unmarshal(m.FieldsV1.GetRawBytes(), &fields) != nil {
 			continue
 		}
 		if (fields["f:data"] != nil || fields["f:binaryData"] != nil) && m.Time.After(written) {
