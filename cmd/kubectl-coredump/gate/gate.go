@@ -131,7 +131,9 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return c, nil
 	}
 	r, err := o.await(ctx, s, look)
-	if err != nil {
+	if o.wait > 0 && cli.ExitCode(ctx, err) == cli.ExitNotFound {
+		return fmt.Errorf("%w%s", err, whyNotReady(ctx, s, workload))
+	} else if err != nil {
 		return err
 	}
 	if o.output != "" {

@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -70,6 +71,22 @@ func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*
 		return false, err
 	})
 	return r, err
+}
+
+// whyNotReady returns lines about the state of a workload, each after a line break. Pipelines keep
+// them, so they quote nothing about a container: that can be the output of a probe or a hook.
+func whyNotReady(ctx context.Context, s *cluster.Session, workload string) (lines string) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	state := now.Workload(ctx, s, workload, "")
+	if state == nil || state.Reason == "" {
+		return ""
+	}
+	lines = "\n" + workload + ": " + state.Summary(s.ServerTime())
+	if state.Container == "" && state.Quotes != nil {
+		return lines + "\n  " + state.Quotes[0]
+	}
+	return lines + "\nTo see why, run kubectl coredump info " + workload + " " + s.App.Scope(s.Namespace)
 }
 
 func (w *watch) timedOut(now time.Time) bool { return w.timeout > 0 && now.Sub(w.began) >= w.timeout }
