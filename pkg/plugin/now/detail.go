@@ -116,7 +116,7 @@ func (r *reader) readDetails(ctx context.Context, w *workload) {
 	case f.run != nil && f.run.Running != nil:
 		r.explainWait(ctx, w)
 	}
-	if f.run != nil && len(f.pod.Spec.Containers)+len(f.pod.Spec.InitContainers) > 1 {
+	if f.run != nil && !f.waits && len(f.pod.Spec.Containers)+len(f.pod.Spec.InitContainers) > 1 {
 		w.Reason += " (container " + cli.Line(w.Container) + ")"
 	}
 	if f.pod != nil && w.Status == Failing {

@@ -193,7 +193,7 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 		f.run = &r
 		f.since = duration.Later(f.since, r.Running.StartedAt.Time)
 		if f.waits = task; task {
-			return after(startTime, "waits for its init container")
+			return after(startTime, "waits for its init container "+cli.Line(r.Container))
 		}
 		return after(startTime+allowedDelay(p, c), "not ready")
 	}
