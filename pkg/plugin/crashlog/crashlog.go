@@ -7,13 +7,13 @@ package crashlog
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/stacktrace/logline"
+	"example.io/coredump/pkg/util/safetext"
 )
 
 // Log is what a user may read of the log of a crash. The zero value shows nothing.
@@ -24,7 +24,7 @@ type Log struct {
 	Words lastwords.Words
 	// ByKubelet is true if Words are those of the kubelet, about a probe or a failed start.
 	ByKubelet bool
-	// Last contains up to three last lines if Words has none of the log. They need not be the cause.
+	// Last has up to three last lines if Words has none of the log. They need not be the cause.
 	Last []string
 	// Note contains sentences that say why Text is missing, or that it is from another run.
 	Note string
@@ -53,8 +53,8 @@ func (l Log) Why() []string {
 	return l.Words.Why(l.Text)
 }
 
-// Brief returns the best line for a cell of a list, or "". Of a structured line, it returns only the
-// message and the error. The text is not escaped.
+// Brief returns the best line for a cell of a list, or "". Of a structured line, it returns only
+// the message and the error. The text is not escaped.
 func (l Log) Brief() string { return l.Words.Brief() }
 
 // End returns up to ten last lines that are no frames, in their order, with repeats folded. They
@@ -88,7 +88,7 @@ type Line struct{ Label, Text string }
 // Lines returns the lines of Excerpt with their labels, safe for a terminal.
 func (l Log) Lines() (labeled []string) {
 	for _, line := range l.Excerpt() {
-		labeled = append(labeled, line.Label+": "+printable(line.Text))
+		labeled = append(labeled, line.Label+": "+Printable(line.Text))
 	}
 	return labeled
 }
@@ -104,21 +104,12 @@ func (l Log) All(timestamps bool) (lines []string) {
 				line = stamp + " " + line
 			}
 		}
-		lines = append(lines, printable(line))
+		lines = append(lines, Printable(line))
 	}
 	return lines
 }
 
-// printable removes colors, and escapes all other invisible characters except spaces and tabs.
-// Unlike package safetext, it keeps the letters of all languages.
-func printable(line string) string {
-	var b strings.Builder
-	for _, r := range lastwords.Invisible.ReplaceAllString(line, "") {
-		if r == '\t' || unicode.IsGraphic(r) {
-			b.WriteRune(r)
-		} else {
-			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
-		}
-	}
-	return b.String()
+// Printable returns a line of a log without colors, and safe for a terminal.
+func Printable(line string) string {
+	return safetext.Readable(strings.ReplaceAll(logline.WithoutColors(line), "\r", ""))
 }

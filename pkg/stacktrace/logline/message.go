@@ -16,13 +16,15 @@ import (
 )
 
 const (
-	// maxMessage limits the bytes of a message that are examined, and maxHeader those with its level.
-	maxMessage, maxHeader = 1 << 10, 100
+	// MaxMessage limits the bytes of a message that are examined.
+	MaxMessage = 1 << 10
+	// maxHeader limits the bytes in which its level is searched.
+	maxHeader = 100
 	// maxDepth limits the nesting of the fields of JSON that are read.
 	maxDepth = 2
 )
 
-// Level is the severity that a logger gives a line.
+// Level is the severity of a line.
 type Level int
 
 // NoLevel is the level of plain output. Info includes all lower levels.
@@ -61,7 +63,7 @@ var (
 	// textKeys have the message and the errors, or objects that contain them.
 	textKeys = []string{"msg", "message", "Message", "@message", "event", "attr", "fields", "err", "error",
 		"errmsg", "error.message", "reason", "cause", "exception", "Exception", "exc_info", "stack_trace"}
-	// noiseKeys say when and where a line was written, and not what happened. They are in lower case.
+	// noiseKeys say when and where a line was written, and not what happened. They are lower case.
 	noiseKeys = strings.Fields(`time ts t timestamp @timestamp asctime pid hostname v @version ecs.version caller
 		stack stacktrace stack_trace exc_info errorverbose trace_id traceid span_id spanid`)
 	// textField matches the message and the error in the format logfmt.
@@ -72,7 +74,7 @@ var (
 // Message is a line without the format of its logger. It is not safe for concurrent use.
 type Message struct {
 	Line
-	// Text keeps its indent. Of a line of JSON, it is the message and the errors, if it has any.
+	// Text keeps its indent. Of a line of JSON, it is the message and the errors, if any.
 	Text  string
 	Level Level
 	// json is the object of a line of JSON.
@@ -97,7 +99,7 @@ func Read(l Line) *Message {
 		}
 		m.Text = cmp.Or(strings.Join(appendTexts(nil, fields, maxDepth), ": "), m.Text)
 	}
-	m.Text = WithoutColors(Shorten(m.Text, maxMessage))
+	m.Text = WithoutColors(Shorten(m.Text, MaxMessage))
 	if m.Is(Frame) {
 		return m
 	}
@@ -191,7 +193,7 @@ func (m *Message) appendFields(all []string, prefix string, fields map[string]an
 				value = first
 			}
 		}
-		name := Shorten(prefix+key, maxHeader)
+		name := Shorten(prefix+strings.ReplaceAll(key, "\n", " "), maxHeader)
 		inner, nested := value.(map[string]any)
 		text, isText := value.(string)
 		first, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
@@ -202,7 +204,7 @@ func (m *Message) appendFields(all []string, prefix string, fields map[string]an
 		case !isText:
 			encoded, _ := json.Marshal(value) // it has just been decoded
 			all = append(all, name+"="+string(encoded))
-		case slices.Contains(textKeys, key) && (len(first) > maxMessage/2 || strings.Contains(m.Text, first)):
+		case slices.Contains(textKeys, key) && (len(first) > MaxMessage/2 || strings.Contains(m.Text, first)):
 		case strings.ContainsAny(text, " \"\n"):
 			all = append(all, name+"="+strconv.Quote(text))
 		default:
