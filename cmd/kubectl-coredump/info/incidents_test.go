@@ -262,6 +262,12 @@ func TestLinksNeedEvidence(t *testing.T) {
 		"warning before another error": {func(s *scene, _ *corev1.Pod, _ *corev1.Service) {
 			s.crash(s.ready("pay"), "WARN dial tcp db:5432: connect: connection refused", "FATAL DATABASE_URL is not set")
 		}, []string{unlinked, "!endpoint"}},
+		"script that survives a network error": {func(s *scene, _ *corev1.Pod, _ *corev1.Service) {
+			const setting = "sh: 1: SMTP_URL: must be set"
+			s.crash(s.ready("pay"), "curl: (6) Could not resolve host: db", setting)
+			s.crash(s.ready("mail"), "curl: (7) Failed to connect to db port 5432 after 1 ms: Couldn't connect to server", setting)
+			s.crash(s.ready("feed"), "ERROR dial tcp db:5432: connect: connection refused", "ERROR the license has expired")
+		}, []string{unlinked, "!endpoint"}},
 		"address in another line of the error": {func(s *scene, _ *corev1.Pod, _ *corev1.Service) {
 			s.crash(s.ready("pay"), `Exception in thread "main" org.postgresql.util.PSQLException: Connection to db:5432 refused.`,
 				"\tat Pay.main(Pay.java:3)", "Caused by: java.net.ConnectException: Connection refused", "\tat Pay.connect(Pay.java:9)")

@@ -48,6 +48,10 @@ func addressOfEnd(title string, log crashlog.Log) address {
 	if len(own) == 0 || !isNetworkError(own[0]) && !isNetworkError(title) {
 		return address{}
 	}
+	// A script can survive a network error, and then fail for another reason.
+	if class := lastwords.ClassOf(own[0]); class != "" && class != log.Words.Class || endsWithOtherError(lines) {
+		return address{}
+	}
 	// JDBC and others name the address in another line of the same error.
 	lines = filter(lines, func(e entry) bool { return lines[len(lines)-1].time.Sub(e.time) <= burst })
 	for _, text := range slices.Backward(own) {
@@ -58,6 +62,19 @@ func addressOfEnd(title string, log crashlog.Log) address {
 		class := lastwords.ClassOf(e.text)
 		return level != logline.Info && level != logline.Warning && (class == "" || class == log.Words.Class || e.text == own[0])
 	}), false)
+}
+
+// endsWithOtherError reports whether an error of another kind follows the last network error.
+func endsWithOtherError(lines []entry) bool {
+	for _, e := range slices.Backward(lines) {
+		if isNetworkError(e.text) {
+			break
+		}
+		if class := lastwords.ClassOf(e.text); !slices.Contains(networkClasses, class) {
+			return true
+		}
+	}
+	return false
 }
 
 // addressOfWait returns the line that says best what a running container waits for, and the address
