@@ -56,7 +56,7 @@ func TestOnlyThePeerOfANetworkErrorIsAnAddress(t *testing.T) {
 		`Error: connect ECONNREFUSED ::1:5432`:                                                            "[::1]:5432",
 		`{"level":"fatal","error":"Get \"http://rates/\": context deadline exceeded"}`:                    "rates",
 		`(111: Connection refused), client: 10.1.0.1:4000, upstream: "http://10.96.0.9:80/", host: "web"`: "10.96.0.9:80",
-		`request to http://db:80/ timed out, see https://example.com/runbook`:                                             "db:80",
+		`request to http://db:80/ timed out, see https://example.com/runbook`:                             "db:80",
 		`** server can't find db.shop.svc.cluster.local: NXDOMAIN`:                                        "db.shop.svc.cluster.local",
 		`nc: bad address 'db'`: "db",
 	} {
