@@ -131,7 +131,7 @@ type death struct {
 	pod string
 	// title must match the list of crashes, which has only recorded ones.
 	title string
-	// info must match the output of "kubectl coredump info".
+	// info must match the output of "kubectl coredump info --all".
 	info []string
 }
 
@@ -174,7 +174,7 @@ func (c *nested) checkDeaths(t *testing.T) {
 	await(t, "the right explanations", func(ctx context.Context) error {
 		var errs []error
 		for _, d := range deaths {
-			errs = append(errs, c.prints("kubectl coredump info "+d.pod+" --namespace="+namespace, d.info...)(ctx))
+			errs = append(errs, c.prints("kubectl coredump info --all "+d.pod+" --namespace="+namespace, d.info...)(ctx))
 		}
 		return errors.Join(errs...)
 	})

@@ -131,7 +131,7 @@ func loop(c *clustertest.Cluster) (newest *v1alpha1.PodCrash) {
 		newest.Spec.Process.Exit.ErrorClass = "ConnectionRefused"
 		crash.SetExit(newest, nil)
 	}
-	c.Apps = map[string]any{"statefulsets": []appsv1.StatefulSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "pay"}}}}
+	c.Apps = map[string]any{"statefulsets": []appsv1.StatefulSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "pay"}, Spec: appsv1.StatefulSetSpec{Replicas: new(int32(2))}}}}
 	c.Restarted(40 * time.Second)
 	ready := c.Pods["pay-0"].DeepCopy()
 	ready.Name = "pay-1"

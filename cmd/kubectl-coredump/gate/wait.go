@@ -74,7 +74,7 @@ func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*
 }
 
 // whyNotReady returns lines about the state of a workload, each after a line break. Pipelines keep
-// them, so they quote nothing about a container: that can be the output of a probe or a hook.
+// them, so they contain no private quote.
 func whyNotReady(ctx context.Context, s *cluster.Session, workload string) (lines string) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
@@ -83,8 +83,8 @@ func whyNotReady(ctx context.Context, s *cluster.Session, workload string) (line
 		return ""
 	}
 	lines = "\n" + workload + ": " + state.Summary(s.ServerTime())
-	if state.Container == "" && state.Quotes != nil {
-		return lines + "\n  " + state.Quotes[0]
+	if quote := state.PublicQuote(); quote != "" {
+		return lines + "\n  " + quote
 	}
 	return lines + "\nTo see why, run kubectl coredump info " + workload + " " + s.App.Scope(s.Namespace)
 }

@@ -59,9 +59,7 @@ func (d describer) all(r cluster.Record, e *explain.Explanation) {
 // why writes the first lines of --all. They have all lines of the log that say why.
 func (d describer) why(e *explain.Explanation) {
 	d.lines(e.Title+cli.Enclose(", ", e.SinceStart, ""), e.Hang)
-	for _, line := range e.Log.Lines() {
-		fmt.Fprintln(d.w, line)
-	}
+	d.raw(e.Log.Lines())
 	d.lines(e.Log.Note)
 	d.lines(slices.Concat(e.Notes, e.Extent, e.Advice)...)
 	d.lines(cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""))

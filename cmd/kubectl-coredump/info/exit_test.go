@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
-const outOfMemory = "pod/checkout: out of memory\n"
+const outOfMemory = ": out of memory\n"
 
 func ago(d time.Duration) metav1.Time { return metav1.NewTime(clustertest.Now.Add(-d)) }
 

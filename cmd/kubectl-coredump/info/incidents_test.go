@@ -128,11 +128,13 @@ func (s *scene) fullDatabase() (*corev1.Pod, *corev1.Service) {
 	return s.crash(p, "FATAL: could not write: No space left on device"), service
 }
 
-func (s *scene) warn(o metav1.Object, age time.Duration, message string) {
-	s.add("events", &corev1.Event{
+func (s *scene) warn(o metav1.Object, age time.Duration, message string) *corev1.Event {
+	e := &corev1.Event{
 		ObjectMeta: s.meta("event"), InvolvedObject: corev1.ObjectReference{UID: o.GetUID()}, Type: corev1.EventTypeWarning,
 		Source: corev1.EventSource{Component: "kubelet"}, LastTimestamp: before(age), Message: message,
-	})
+	}
+	s.add("events", e)
+	return e
 }
 
 // expectOutput runs a command that must succeed. Its output must match each pattern, or not if the
@@ -198,6 +200,7 @@ func TestStateDecidesWhatFails(t *testing.T) {
 		"not ready": {func(s *scene, p *corev1.Pod) {
 			s.warn(runFor(p, 5*time.Minute, false), time.Minute, "Readiness probe failed:\n\x1b[31mred\a")
 			s.warn(p, 2*time.Minute, "older")
+			s.warn(p, time.Second, "Nameserver limits were exceeded").Reason = "DNSConfigForming"
 		}, `pay: not ready, for 5 minutes\n  kubelet: Readiness probe failed: red`},
 		"ready between two crashes": {func(s *scene, p *corev1.Pod) { runFor(s.crash(p), 5*time.Second, true) }, `pay: exit code 1, 6 restarts$`},
 		"recovered":                 {func(s *scene, p *corev1.Pod) { runFor(s.crash(p), 3*time.Minute, true) }, nothing},
@@ -244,6 +247,9 @@ func TestLinksNeedEvidence(t *testing.T) {
 		"name with another IP": {func(s *scene, _ *corev1.Pod, _ *corev1.Service) {
 			s.crash(s.ready("pay"), `FATAL Get "http://db:5432/": dial tcp 192.0.2.1:5432: connect: connection refused`)
 		}, []string{unlinked}},
+		"proxy in the pod": {func(s *scene, _ *corev1.Pod, _ *corev1.Service) {
+			s.crash(s.ready("pay"), `FATAL Get "http://db:5432/": proxyconnect tcp: dial tcp 127.0.0.1:5432: connect: connection refused`)
+		}, []string{unlinked, "^  127.0.0.1:5432 is the pod itself"}},
 		"wrong port": {func(s *scene, _ *corev1.Pod, _ *corev1.Service) { s.client("pay", "db:5433") }, []string{unlinked, "no port 5433"}},
 		"another pod serves": {func(s *scene, _ *corev1.Pod, _ *corev1.Service) {
 			s.pod("db", 1)

@@ -15,6 +15,7 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/facts"
 	"example.io/coredump/pkg/plugin/inquiry"
+	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/plugin/symbols"
 )
 
@@ -104,7 +105,14 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	if t.OnlyDumps {
 		return o.output.Print(s.App.Out, r.Dump)
 	}
-	e := reader(s).Crash(ctx, r)
+	inquire := reader(s)
+	inquire.Readiness = func(ctx context.Context, workload string) string {
+		if state := present().state; state != nil && state.Workload == workload {
+			return state.Readiness()
+		}
+		return now.Readiness(ctx, s, workload)
+	}
+	e := inquire.Crash(ctx, r)
 	warnOfLaterEnd(ctx, s, t, args, r.PodCrash)
 	if o.output.Facts {
 		return o.output.Print(s.App.Out, facts.OfCrash(r).With(&e, s.App.Scope(r.Namespace)).WithState(present().state))
@@ -128,5 +136,6 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 
 // reader returns the reader of explanations for the user's own terminal.
 func reader(s *cluster.Session) inquiry.Reader {
-	return inquiry.Reader{Session: s, Private: true, Present: true}
+	readiness := func(ctx context.Context, workload string) string { return now.Readiness(ctx, s, workload) }
+	return inquiry.Reader{Session: s, Private: true, Readiness: readiness}
 }

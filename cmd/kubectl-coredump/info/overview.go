@@ -40,6 +40,8 @@ func (o *options) overview(ctx context.Context, s *cluster.Session) error {
 	switch {
 	case o.output.OnlyDumps() || o.filter.Container+o.filter.UID != "":
 		return cli.Usagef("--container, --uid and --output without --facts need a pod, a crash, a workload or --selector")
+	case o.all:
+		return cli.Usagef("--all needs a pod, a crash, a workload or --selector; -A shows all namespaces")
 	case o.allNamespaces:
 		namespace = ""
 	case !storage.ValidNamespace(namespace):

@@ -70,7 +70,9 @@ func TestOverviewWithoutTheServer(t *testing.T) {
 func TestExitCodesOfTheOverview(t *testing.T) {
 	s := newScene(t)
 	s.client("pay", "db:5432")
-	for _, args := range [][]string{{"info", ""}, {"info", "-l", ""}, {"info", "-o", "json"}, {"info", "-c", "app"}, {"info", "-A", "pay"}} {
+	for _, args := range [][]string{
+		{"info", ""}, {"info", "-l", ""}, {"info", "-o", "json"}, {"info", "-c", "app"}, {"info", "-A", "pay"}, {"info", "--all"},
+	} {
 		s.Expect(2, nil, args...)
 	}
 	s.Expect(0, []string{`"failing": 1`, `"workload": "statefulset/pay"`, `"reason": "exit code 1: connection refused"`}, "info", "--facts")

@@ -56,9 +56,7 @@ func (d describer) short(e *explain.Explanation, reserved int) {
 		free -= stacks[i].height()
 	}
 	log.lines = log.lines[len(log.lines)-min(len(log.lines), max(free-2, 0)):]
-	for _, line := range head {
-		fmt.Fprintln(d.w, line)
-	}
+	d.raw(head)
 	for _, s := range slices.Concat(stacks, []section{memory, log}) {
 		d.print(s)
 	}
@@ -121,11 +119,7 @@ func (d describer) print(s section) {
 }
 
 // lines writes the texts that are not empty. They can come from the crashed process.
-func (d describer) lines(texts ...string) {
-	for _, line := range safe(texts...) {
-		fmt.Fprintln(d.w, line)
-	}
-}
+func (d describer) lines(texts ...string) { d.raw(safe(texts...)) }
 
 // safe returns the texts that are not empty, safe for a terminal.
 func safe(texts ...string) (lines []string) {

@@ -43,7 +43,13 @@ func readPresent(ctx context.Context, s *cluster.Session, t cluster.Target, args
 // serves, or if Kubernetes has a complaint.
 func (p present) fails() bool {
 	s := p.state
-	return s != nil && (s.Status == now.Failing || s.Status == now.Starting && (s.ReadyPods == 0 || s.Quotes != nil))
+	if s == nil {
+		return false
+	}
+	if s.Status == now.Starting {
+		return s.ReadyPods == 0 || s.Quotes != nil
+	}
+	return s.Status == now.Failing
 }
 
 // lines returns the state, its link and an empty line, or nothing unless the workload fails.
@@ -66,7 +72,10 @@ func (p present) join(e *explain.Explanation, c *v1alpha1.PodCrash) (before []st
 		return p.lines()
 	case s.CrashesLike(c):
 		e.Notes = append(e.Notes, p.context()...)
-	case p.fails() && (s.Since == nil || c.LastTime().Before(s.Since.Time)):
+	case p.fails() && s.Crashes: // both crashes can repeat
+		e.Subject = "Another crash"
+		return p.lines()
+	case p.fails() && s.Since == nil, p.fails() && c.LastTime().Before(s.Since.Time):
 		e.Subject = "Earlier crash"
 		return p.lines()
 	case s.Status == now.Failing: // a pod that only starts says less than its crash

@@ -18,7 +18,7 @@ import (
 // The exit codes are those of release 5eb836a2.
 func TestInfoExplainsAnEndWithoutTheServer(t *testing.T) {
 	const line = "FATAL cannot connect to postgres: connect ECONNREFUSED 127.0.0.1:5432"
-	const want = "pod/pay-0: exit code 3: connection refused, 2 seconds after its start\nlog: " + line + "\n" +
+	const want = "statefulset/pay: exit code 3: connection refused, 2 seconds after its start\nlog: " + line + "\n" +
 		"Container app of pod pay-0 ended 2 minutes ago.\n"
 	for status, code := range map[int]int{0: 4, http.StatusNotFound: 1, http.StatusServiceUnavailable: 5} {
 		c := clustertest.New(t, Command)

@@ -93,6 +93,7 @@ func (t ticket) end(name string) {
 		}
 		t.block("Stack", lines...)
 	}
+	t.block("End of the log", t.Log.Short().End...)
 	t.block("Memory", t.Memory.Lines()...)
 	next := slices.Clone(t.Advice)
 	if sentence := t.Next.Sentence("-n " + t.namespace); sentence != "" {

@@ -27,7 +27,7 @@ The file contains names and line numbers of functions, but no memory of the proc
 only with --with-log. It needs no network, and also works after the crash has been deleted.
 
 With --output=markdown, report writes the text for a ticket: the cause, the stack, and for a group what has changed.
-Without a record, both formats explain the last end from its pod, and the exit code is that of info.
+Without a record, both formats explain the last end from its pod, and report exits like info.
 
 With --output=folded or pprof, report writes the stacks of all threads for flame graphs. For a group, these are the
 threads of its newest crashes, at most 100. flamegraph.pl and speedscope read the format folded. "go tool pprof
@@ -101,6 +101,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	v := view(s)
 	v.Log = e.Log
+	v.Notes = e.Notes
 	return write(s, v.Crash(r.PodCrash, nil, nil))
 }
 
@@ -119,7 +120,7 @@ func (o *options) writeRun(ctx context.Context, s *cluster.Session, t cluster.Ta
 	}
 	r := &runs[len(runs)-1]
 	if o.output == "markdown" {
-		name := cmp.Or(cmp.Or(args...), "-l "+o.filter.Labels)
+		name := cmp.Or(cmp.Or(args...), "-l '"+o.filter.Labels+"'") // a valid selector has no quotes
 		return cmp.Or(s.App.Print(func(w io.Writer) { ticket{w, &r.Explanation, s.Namespace}.run(r, name) }), err)
 	}
 	return cmp.Or(write(s, view(s).Run(&r.Explanation, s.Namespace, r.Missing)), err)

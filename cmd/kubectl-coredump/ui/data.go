@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/inquiry"
 	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/plugin/symbols"
@@ -154,6 +155,11 @@ func (d *data) Crash(ctx context.Context, namespace, name string) (*v1alpha1.Pod
 // Log implements pages.Cluster.
 func (d *data) Log(ctx context.Context, c *v1alpha1.PodCrash) crashlog.Log {
 	return d.CrashLog(ctx, cluster.Record{PodCrash: c})
+}
+
+// Notes implements pages.Cluster.
+func (d *data) Notes(ctx context.Context, c *v1alpha1.PodCrash) []string {
+	return inquiry.Reader{Session: d.Session}.Crash(ctx, cluster.Record{PodCrash: c}).Notes
 }
 
 // Context implements pages.Cluster.

@@ -149,7 +149,7 @@ func shortError(err string, width int) string {
 	if len(err) > width {
 		err = qualifier.ReplaceAllString(err, "")
 	}
-	return safetext.Line(err, width)
+	return safetext.Short(err, width)
 }
 
 // shortLocation reduces the long location of a row to its function, and then omits the beginning of
@@ -170,7 +170,7 @@ func shortLocation(row metav1.TableRow, column, width int) string {
 	}
 	own := crash.WithoutLibraryCall(blamed)
 	if crash.CausedIn(blamed) == "" || own[0].Function == "" {
-		return safetext.Line(location, width)
+		return safetext.Short(location, width)
 	}
 	return safetext.Tail(own[0].Function, width)
 }

@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// runtimeInterval is the pause after a successful check of the container runtime, and
-	// runtimeRetry the pause after a failed one.
-	runtimeInterval, runtimeRetry = 15 * time.Second, time.Second
+	// runtimeInterval is the pause after a successful check of the container runtime.
+	runtimeInterval = 15 * time.Second
+	// runtimeRetry is the pause after a failed check.
+	runtimeRetry = time.Second
 	// runtimeEventDelay is the time after which a missing runtime is reported. It allows a restart
 	// of the runtime.
 	runtimeEventDelay = 20 * time.Second

@@ -28,7 +28,7 @@ func (a *App) Print(write func(io.Writer)) error {
 // Line returns text from a dump or a server on one line, safe for a terminal. It shows the letters
 // that a node has escaped in a record.
 func Line(s string) string {
-	return safetext.Restore(safetext.Line(strings.ReplaceAll(s, "\n", " "), 1000))
+	return safetext.Short(strings.ReplaceAll(s, "\n", " "), 1000)
 }
 
 // Lines is like Line, and keeps the line breaks.

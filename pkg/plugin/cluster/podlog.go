@@ -135,7 +135,7 @@ func (s *Session) containerRuns(ctx context.Context, namespace, pod, uid, contai
 	if err != nil || string(p.UID) != cmp.Or(uid, string(p.UID)) {
 		return nil, cli.NotFoundf("the pod has been deleted")
 	}
-	return slices.DeleteFunc(runsOf(p), func(r ContainerRun) bool { return r.Container != container }), nil
+	return slices.DeleteFunc(RunsOf(p), func(r ContainerRun) bool { return r.Container != container }), nil
 }
 
 // withID returns the run with an ID, or nil. The name of the runtime before the ID is optional.

@@ -20,6 +20,3 @@ func Names(arg, object string) bool {
 	ownKind, ownName, _ := strings.Cut(object, "/")
 	return name == ownName && cmp.Or(kind, ownKind) == ownKind
 }
-
-// RunsOf returns the runs of all containers of a pod, each current one before the previous one.
-func RunsOf(p *corev1.Pod) []ContainerRun { return runsOf(p) }

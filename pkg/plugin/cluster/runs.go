@@ -27,8 +27,16 @@ type ContainerRun struct {
 	Previous bool
 }
 
-// runsOf returns the runs of all containers of a pod, each current one before the previous one.
-func runsOf(p *corev1.Pod) (runs []ContainerRun) {
+// ordinaryWaits are the reasons of a waiting container that name no error of its start.
+var ordinaryWaits = []string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}
+
+// CannotStart reports whether the container waits because of an error, such as a missing image.
+func (r *ContainerRun) CannotStart() bool {
+	return r.Waiting != nil && !slices.Contains(ordinaryWaits, r.Waiting.Reason)
+}
+
+// RunsOf returns the runs of all containers of a pod, each current one before the previous one.
+func RunsOf(p *corev1.Pod) (runs []ContainerRun) {
 	for i, c := range slices.Concat(p.Status.ContainerStatuses, p.Status.InitContainerStatuses) {
 		run := ContainerRun{ContainerState: c.State, Pod: p, Container: c.Name, Init: i >= len(p.Status.ContainerStatuses)}
 		if c.State.Waiting == nil {
@@ -54,12 +62,12 @@ func (s *Session) Runs(ctx context.Context, filter Filter, args ...string) (runs
 	if err != nil {
 		return nil
 	}
-	for _, p := range s.NamedPods(ctx, cmp.Or(args...), filter.Labels) {
+	for _, p := range s.namedPods(ctx, cmp.Or(args...), filter.Labels) {
 		if len(p.Status.ContainerStatuses) == 0 { // a node under pressure evicts a new pod before its start
 			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: filter.Container}}
 		}
 		if selector.Matches(labels.Set(p.Labels)) && cmp.Or(filter.UID, string(p.UID)) == string(p.UID) {
-			runs = append(runs, runsOf(&p)...)
+			runs = append(runs, RunsOf(&p)...)
 		}
 	}
 	return slices.DeleteFunc(runs, func(r ContainerRun) bool {
@@ -67,9 +75,9 @@ func (s *Session) Runs(ctx context.Context, filter Filter, args ...string) (runs
 	})
 }
 
-// NamedPods returns the pod with a name, or else the pods of the workload or owner with that name.
+// namedPods returns the pod with a name, or else the pods of the workload or owner with that name.
 // An empty argument selects all pods with the labels.
-func (s *Session) NamedPods(ctx context.Context, arg, selector string) []corev1.Pod {
+func (s *Session) namedPods(ctx context.Context, arg, selector string) []corev1.Pod {
 	kind, name, _ := splitKind(arg)
 	if name != "" && cmp.Or(kind, "pod") == "pod" {
 		pod, err := s.Core.CoreV1().Pods(s.Namespace).Get(ctx, name, metav1.GetOptions{})

@@ -19,6 +19,14 @@ type Short struct {
 	End   []string
 }
 
+// Origin returns the end of a label, with a leading space, if the log is from another crash.
+func (l Log) Origin() string {
+	if strings.HasPrefix(l.Note, SimilarNote) {
+		return " (similar crash)"
+	}
+	return ""
+}
+
 // Short returns the lines of Why and End. Their labels say whether they are from a similar crash.
 func (l Log) Short() Short {
 	s := Short{Note: l.Note, Title: "End of the log"}
@@ -26,9 +34,9 @@ func (l Log) Short() Short {
 	if l.ByKubelet {
 		label = "kubelet"
 	}
-	if strings.HasPrefix(l.Note, SimilarNote) {
-		label += " (similar crash)"
-		s.Title += " (similar crash)"
+	if origin := l.Origin(); origin != "" {
+		label += origin
+		s.Title += origin
 		s.Note = ""
 	}
 	why := l.Why()

@@ -185,8 +185,11 @@ func Extent(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time) 
 	return fmt.Sprintf("%s%s in %s, the last %s", words.Count(s.Count, "crash"), ofPods, period, ago)
 }
 
-// CrashedStack and FirstStack are the titles of the first stack of a crash and of a snapshot.
-const CrashedStack, FirstStack = "Stack of the crashing thread", "Stack of the first thread"
+// The titles of the first stack of a crash and of a snapshot.
+const (
+	CrashedStack = "Stack of the crashing thread"
+	FirstStack   = "Stack of the first thread"
+)
 
 // stacksOf returns the stack of the crash, and the stacks that have a part in a hang. In a
 // snapshot, the first thread only matters if no other one does.

@@ -39,9 +39,9 @@ type Reader struct {
 	// Private adds text from logs, probes and the annotation change-cause, which can contain
 	// secrets. Set it only for output that stays with the user.
 	Private bool
-	// Present adds the state of the workload now, and how often a crash has happened. Omit it for
-	// output that is read later.
-	Present bool
+	// Readiness returns a sentence about the ready pods of a workload, or "". If it is set, the
+	// explanation also says how often a crash has happened. Omit it for output that is read later.
+	Readiness func(ctx context.Context, workload string) string
 }
 
 // Crash explains a crash or a snapshot.
@@ -49,7 +49,7 @@ func (r Reader) Crash(ctx context.Context, c cluster.Record) explain.Explanation
 	e := explain.OfCrash(c.PodCrash)
 	isCrash := c.Spec.Process.HasGroup()
 	var extent sync.WaitGroup
-	if r.Present && isCrash {
+	if r.Readiness != nil && isCrash {
 		extent.Go(func() { e.Extent = r.extent(ctx, c.PodCrash) })
 	}
 	if r.Private && isCrash {
@@ -70,10 +70,10 @@ func (r Reader) Group(ctx context.Context, g *v1alpha1.CrashGroup, crashes []v1a
 		e.SetLog(r.GroupLog(ctx, crashes), g.Namespace, g.Status.NewestCrash)
 		e.ChangeCause = r.ChangeCause(ctx, g)
 	}
-	if r.Present {
+	if r.Readiness != nil {
 		ctx, cancel := context.WithTimeout(ctx, extentTimeout)
 		defer cancel()
-		e.Extent[0] += r.readyPods(ctx, g.Spec.Workload)
+		e.Extent[0] += cli.Enclose(" ", r.Readiness(ctx, g.Spec.Workload), "")
 		e.Extent = append(e.Extent, otherGroups(g.Spec.Workload, len(r.groupsOf(ctx, g.Spec.Workload))-1)...)
 	}
 	return e
@@ -84,7 +84,7 @@ func (r Reader) extent(ctx context.Context, c *v1alpha1.PodCrash) []string {
 	ctx, cancel := context.WithTimeout(ctx, extentTimeout)
 	defer cancel()
 	ready := make(chan string, 1)
-	go func() { ready <- r.readyPods(ctx, c.Workload()) }()
+	go func() { ready <- cli.Enclose(" ", r.Readiness(ctx, c.Workload()), "") }()
 	now := r.App.Now()
 	own := "This crash was " + duration.Words(now.Sub(c.LastTime())) + " ago."
 	groups := r.groupsOf(ctx, c.Workload())
@@ -120,31 +120,6 @@ func otherGroups(workload string, n int) []string {
 	return []string{fmt.Sprintf("%s has %s; list --group shows all.", workload, words.Count(n, "other crash group"))}
 }
 
-// readyPods returns a sentence with a leading space that counts the ready pods of a workload. It
-// returns "" if none should run, or if they cannot be read.
-func (r Reader) readyPods(ctx context.Context, workload string) string {
-	var ready, all int
-	for _, p := range r.NamedPods(ctx, workload, "") {
-		finished := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
-		if finished || p.DeletionTimestamp != nil {
-			continue
-		}
-		all++
-		if slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
-			return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-		}) {
-			ready++
-		}
-	}
-	switch {
-	case all == 0:
-		return ""
-	case ready == 1 || all == 1:
-		return fmt.Sprintf(" Now %d of %s is ready.", ready, words.Count(all, "pod"))
-	}
-	return fmt.Sprintf(" Now %d of %d pods are ready.", ready, all)
-}
-
 // failedProbe returns a sentence if an Event shows that a failed probe has ended a run. Dumps and
 // the records of release 5eb836a2 do not show that.
 func (r Reader) failedProbe(ctx context.Context, c *v1alpha1.PodCrash) []string {
@@ -167,7 +142,7 @@ func (r Reader) failedProbe(ctx context.Context, c *v1alpha1.PodCrash) []string 
 	because := func(probe v1alpha1.Ending) string {
 		return " killed the container, because its " + strings.ToLower(strings.TrimSuffix(string(probe), "Probe")) + " probe failed."
 	}
-	switch events := r.events(ctx, c.Spec.PodUID, c.Spec.ContainerName, run, warnings); {
+	switch events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, warnings); {
 	case events.Probe != "" && !events.Implied:
 		return []string{"The kubelet" + because(events.Probe)}
 	case events.Repeated != "":
@@ -178,8 +153,10 @@ func (r Reader) failedProbe(ctx context.Context, c *v1alpha1.PodCrash) []string 
 
 // events returns what the Events of a pod show about a run of a container. It writes its error to
 // warnings.
-func (r Reader) events(ctx context.Context, podUID, container string, run *podexit.Run, warnings io.Writer) podexit.Events {
-	events, err := r.PodEvents(ctx, r.Namespace, podUID)
+func (r Reader) events(
+	ctx context.Context, namespace, podUID, container string, run *podexit.Run, warnings io.Writer,
+) podexit.Events {
+	events, err := r.PodEvents(ctx, namespace, podUID)
 	if err != nil {
 		fmt.Fprintln(warnings, "warning: it is unknown whether a probe failed, because the Events cannot be read: "+cli.Message(err))
 	}

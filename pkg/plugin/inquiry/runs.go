@@ -37,9 +37,6 @@ const (
 	maxRunning = 3
 )
 
-// ordinaryWaits are the reasons of a waiting container that name no error of its start.
-var ordinaryWaits = []string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}
-
 // Run is the explanation of a run of a container, from its pod alone.
 type Run struct {
 	explain.Explanation
@@ -62,7 +59,7 @@ type Run struct {
 
 // Unrecorded explains what the arguments of a command select, after err has ended the search for
 // their record. The last element is the most important one. The result is empty if no pod can
-// explain err, which Unrecorded then returns with a hint.
+// explain err. Unrecorded always returns err, perhaps with a hint.
 func (r Reader) Unrecorded(ctx context.Context, t cluster.Target, filter cluster.Filter, args []string, err error) ([]Run, error) {
 	code := cli.ExitCode(ctx, err)
 	missing := code == cli.ExitNotFound
@@ -112,7 +109,7 @@ func (r Reader) Run(ctx context.Context, run *cluster.ContainerRun) Run {
 	text, note, err := r.runLog(ctx, run, run.EndTime())
 	result.LogError = err
 	e.SetLog(text, lastwords.Trace(text, e.Finished))
-	e.Events = r.events(ctx, string(run.Pod.UID), run.Container, &e.Run, r.App.ErrOut)
+	e.Events = r.events(ctx, run.Pod.Namespace, string(run.Pod.UID), run.Container, &e.Run, r.App.ErrOut)
 	result.verdict = e.Conclude()
 	result.expected = !run.Completed() || result.verdict.IsCrash()
 	c := e.Record(run.Pod, run.Container, result.verdict)
@@ -120,7 +117,7 @@ func (r Reader) Run(ctx context.Context, run *cluster.ContainerRun) Run {
 	stop := result.Explanation
 	result.Record = c
 	result.Explanation = explain.OfCrash(c)
-	result.Subject = "pod/" + run.Pod.Name
+	result.Subject = cluster.WorkloadOf(run.Pod)
 	result.Notes = slices.Concat(sentences(r.Ended(run), stop.Title), stop.Notes, result.Notes, sentences(remark(run, e, result.expected)))
 	if !result.verdict.IsCrash() && e.Code == 0 { // it would describe a loop
 		result.Advice = nil
@@ -158,9 +155,13 @@ func (r Reader) Ended(run *cluster.ContainerRun) string {
 // waiting explains the first container that cannot start, if there is one.
 func (r Reader) waiting(runs []cluster.ContainerRun) []Run {
 	for _, run := range runs {
-		if w := run.Waiting; w != nil && !slices.Contains(ordinaryWaits, w.Reason) {
+		if w := run.Waiting; run.CannotStart() {
 			title := fmt.Sprintf("Container %s of pod %s cannot start: %s", run.Container, run.Pod.Name, w.Reason)
-			return []Run{{Explanation: explain.Explanation{Title: title, Notes: r.kubeletReports(w.Message)}, Waits: true}}
+			e := explain.Explanation{Title: title, Notes: r.kubeletReports(w.Message)}
+			if !r.Private && w.Message != "" {
+				e.Notes = []string{"The kubelet reports more. kubectl coredump info shows it."}
+			}
+			return []Run{{Explanation: e, Waits: true}}
 		}
 	}
 	return nil

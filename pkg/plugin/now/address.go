@@ -4,6 +4,7 @@
 package now
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"regexp"
@@ -48,6 +49,8 @@ var (
 	notPeers = regexp.MustCompile(`[^\s/@"']*@|\S+:53\b|[\d.]+:\d+->|\[[\da-f:]+\]:\d+->|` +
 		`\b(?:see|visit|read|error at|information|details|help|docs?)\b(?: at|:)* https?://\S+|` +
 		`\b(?:client|remote|referr?er|origin|listen)\w*"?[:=] ?\S+`)
+	// urlPath matches the path and the query of a URL, which can contain another URL.
+	urlPath   = regexp.MustCompile(`(://[^\s/?"']+|\s)[/?][^\s"']*[=/]\w+://[^\s"']*`)
 	ipPattern = regexp.MustCompile(`(?:^|[^\w.-])(\d{1,3}(?:\.\d{1,3}){3})(?:` + portPattern + `)|` +
 		`\[([\da-f:.]+)\]:(\d{1,5})\b|(?:refused |\()([\da-f]*:[\da-f:]*[\da-f])` + portPattern)
 	// A word is a host only after certain words, because "cache:57" is also a place in a program.
@@ -75,7 +78,7 @@ func isNetworkError(line string) bool {
 func parseAddress(line string, waits bool) (a address) {
 	line = strings.ToLower(strings.ReplaceAll(line[:min(len(line), maxLine)], `\"`, `"`))
 	a.unresolved = unresolved.MatchString(line)
-	line = notPeers.ReplaceAllString(line, "")
+	line = urlPath.ReplaceAllString(notPeers.ReplaceAllString(line, ""), "$1")
 	var ports []int32
 	add := func(host, port string) {
 		if ip, err := netip.ParseAddr(host); err == nil {
@@ -112,10 +115,13 @@ var sourceFile = regexp.MustCompile(`^[^.]+\.(?:go|py|[cm]?js|ts|java|kt|rb|rs|p
 
 func (a *address) empty() bool { return len(a.names)+len(a.ips) == 0 }
 
-// local reports whether the address is that of the pod itself.
-func (a *address) local() bool {
-	return slices.Contains(a.names, "localhost") ||
-		slices.ContainsFunc(a.ips, func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() })
+// local returns the host that stands for the pod itself, with the port, or "". Beside another
+// name, that host is usually a proxy.
+func (a *address) local() string {
+	own := address{port: a.port}
+	own.names = filter(a.names, func(name string) bool { return name == "localhost" })
+	own.ips = filter(a.ips, func(ip netip.Addr) bool { return ip.IsLoopback() || ip.IsUnspecified() })
+	return cmp.Or(own.texts()...)
 }
 
 // texts returns the names and the IP addresses, each with the port.

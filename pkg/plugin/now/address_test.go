@@ -58,6 +58,9 @@ func TestOnlyThePeerOfANetworkErrorIsAnAddress(t *testing.T) {
 		`(111: Connection refused), client: 10.1.0.1:4000, upstream: "http://10.96.0.9:80/", host: "web"`: "10.96.0.9:80",
 		`request to http://db:80/ timed out, see https://example.com/runbook`:                             "db:80",
 		`** server can't find db.shop.svc.cluster.local: NXDOMAIN`:                                        "db.shop.svc.cluster.local",
+		`Get http://api.example.com/proxy?to=http://db:5432/x: connection refused`:                        "api.example.com",
+		`Get "http://api:80?to=http://db:5432": connection refused`:                                       "api:80",
+		`HTTPConnectionPool(host='api', port=80): url: /proxy/http://db:5432/ (connection refused)`:       "api:80",
 		`nc: bad address 'db'`: "db",
 	} {
 		if got := found(line); got != want {

@@ -55,7 +55,8 @@ func lastWrite(c *metav1.PartialObjectMetadata) (written time.Time, manager stri
 		if m.Time == nil || m.FieldsV1 == nil || json.Unmarshal(m.FieldsV1.GetRawBytes(), &fields) != nil {
 			continue
 		}
-		if (fields["f:data"] != nil || fields["f:binaryData"] != nil) && m.Time.After(written) {
+		ownsData := fields["f:data"] != nil || fields["f:binaryData"] != nil
+		if ownsData && m.Time.After(written) {
 			written = m.Time.Time
 			manager = m.Manager
 		}

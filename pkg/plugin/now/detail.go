@@ -24,13 +24,16 @@ import (
 )
 
 const (
-	// maxDetails limits the workloads for which logs are read. maxCauses further ones are read
-	// because links lead to them.
-	maxDetails, maxCauses = 30, 10
+	// maxDetails limits the workloads for which logs are read.
+	maxDetails = 30
+	// maxCauses further ones are read because links lead to them.
+	maxCauses = 10
 	// parallel is the number of workloads that are read at the same time.
 	parallel = 10
-	// maxQuotes limits the lines of a log, and maxQuote the length of each in bytes.
-	maxQuotes, maxQuote = 3, 400
+	// maxQuotes limits the lines of a log.
+	maxQuotes = 3
+	// maxQuote limits the length of a quote, in bytes.
+	maxQuote = 400
 	// retryTime exceeds the longest pause of a controller that fails to create a pod.
 	retryTime = 20 * time.Minute
 )
@@ -42,18 +45,20 @@ func (r *reader) investigate(ctx context.Context, all []*workload, starting bool
 	for _, w := range suspects {
 		w.unchecked = true
 	}
-	r.unexplained = max(len(suspects)-maxDetails, 0)
-	inParallel(suspects[:len(suspects)-r.unexplained], func(w *workload) { r.checkWorkers(ctx, w) })
+	r.unchecked = max(len(suspects)-maxDetails, 0)
+	inParallel(suspects[:len(suspects)-r.unchecked], func(w *workload) { r.checkWorkers(ctx, w) })
 	inParallel(all, func(w *workload) { r.quoteEvent(ctx, w, starting) })
 
 	batch := filter(all, func(w *workload) bool {
-		return (w.Status == Failing && !w.abandoned || starting) && w.finding.pod != nil
+		fails := w.Status == Failing && !w.abandoned
+		wanted := fails || starting
+		return wanted && w.finding.pod != nil
 	})
 	// Causes tend to fail before their consequences.
 	slices.SortStableFunc(batch, func(a, b *workload) int { return a.finding.since.Compare(b.finding.since) })
 	left := batch[min(len(batch), maxDetails):]
 	batch = batch[:len(batch)-len(left)]
-	for budget := maxCauses; len(batch) > 0; budget -= len(batch) {
+	for budget := maxCauses; len(batch) > 0; {
 		inParallel(batch, func(w *workload) { r.readDetails(ctx, w) })
 		var causes []*workload
 		for _, w := range batch {
@@ -63,10 +68,12 @@ func (r *reader) investigate(ctx context.Context, all []*workload, starting bool
 			}
 		}
 		batch = causes
+		budget -= len(causes)
 	}
-	r.unexplained += len(filter(left, func(w *workload) bool { return !w.investigated }))
+	r.unexplained = len(filter(left, func(w *workload) bool { return !w.investigated }))
 }
 
+// inParallel calls f for each workload, and waits.
 func inParallel(all []*workload, f func(*workload)) {
 	var g errgroup.Group
 	g.SetLimit(parallel)
@@ -91,7 +98,7 @@ func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 			return
 		}
 		w.Status = Failing
-	case f.pod != nil && (w.Status == Failing || starting):
+	case f.pod != nil && w.Status == Failing, f.pod != nil && starting:
 		// An Event from before the pod had a node, or from long before its failure, is over.
 		earliest := condition(f.pod, corev1.PodScheduled).LastTransitionTime.Time
 		if f.pod.DeletionTimestamp == nil {
@@ -116,7 +123,8 @@ func (r *reader) readDetails(ctx context.Context, w *workload) {
 	case f.run != nil && f.run.Running != nil:
 		r.explainWait(ctx, w)
 	}
-	if f.run != nil && !f.waits && len(f.pod.Spec.Containers)+len(f.pod.Spec.InitContainers) > 1 {
+	unnamed := f.run != nil && !strings.Contains(w.Reason, "container "+w.Container)
+	if unnamed && len(f.pod.Spec.Containers)+len(f.pod.Spec.InitContainers) > 1 {
 		w.Reason += " (container " + cli.Line(w.Container) + ")"
 	}
 	if f.pod != nil && w.Status == Failing {
@@ -134,7 +142,7 @@ func (r *reader) explainCrash(ctx context.Context, w *workload) {
 	if c == nil {
 		run = inquire.Run(ctx, f.run)
 		if len(run.Log.Text) == 0 || cluster.ExitSignal(f.run.Terminated.ExitCode).Signal > 0 {
-			w.vagueEnd = f.run
+			w.endWithoutDetails = f.run
 			c = r.recordOf(ctx, w, f.run)
 		}
 		if run.Record != nil && lastwords.Signaled(f.run.Terminated.ExitCode) {
@@ -156,9 +164,10 @@ func (r *reader) explainCrash(ctx context.Context, w *workload) {
 	}
 	excerpt := e.Log.Excerpt()
 	for _, line := range excerpt[:min(len(excerpt), maxQuotes)] {
-		w.Quotes = appendText(w.Quotes, quote(line.Label, line.Text))
+		w.Quotes = appendText(w.Quotes, quote(line.Label+e.Log.Origin(), line.Text))
 	}
-	if w.address = addressOfEnd(e.Title, e.Log); f.workers != nil {
+	w.address = addressOfEnd(e.Title, e.Log)
+	if f.workers != nil {
 		w.address.logged = c.LastTime()
 	} else {
 		w.address.logged = f.run.EndTime()
@@ -181,7 +190,7 @@ func (r *reader) explainWait(ctx context.Context, w *workload) {
 // quote returns a message after its source, on one line and safe for a terminal, or "".
 func quote(source, message string) string {
 	message = strings.Join(strings.Fields(logline.WithoutColors(message)), " ")
-	return cli.Enclose(cli.Line(source)+": ", safetext.Line(message, maxQuote), "")
+	return cli.Enclose(cli.Line(source)+": ", safetext.Short(message, maxQuote), "")
 }
 
 func appendText(texts []string, text string) []string {

@@ -45,7 +45,10 @@ func addressOfEnd(title string, log crashlog.Log) address {
 	if log.ByKubelet { // a probe has failed while the program waited
 		return lastAddress(lines[max(len(lines)-1, 0):], false)
 	}
-	if len(own) == 0 || !isNetworkError(own[0]) && !isNetworkError(title) {
+	if len(own) == 0 {
+		return address{}
+	}
+	if !isNetworkError(own[0]) && !isNetworkError(title) {
 		return address{}
 	}
 	// A script can survive a network error, and then fail for another reason.
@@ -60,7 +63,8 @@ func addressOfEnd(title string, log crashlog.Log) address {
 	return lastAddress(filter(lines, func(e entry) bool {
 		level := logline.Read(logline.Line{Content: []byte(e.text)}).Level
 		class := lastwords.ClassOf(e.text)
-		return level != logline.Info && level != logline.Warning && (class == "" || class == log.Words.Class || e.text == own[0])
+		sameError := class == "" || class == log.Words.Class || e.text == own[0]
+		return level != logline.Info && level != logline.Warning && sameError
 	}), false)
 }
 
@@ -85,7 +89,8 @@ func addressOfWait(lines []entry, init bool, now time.Time) (line string, a addr
 	}
 	last := lines[len(lines)-1]
 	for _, e := range slices.Backward(lines[max(len(lines)-waitLines, 0):]) {
-		if (e == last || now.Sub(e.time) < startTime) && isNetworkError(e.text) {
+		current := e == last || now.Sub(e.time) < startTime
+		if current && isNetworkError(e.text) {
 			if a = lastAddress([]entry{e}, init); !a.empty() {
 				return e.text, a
 			}
@@ -101,7 +106,8 @@ func addressOfWait(lines []entry, init bool, now time.Time) (line string, a addr
 // can also say what it waits for.
 func lastAddress(lines []entry, waits bool) address {
 	for _, e := range slices.Backward(lines) {
-		if isNetworkError(e.text) || waits && awaited.MatchString(strings.ToLower(e.text)) {
+		namesAwaited := waits && awaited.MatchString(strings.ToLower(e.text))
+		if isNetworkError(e.text) || namesAwaited {
 			if a := parseAddress(e.text, waits); !a.empty() {
 				a.logged = e.time
 				return a

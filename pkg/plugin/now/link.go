@@ -44,8 +44,10 @@ func (r *reader) link(ctx context.Context, w *workload) (cause *workload) {
 	}
 	l := &Link{Addresses: a.texts()}
 	switch peers := r.peers(ctx, w); {
-	case a.local():
-		l.Fact = l.Addresses[0] + " is the pod itself."
+	case a.local() != "" && w.finding.pod.Spec.HostNetwork:
+		l.Fact = a.local() + " is the node of the pod."
+	case a.local() != "":
+		l.Fact = a.local() + " is the pod itself."
 	case len(peers) > 1: // the line does not show which of them failed
 		return nil
 	case len(peers) == 0:
@@ -62,9 +64,13 @@ func (r *reader) link(ctx context.Context, w *workload) (cause *workload) {
 		l.Fact, cause = r.aboutService(peers[0], w)
 	}
 	w.Link = l
-	// An old error, such as that of a Job, does not follow from a failure that began later.
+	if cause == nil || cause == w {
+		return nil
+	}
+	// An old error, as in a Job, does not follow from a failure that began later.
 	old := r.now.Sub(a.logged) > stableTime
-	if cause == nil || cause == w || old && (cause.Status != Failing || cause.finding.since.After(a.logged)) {
+	beganLater := cause.Status != Failing || cause.finding.since.After(a.logged)
+	if old && beganLater {
 		return nil
 	}
 	if cause.Status != Failing {
@@ -80,12 +86,13 @@ func (r *reader) link(ctx context.Context, w *workload) (cause *workload) {
 // really tried, so a name counts only if it does not contradict that.
 func (r *reader) peers(ctx context.Context, w *workload) (peers []peer) {
 	a := &w.address
-	if a.local() {
+	if a.local() != "" {
 		return nil
 	}
 	for _, ip := range a.ips {
 		for _, n := range r.namespaces {
-			if p, ok := n.withIP(ip, w); ok && (n == w.namespace || r.everywhere) {
+			complete := n == w.namespace || r.everywhere
+			if p, ok := n.withIP(ip, w); ok && complete {
 				peers = append(peers, p)
 			}
 		}
@@ -95,10 +102,10 @@ func (r *reader) peers(ctx context.Context, w *workload) (peers []peer) {
 	}
 	for _, name := range a.names {
 		p, ok := r.withName(ctx, w.namespace, name)
-		switch {
-		case !ok, p.missing != "" && !a.unresolved:
-		case p.service != nil && hasClusterIP(p.service) && a.ips != nil && !slices.ContainsFunc(a.ips, p.hasClusterIP):
-		default:
+		onlyProse := p.missing != "" && !a.unresolved
+		hasIP := p.service != nil && hasClusterIP(p.service)
+		contradicted := hasIP && a.ips != nil && !slices.ContainsFunc(a.ips, p.hasClusterIP)
+		if ok && !onlyProse && !contradicted {
 			peers = appendNew(peers, p)
 		}
 	}
@@ -113,8 +120,8 @@ func (p peer) hasClusterIP(ip netip.Addr) bool {
 	return p.service.Spec.ClusterIP == ip.String() || slices.Contains(p.service.Spec.ClusterIPs, ip.String())
 }
 
-// withIP returns the Service or the pod that had an IP address when a client logged it. The address
-// of a pod in the network of its node is also that of other programs.
+// withIP returns the Service or the pod that had an IP address when a client logged it. A pod in the
+// network of its node shares its address with other programs.
 func (n *namespace) withIP(ip netip.Addr, client *workload) (peer, bool) {
 	for _, s := range n.services {
 		if p := (peer{namespace: n, service: s}); p.hasClusterIP(ip) {
@@ -127,6 +134,7 @@ func (n *namespace) withIP(ip netip.Addr, client *workload) (peer, bool) {
 	})
 }
 
+// withPod returns the first pod that matches and has not ended.
 func (n *namespace) withPod(match func(*corev1.Pod) bool) (peer, bool) {
 	for _, w := range n.workloads {
 		for _, p := range w.pods {
@@ -212,6 +220,7 @@ func (r *reader) service(ctx context.Context, namespace, name string) (peer, err
 	return peer{}, errNoService
 }
 
+// loadForeign loads another namespace if it has a Service, and otherwise returns errNoService.
 func (r *reader) loadForeign(ctx context.Context, namespace, service string) error {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
@@ -230,7 +239,8 @@ func (r *reader) aboutPod(p peer) (fact string, cause *workload) {
 	if r.serves(p.pod) {
 		return it + " is ready.", nil
 	}
-	if p.owner.Status == Failing && (p.owner.finding.pod == p.pod || assessPod(p.pod, r.now).status == Failing) {
+	fails := p.owner.finding.pod == p.pod || assessPod(p.pod, r.now).status == Failing
+	if p.owner.Status == Failing && fails {
 		return it + " fails.", p.owner
 	}
 	return it + " is not ready.", nil
@@ -266,10 +276,11 @@ func (r *reader) aboutService(p peer, client *workload) (fact string, cause *wor
 	if behind == nil {
 		return selectsNothing(s, client.Namespace), nil
 	}
-	ready, serving := 0, 0
+	var ready, serving int
 	for _, w := range behind {
 		for _, pod := range w.pods {
-			if selects(s, pod) && (isReady(pod) || s.Spec.PublishNotReadyAddresses) {
+			published := isReady(pod) || s.Spec.PublishNotReadyAddresses
+			if selects(s, pod) && published {
 				ready++
 			}
 			if selects(s, pod) && r.serves(pod) {
@@ -280,7 +291,8 @@ func (r *reader) aboutService(p peer, client *workload) (fact string, cause *wor
 	if serving > 0 {
 		return fmt.Sprintf("%s has %s%s.", it, words.Count(serving, "ready endpoint"), cli.Enclose(", with the target port ", target, "")), nil
 	}
-	if fact = it + " has no ready endpoint."; ready > 0 {
+	fact = it + " has no ready endpoint."
+	if ready > 0 {
 		fact = it + " has no endpoint that stays ready."
 	}
 	behind = filter(behind, func(w *workload) bool { return !w.job }) // a migration often has the same labels

@@ -114,9 +114,12 @@ type State struct {
 
 	// abandoned is true for a pod without an owner that has ended.
 	abandoned bool
-	// title is that of the crash. vagueEnd is its run, if a record can know more than the pod.
-	title    string
-	vagueEnd *cluster.ContainerRun
+	// job is true for a Job or a CronJob.
+	job bool
+	// title is the title of the crash.
+	title string
+	// endWithoutDetails is the run that has crashed, if a record can know more than the pod.
+	endWithoutDetails *cluster.ContainerRun
 	// allPods is set by Workload.
 	allPods []*corev1.Pod
 }

@@ -5,7 +5,9 @@ package now
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,20 +22,14 @@ import (
 // Workload returns the state of the pod or the workload with a name in the namespace of the
 // session. If the name is empty, a label selector selects the pods. Of several workloads, it
 // returns one that fails. The result is nil if there is none, or if the pods cannot be listed. It
-// reads no records, which the caller relates to the state.
+// reads no records, which the caller relates to the state. It reads logs and Events, so Quotes can
+// contain secrets.
 func Workload(ctx context.Context, s *cluster.Session, name, selector string) *State {
 	r := newReader(s)
-	byLabels, err := labels.Parse(selector)
-	if err != nil || r.load(ctx, s.Namespace) != nil {
+	w := r.find(ctx, name, selector)
+	if w == nil {
 		return nil
 	}
-	all := r.namespaces[s.Namespace].named(name, byLabels, r.now)
-	if len(all) == 0 {
-		return nil
-	}
-	urgency := []Status{Running, Starting, Failing}
-	w := slices.MaxFunc(all, func(a, b *workload) int { return slices.Index(urgency, a.Status) - slices.Index(urgency, b.Status) })
-	w.allPods = w.pods
 	if w.Status == Running {
 		return &w.State
 	}
@@ -41,7 +37,60 @@ func Workload(ctx context.Context, s *cluster.Session, name, selector string) *S
 	if run := w.finding.run; run != nil && run.Waiting != nil {
 		w.Reason += ": " + cli.Line(run.Waiting.Reason)
 	}
+	w.Notes = append(w.Notes, r.notes()...)
 	return &w.State
+}
+
+// Readiness returns the result of State.Readiness for a workload. It reads only pods and
+// controllers.
+func Readiness(ctx context.Context, s *cluster.Session, workload string) string {
+	if w := newReader(s).find(ctx, workload, ""); w != nil {
+		return w.Readiness()
+	}
+	return ""
+}
+
+// Readiness returns a sentence that counts the ready pods, or "" if no pod should keep running.
+func (s *State) Readiness() string {
+	all := max(s.WantedPods, s.ReadyPods)
+	switch {
+	case all == 0 || s.job:
+		return ""
+	case all == 1 && s.ReadyPods == 0:
+		return "Now its pod is not ready."
+	case all == 1:
+		return "Now its pod is ready."
+	case s.ReadyPods == 1:
+		return fmt.Sprintf("Now 1 of %d pods is ready.", all)
+	}
+	return fmt.Sprintf("Now %d of %d pods are ready.", s.ReadyPods, all)
+}
+
+// PublicQuote returns the message of the scheduler or the controller, or "". Any other quote can
+// contain text of a log, a probe or a hook.
+func (s *State) PublicQuote() string {
+	for _, quote := range s.Quotes {
+		if s.Pod == "" || strings.HasPrefix(quote, scheduler+": ") {
+			return quote
+		}
+	}
+	return ""
+}
+
+// find returns the workload that Workload describes, without its details, or nil.
+func (r *reader) find(ctx context.Context, name, selector string) *workload {
+	byLabels, err := labels.Parse(selector)
+	if err != nil || r.load(ctx, r.Namespace) != nil {
+		return nil
+	}
+	all := r.namespaces[r.Namespace].named(name, byLabels, r.now)
+	if len(all) == 0 {
+		return nil
+	}
+	urgency := []Status{Running, Starting, Failing}
+	w := slices.MaxFunc(all, func(a, b *workload) int { return slices.Index(urgency, a.Status) - slices.Index(urgency, b.Status) })
+	w.allPods = w.pods
+	return w
 }
 
 // named returns the workloads that a name and a selector select. A pod comes before a workload with
@@ -58,14 +107,19 @@ func (n *namespace) named(name string, selector labels.Selector, now time.Time) 
 	}
 	return filter(n.workloads, func(w *workload) bool {
 		matches := func(p *corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
-		return (name == "" || cluster.Names(name, w.Workload)) && (selector.Matches(w.template) || slices.ContainsFunc(w.pods, matches))
+		hasName := name == "" || cluster.Names(name, w.Workload)
+		hasLabels := selector.Matches(w.template) || slices.ContainsFunc(w.pods, matches)
+		return hasName && hasLabels
 	})
 }
 
 // CrashesLike reports whether the workload fails with the crash of a record, or with a repeat.
 func (s *State) CrashesLike(c *v1alpha1.PodCrash) bool {
-	if end := s.vagueEnd; end != nil && end.EndsLike(c) && (end.DumpsCore() || !end.Follows(c)) {
-		return true
+	if end := s.endWithoutDetails; end != nil && end.EndsLike(c) {
+		// Only a record has the title of a crash with a core, so the newest one must stand for it.
+		if end.DumpsCore() || !end.Follows(c) {
+			return true
+		}
 	}
 	return s.Crashes && s.title == explain.Title(c)
 }

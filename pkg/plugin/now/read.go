@@ -38,6 +38,8 @@ type reader struct {
 	foreign map[[2]string]error
 	// unexplained is the number of failing workloads beyond the limit of details.
 	unexplained int
+	// unchecked is the number of other workloads whose records are beyond that limit.
+	unchecked int
 
 	mu     sync.Mutex
 	unread map[string]string // why a part of the answer is missing
@@ -143,7 +145,7 @@ func (r *reader) warning(ctx context.Context, n *namespace, uid types.UID) *core
 		defer cancel()
 		n.warnings = map[types.UID]*corev1.Event{}
 		r.failed("Events", each(ctx, pages(r.Core.CoreV1().Events(n.name).List), "type=Warning", func(o metav1.Object) {
-			if e, ok := o.(*corev1.Event); ok {
+			if e, ok := o.(*corev1.Event); ok && !slices.Contains(harmlessWarnings, e.Reason) {
 				if old := n.warnings[e.InvolvedObject.UID]; old == nil || !lastSeen(e).Before(lastSeen(old)) {
 					n.warnings[e.InvolvedObject.UID] = e
 				}
@@ -152,6 +154,9 @@ func (r *reader) warning(ctx context.Context, n *namespace, uid types.UID) *core
 	})
 	return n.warnings[uid]
 }
+
+// harmlessWarnings are the reasons of Events that the kubelet repeats for healthy pods too.
+var harmlessWarnings = []string{"DNSConfigForming", "MissingClusterDNS"}
 
 // lastSeen returns the time of the last occurrence of an Event of either API.
 func lastSeen(e *corev1.Event) time.Time {
@@ -177,7 +182,7 @@ func (r *reader) failed(part string, err error) bool {
 	return true
 }
 
-// notes returns at most two sentences that say what the answer lacks.
+// notes returns at most three sentences that say what the answer lacks.
 func (r *reader) notes() (notes []string) {
 	parts := map[string][]string{}
 	for _, part := range cli.SortedKeys(r.unread) {
@@ -193,6 +198,9 @@ func (r *reader) notes() (notes []string) {
 	if r.unexplained > 0 {
 		notes = append(notes, fmt.Sprintf("Left out the logs and links of %s. With a name, info reads them.",
 			words.Count(r.unexplained, "workload")))
+	}
+	if r.unchecked > 0 {
+		notes = append(notes, "Did not check the workers of "+words.Count(r.unchecked, "workload")+" with recent crashes.")
 	}
 	return notes
 }

@@ -104,7 +104,8 @@ func (r *reader) checkWorkers(ctx context.Context, w *workload) {
 		if p == nil || !r.isRecent(c.LastTime(), &g.Status) {
 			continue
 		}
-		if count += c.Count(); f.workers == nil {
+		count += c.Count()
+		if f.workers == nil {
 			f = finding{status: Failing, reason: "its workers keep crashing", since: g.Status.FirstTime.Time, pod: p, workers: c}
 		}
 	}

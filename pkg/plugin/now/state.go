@@ -31,6 +31,8 @@ const (
 	day = 24 * time.Hour
 
 	lacksPods = "lacks pods"
+	// scheduler is the source of the quote about a pod without a node.
+	scheduler = "scheduler"
 )
 
 // finding is what the objects of the API show about a pod or a controller.
@@ -41,7 +43,7 @@ type finding struct {
 	pod                 *corev1.Pod
 	// run is the run of a container that has ended, that is not ready, or that cannot start.
 	run *cluster.ContainerRun
-	// waits is true if run is that of an init container that does not end.
+	// waits is true if run belongs to an init container that does not end.
 	waits bool
 	// workers is the newest record, if processes keep crashing in a container that continues.
 	workers *v1alpha1.PodCrash
@@ -70,15 +72,18 @@ func (w *workload) assess(now time.Time) {
 	if w.controller == nil {
 		w.WantedPods = active
 	}
-	missing := active < w.WantedPods || active == 0 && w.controller == nil
+	gone := active == 0 && w.controller == nil
+	missing := active < w.WantedPods || gone
 	if missing && failing == nil {
 		failing = w.lostPod(now)
 	}
 	if failing != nil && w.condition.reason == lacksPods && failing.since.Before(w.condition.since) {
 		failing = nil // the version that should replace the pod has no pods
 	}
-	switch expired := w.job && w.condition.status != "" && now.Sub(w.condition.since) > day; {
-	case w.completed || expired || w.controller == nil && active == 0 && failing == nil:
+	expired := w.jobFailed() && now.Sub(w.condition.since) > day
+	needsPods := !w.job || len(w.pods) == 0
+	switch {
+	case w.completed, expired, gone && failing == nil:
 		w.completed = true
 		w.set(finding{status: Running})
 	case failing != nil:
@@ -87,12 +92,14 @@ func (w *workload) assess(now time.Time) {
 		w.set(w.condition)
 	case starting != nil:
 		w.set(*starting)
-	case missing && (!w.job || len(w.pods) == 0):
+	case missing && needsPods:
 		w.set(finding{status: Starting, reason: lacksPods})
 	default:
 		w.set(finding{status: Running})
 	}
 }
+
+func (w *workload) jobFailed() bool { return w.job && w.condition.status != "" }
 
 // lostPod returns the finding about a pod that has failed or cannot be deleted, or nil. A newer pod
 // replaces one that has failed.
@@ -104,7 +111,8 @@ func (w *workload) lostPod(now time.Time) *finding {
 			}
 			continue
 		}
-		if p.Status.Phase != corev1.PodFailed || i > 0 && !(w.job && w.condition.status != "") {
+		replaced := i > 0 && !w.jobFailed()
+		if p.Status.Phase != corev1.PodFailed || replaced {
 			continue
 		}
 		f := &finding{status: Failing, reason: "failed", since: condition(p, corev1.PodReady).LastTransitionTime.Time, pod: p}
@@ -142,9 +150,6 @@ func (w *workload) set(f finding) {
 	}
 }
 
-// ordinaryWaits are the reasons of a waiting container that name no error of its start.
-var ordinaryWaits = []string{"", "ContainerCreating", "PodInitializing", backOff}
-
 const backOff = "CrashLoopBackOff"
 
 // assessPod returns the finding about a pod that has not ended, and is not being deleted.
@@ -154,14 +159,15 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 		if f.since.IsZero() && grace > 0 { // nothing shows that it takes too long
 			return finding{status: Running}
 		}
-		if f.reason = reason; now.Sub(f.since) < grace {
+		f.reason = reason
+		if now.Sub(f.since) < grace {
 			f.status = Starting
 		}
 		return f
 	}
 	if c := condition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
 		message, _, _ := strings.Cut(c.Message, " preemption:") // it repeats the number of nodes
-		f.quote = quote("scheduler", message)
+		f.quote = quote(scheduler, strings.TrimSuffix(message, ","))
 		return after(scheduleTime, "cannot be scheduled")
 	}
 	if f.note = silentNode(p); f.note != "" {
@@ -172,9 +178,9 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 	runs = slices.Concat(filter(runs, func(r cluster.ContainerRun) bool { return r.Init }),
 		filter(runs, func(r cluster.ContainerRun) bool { return !r.Init }))
 	for _, r := range runs {
-		if w := r.Waiting; w != nil && !slices.Contains(ordinaryWaits, w.Reason) {
+		if r.CannotStart() {
 			f.run = &r
-			f.quote = quote("kubelet", cmp.Or(w.Message, w.Reason))
+			f.quote = quote("kubelet", cmp.Or(r.Waiting.Message, r.Waiting.Reason))
 			return after(0, "cannot start")
 		}
 		if r.Terminated != nil && stillFails(&r, now) {
@@ -187,12 +193,14 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 	for _, r := range runs {
 		c := statusOf(&r)
 		task := r.Init && !restarts(&r)
-		if r.Running == nil || c.Ready && !task {
+		serves := c.Ready && !task
+		if r.Running == nil || serves {
 			continue
 		}
 		f.run = &r
 		f.since = duration.Later(f.since, r.Running.StartedAt.Time)
-		if f.waits = task; task {
+		f.waits = task
+		if task {
 			return after(startTime, "waits for its init container "+cli.Line(r.Container))
 		}
 		return after(startTime+allowedDelay(p, c), "not ready")
@@ -222,7 +230,8 @@ func stillFails(end *cluster.ContainerRun, now time.Time) bool {
 	length := end.Terminated.FinishedAt.Sub(end.Terminated.StartedAt.Time)
 	loops := c.RestartCount > 1 && length < stableTime && !end.Lost()
 	again := now.Sub(duration.Later(c.State.Running.StartedAt.Time, end.Terminated.FinishedAt.Time))
-	return (loops || !c.Ready) && again < min(max(2*length, startTime), stableTime)
+	suspect := loops || !c.Ready
+	return suspect && again < min(max(2*length, startTime), stableTime)
 }
 
 // ofEnd returns the finding about a run that has ended. Its log can give a better reason.

@@ -78,11 +78,13 @@ func (n *Namespace) lines(now time.Time) []Line {
 			items = append(items, p.item(s))
 		}
 	}
-	lines := fit(items)
+	lines, shortened := fit(items)
 	var notes []string
 	hidden := len(n.Failures) - len(abandoned) - len(filter(lines, func(l Line) bool { return l.State != nil }))
 	if hidden > 0 {
 		notes = append(notes, fmt.Sprintf("Not shown: %s. --facts prints all.", words.Count(hidden, "failing workload")))
+	} else if shortened {
+		notes = append(notes, "The last workloads are shown without their details. --facts prints all.")
 	}
 	notes = appendText(notes, cli.Enclose("Failed pods without an owner: ", some(abandoned), ""))
 	notes = appendText(notes, cli.Enclose("Not ready yet: ", cli.Line(some(n.Starting)), ""))
@@ -95,7 +97,7 @@ func (n *Namespace) lines(now time.Time) []Line {
 }
 
 // fit joins items to at most maxLines. If they are too long, later ones have only their first line.
-func fit(items [][]Line) (lines []Line) {
+func fit(items [][]Line) (lines []Line, shortened bool) {
 	for i, item := range items {
 		reserved := min(len(items)-i-1, maxListed)
 		if i > 0 && len(lines)+1+len(item)+reserved+min(reserved, 1) > maxLines {
@@ -103,12 +105,13 @@ func fit(items [][]Line) (lines []Line) {
 			for _, rest := range items[i:] {
 				first := rest[slices.IndexFunc(rest, func(l Line) bool { return l.State != nil })]
 				lines = append(lines, Line{State: first.State, Text: first.Text})
+				shortened = shortened || len(rest) > 1
 			}
 			break
 		}
 		lines = append(append(lines, Line{}), item...)
 	}
-	return lines[:min(len(lines), maxLines)]
+	return lines[:min(len(lines), maxLines)], shortened
 }
 
 // printer turns the failures of a namespace into items.
@@ -128,20 +131,31 @@ func (p *printer) item(s *State) []Line {
 		}
 		return append([]Line{{Text: strings.Join(names, " and ") + " need each other, in a cycle:"}}, p.tree(s, 1, true)...)
 	}
-	same := filter(p.all, func(other *State) bool { return !p.shown[other] && sameOutside(s, other) })
+	var shared string
+	var same []*State
+	for _, address := range s.outside() {
+		clients := filter(p.all, func(other *State) bool { return !p.shown[other] && slices.Contains(other.outside(), address) })
+		if len(clients) > len(same) {
+			shared = address
+			same = clients
+		}
+	}
 	if len(same) < 2 {
 		return p.tree(s, 0, true)
 	}
-	lines := []Line{{Text: fmt.Sprintf("%d workloads fail to reach %s, which is no Service of this namespace:",
-		len(same), s.Link.Addresses[0])}}
+	if name := s.outside()[0]; name != shared { // some clients log only the IP address
+		shared = name + " (" + shared + ")"
+	}
+	lines := []Line{{Text: fmt.Sprintf("%d workloads fail to reach %s, which is no Service of this namespace:", len(same), shared)}}
 	return append(lines, p.list(same, 1, true)...)
 }
 
-// sameOutside reports whether two workloads fail to reach the same address outside the namespace.
-func sameOutside(a, b *State) bool {
-	outside := func(s *State) bool { return s.Link != nil && s.Link.Fact == "" }
-	return outside(a) && outside(b) &&
-		slices.ContainsFunc(a.Link.Addresses, func(address string) bool { return slices.Contains(b.Link.Addresses, address) })
+// outside returns the addresses outside of its namespace that a workload fails to reach.
+func (s *State) outside() []string {
+	if s.Link == nil || s.Link.Fact != "" {
+		return nil
+	}
+	return s.Link.Addresses
 }
 
 // tree returns the lines about a workload and its consequences.

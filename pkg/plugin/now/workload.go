@@ -27,8 +27,8 @@ type workload struct {
 	controller metav1.Object
 	template   labels.Set
 	pods       []*corev1.Pod // the newest first
-	// job is true for a Job. completed is true after a success, or long after a failure.
-	job, completed bool
+	// completed is true after the success of a Job, or long after its failure.
+	completed bool
 	// condition is a failure that the controller reports. Its status is empty if there is none.
 	condition finding
 	// finding is the evidence for State.

@@ -355,6 +355,8 @@ func (c *cluster) Log(context.Context, *v1alpha1.PodCrash) crashlog.Log {
 	return crashlog.Log{Text: contextarchive.Find(c.context, contextarchive.LogFile)}
 }
 
+func (c *cluster) Notes(context.Context, *v1alpha1.PodCrash) []string { return nil }
+
 func (c *cluster) Context(context.Context, string, string) ([]contextarchive.File, error) {
 	return c.context, nil
 }

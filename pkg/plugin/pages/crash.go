@@ -30,6 +30,9 @@ func (v View) Crash(c *v1alpha1.PodCrash, files []contextarchive.File, err error
 	p := &c.Spec.Process
 	e := explain.OfCrash(c)
 	e.SetLog(v.Log, c.Namespace, c.Name)
+	if v.Notes != nil {
+		e.Notes = v.Notes
+	}
 	var problems node
 	if len(s.Problems) > 0 {
 		problems = class("p", "dim", text("Incomplete: "+strings.Join(s.Problems, "; ")+"."))

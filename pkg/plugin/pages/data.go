@@ -31,6 +31,8 @@ type Cluster interface {
 	Crash(ctx context.Context, namespace, name string) (*v1alpha1.PodCrash, error)
 	// Log returns the end of the log of a crash, or a note that says why it is missing.
 	Log(ctx context.Context, c *v1alpha1.PodCrash) crashlog.Log
+	// Notes returns View.Notes for a crash.
+	Notes(ctx context.Context, c *v1alpha1.PodCrash) []string
 	// Context returns the pod from the crash context of a dump. It requires the role
 	// coredump-downloader.
 	Context(ctx context.Context, namespace, name string) ([]contextarchive.File, error)

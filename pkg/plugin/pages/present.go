@@ -14,7 +14,7 @@ const maxPresentLines = 60
 
 // Present is the result of Cluster.Present: what fails now.
 type Present struct {
-	// Lines are those of kubectl coredump info. The first one is the heading.
+	// Lines are the lines of kubectl coredump info. The first one is the heading.
 	Lines []PresentLine
 	// Problem says why there are no lines, or is "".
 	Problem string

@@ -170,6 +170,7 @@ func (s *Server) crash(ctx context.Context, v View, r *http.Request) ([]byte, er
 		return nil, err
 	}
 	v.Log = s.cluster.Log(ctx, c)
+	v.Notes = s.cluster.Notes(ctx, c)
 	if c.Status.Core.State != v1alpha1.CoreStored { // the crash context is a part of the dump
 		return v.Crash(c, nil, nil), nil
 	}

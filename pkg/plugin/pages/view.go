@@ -35,6 +35,8 @@ type View struct {
 	// Log is shown on the page of a crash or a group. It can contain secrets, so a report has it
 	// only on request.
 	Log crashlog.Log
+	// Notes replace the notes of a crash, unless they are nil. They can come from its Events.
+	Notes []string
 
 	warnings []string          // see Groups
 	logLines map[string]string // see Groups

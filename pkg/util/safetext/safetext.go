@@ -116,6 +116,15 @@ func Restore(s string) string {
 	})
 }
 
+// Short is like Line, but keeps the visible characters, and does not cut inside one.
+func Short(s string, limit int) string {
+	s = Restore(Line(s, 6*limit)) // the escape of a visible character has at most 3 times its bytes
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit-len(ellipsis)], "") + ellipsis
+}
+
 // Lines returns the first limit bytes of s, with a question mark for each character that is neither
 // visible nor a newline. It adds no escapes, so that JSON and YAML keep their syntax.
 func Lines(s string, limit int) string {

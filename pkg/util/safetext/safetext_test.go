@@ -102,3 +102,16 @@ func TestOnlyHarmfulCharactersStayEscaped(t *testing.T) {
 		t.Errorf("Line returns %q, want %q, on which stored groups depend", got, want)
 	}
 }
+
+func TestShortCutsBetweenCharacters(t *testing.T) {
+	for s, want := range map[string]string{
+		"ошибка":                 "ошибка",
+		"FATAL: データベース":          "FATAL: デー...",
+		"a\x1b[2J":               `a\x1b[2J`,
+		strings.Repeat("é", 100): "éééééé...",
+	} {
+		if got := Short(s, 16); got != want {
+			t.Errorf("Short(%q, 16) = %q, want %q", s, got, want)
+		}
+	}
+}
