@@ -82,7 +82,8 @@ func TestPicturesOfPages(t *testing.T) {
 	crashes := browser.Open(t, address)
 	group := crashes.Follow(t, "group", "shop::Cart::total")
 	kill := crashes.Follow(t, "group", "out of memory").Follow(t, "crash", "")
-	for name, page := range map[string]browser.Page{"groups": crashes, "group": group, "crash": kill} {
-		page.Draw(t, filepath.Join(f.repo, "docs", "images", "ui-"+name+".png"), "1100,720")
-	}
+	images := filepath.Join(f.repo, "docs", "images")
+	crashes.Draw(t, filepath.Join(images, "ui-groups.png"), "1100,1000")
+	group.Draw(t, filepath.Join(images, "ui-group.png"), "1100,720")
+	kill.Draw(t, filepath.Join(images, "ui-crash.png"), "1100,720")
 }

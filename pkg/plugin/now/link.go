@@ -120,8 +120,8 @@ func (p peer) hasClusterIP(ip netip.Addr) bool {
 	return p.service.Spec.ClusterIP == ip.String() || slices.Contains(p.service.Spec.ClusterIPs, ip.String())
 }
 
-// withIP returns the Service or the pod that had an IP address when a client logged it. A pod in the
-// network of its node shares its address with other programs.
+// withIP returns the Service or the pod that had an IP address when a client logged it. A pod in
+// the network of its node shares its address with other programs.
 func (n *namespace) withIP(ip netip.Addr, client *workload) (peer, bool) {
 	for _, s := range n.services {
 		if p := (peer{namespace: n, service: s}); p.hasClusterIP(ip) {

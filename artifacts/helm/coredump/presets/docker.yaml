@@ -1,5 +1,5 @@
 # Generated from artifacts/helm/presets/docker.yaml by make update-manifests.
-# Nodes with Docker and cri-dockerd, such as those of minikube. With another data-root of Docker,
-# change the path.
+# Nodes with Docker and cri-dockerd, as in minikube. With another data-root of Docker, change the
+# path.
 capture:
   dockerLogs: /var/lib/docker/containers
