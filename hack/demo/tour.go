@@ -26,7 +26,7 @@ type step struct {
 }
 
 var steps = []step{{
-	sentence: "Four services of a shop are down. One command says why, and which one fails because of another.",
+	sentence: "Several services of a shop are down. One command says why, and which one fails because of another.",
 	command:  "kubectl coredump info -n shop",
 	shows:    "These fail to reach it",
 }, {
