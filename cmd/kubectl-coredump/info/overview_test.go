@@ -12,6 +12,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -195,4 +196,12 @@ func TestInfoExplainsAWorkloadWithoutPods(t *testing.T) {
 	s.warn(new(s.meta("pay")), time.Minute, `serviceaccount "absent" not found`)
 	s.Expect(4, []string{"statefulset/pay: lacks pods\n", `"absent" not found`}, "info", "sts/pay")
 	s.Expect(4, []string{`"reason": "lacks pods"`}, "info", "pay", "--facts")
+}
+
+func TestInfoSaysThatAWorkloadIsScaledToZero(t *testing.T) {
+	s := newScene(t)
+	s.Exit(s.ready("pay").Name, time.Hour, "FATAL DATABASE_URL is not set")
+	s.Objects["pods"] = nil
+	s.Objects["statefulsets"][0].(*appsv1.StatefulSet).Spec.Replicas = new(int32(0))
+	expectOutput(s.Cluster, "info sts/pay", "Now it is scaled to 0")
 }

@@ -116,6 +116,8 @@ type State struct {
 	abandoned bool
 	// job is true for a Job or a CronJob.
 	job bool
+	// scalable is true for a Deployment or a StatefulSet that exists.
+	scalable bool
 	// title is the title of the crash.
 	title string
 	// endWithoutDetails is the run that has crashed, if a record can know more than the pod.

@@ -50,10 +50,12 @@ func Readiness(ctx context.Context, s *cluster.Session, workload string) string 
 	return ""
 }
 
-// Readiness returns a sentence that counts the ready pods, or "" if no pod should keep running.
+// Readiness returns a sentence that counts the ready pods, or "" for a task or an ended pod.
 func (s *State) Readiness() string {
 	all := max(s.WantedPods, s.ReadyPods)
 	switch {
+	case all == 0 && s.scalable:
+		return "Now it is scaled to 0."
 	case all == 0 || s.job:
 		return ""
 	case all == 1 && s.ReadyPods == 0:

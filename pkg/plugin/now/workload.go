@@ -97,6 +97,7 @@ func ofController(o metav1.Object) *workload {
 	switch o := o.(type) {
 	case *appsv1.Deployment:
 		set("deployment", o.Spec.Replicas, &o.Spec.Template)
+		w.scalable = true
 		for _, c := range o.Status.Conditions {
 			stalled := c.Type == appsv1.DeploymentProgressing && c.Status == corev1.ConditionFalse
 			if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
@@ -107,6 +108,7 @@ func ofController(o metav1.Object) *workload {
 		}
 	case *appsv1.StatefulSet:
 		set("statefulset", o.Spec.Replicas, &o.Spec.Template)
+		w.scalable = true
 	case *appsv1.DaemonSet:
 		set("daemonset", &o.Status.DesiredNumberScheduled, &o.Spec.Template)
 	case *batchv1.Job:
