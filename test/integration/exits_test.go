@@ -38,7 +38,7 @@ func (f *fixture) showExits(t *testing.T, config, namespace string) (groups []st
 	}
 	contains(t, run(0, "list"), "render (mail.py:18)", "out of memory", "exit code 3", "none: exited")
 	contains(t, run(0, "list", "--group"), "render (mail.py:18)", "out of memory", "exit code 3")
-	contains(t, run(0, "info", "web-0"), ": exit code 3")
+	contains(t, run(0, "info", "web-0"), "exit code 3")
 	contains(t, run(4, "download", "web-0"), "the container ended without a core dump")
 	groups = strings.Fields(f.admin(t, "get", "crashgroups", "-n", namespace, "-o", "jsonpath={.items[*].metadata.name}"))
 	var reports string

@@ -6,6 +6,8 @@
 package integration
 
 import (
+	"io"
+	"log"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -22,7 +24,7 @@ import (
 // TestPushedImagesAreReproducible builds images in two directories. It publishes those of one, and
 // compares their digests with the archives of the other.
 func TestPushedImagesAreReproducible(t *testing.T) {
-	server := httptest.NewServer(registry.New())
+	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
 	defer server.Close()
 	names := strings.TrimPrefix(server.URL, "http://") + "/coredump"
 	t.Setenv("ARCH", runtime.GOARCH)
