@@ -58,7 +58,7 @@ func TestKindWithTwoNodesLeavesTheCoreHandler(t *testing.T) {
 	})
 }
 
-// TestKindExampleKeepsItsCores gives a node the mounts of examples/kind.yaml.
+// TestKindExampleKeepsItsCores starts a node with the mounts of examples/kind.yaml.
 func TestKindExampleKeepsItsCores(t *testing.T) {
 	c, machine := startOnSharedKernel(t, platform{socket: containerdSocket, mounts: mountsOfExample(t)})
 	c.install(t, withCores)

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package explain decides what a user is told about a crash, a crash group, or the end of a
+// Package explain decides what users read about a crash, a crash group, or the end of a
 // container without a record. Commands and pages print an Explanation, and choose no content.
 //
 // The package sends no request. Package inquiry adds what needs the cluster, such as the log. All
