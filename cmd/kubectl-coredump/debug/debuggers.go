@@ -20,7 +20,8 @@ const loadPrinters = `python exec('try: import glob, sys; ` +
 // loads no scripts that the core or its files name.
 var debuggers = map[string]func(root, executable, core string) (options, files []string){
 	"gdb": func(root, executable, core string) (options, files []string) {
-		options = []string{"gdb", "-nx", "-iex", "set auto-load off", "-iex", loadPrinters}
+		// In a pod, gdb can start before it learns the size of the terminal, and would stop at line 24.
+		options = []string{"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set pagination off", "-iex", loadPrinters}
 		if root != "" {
 			options = append(options, "-iex", "set sysroot "+root)
 		}
@@ -79,7 +80,7 @@ func remoteCommandLine(debugger, libraries, socket, executable string, args []st
 			"-o", "process connect --plugin gdb-remote unix-connect://"+socket)
 	} else {
 		options = append(options, "-quiet", "-iex", "set confirm off", "-iex", "set remotetimeout 3600",
-			"-iex", "set print symbol-loading brief", // with a line for each library, gdb would stop at the end of the screen
+			"-iex", "set print symbol-loading brief", // omits a line for each library
 			"-ex", "target remote "+socket)
 		if executable == "" {
 			options = append(options, "-ex", "sharedlibrary") // gdb only does this itself if there is an executable
