@@ -6,6 +6,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"syscall"
 
@@ -63,6 +64,9 @@ func restrict() error {
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
 		return fmt.Errorf("disable core dumps: %w", err)
 	}
+	// LoadFilter sets no_new_privs only for its thread, which must then also load the filter.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
 	err := seccomp.LoadFilter(seccomp.Filter{
 		NoNewPrivs: true, Flag: seccomp.FilterFlagTSync,
 		Policy: seccomp.Policy{
