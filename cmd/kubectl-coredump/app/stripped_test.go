@@ -104,5 +104,5 @@ func TestKnownBugOfAStrippedProgramIsNotNewInTheNextBuild(t *testing.T) {
 			}
 		}
 	}
-	c.Expect(0, []string{"First seen 20 days ago", old}, "info", "group/"+known, paths)
+	c.Expect(0, []string{"First seen 20 days ago", old}, "info", "--all", "group/"+known, paths)
 }
