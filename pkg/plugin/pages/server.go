@@ -122,7 +122,7 @@ func (s *Server) groups(ctx context.Context, v View, r *http.Request) ([]byte, e
 	present := make(chan Present, 1)
 	go func() { present <- s.cluster.Present(ctx, groups.Items) }()
 	assessed := make(chan []assessedGroup, 1)
-	go func() { assessed <- v.assess(groups.Items) }()
+	go func(v View) { assessed <- v.assess(groups.Items) }(v)
 	found := awaitSnapshots(snapshots, groups.Items, v.Now)
 	v.current = <-present
 	return v.firstPage(<-assessed, found, r.FormValue("filter")), nil
