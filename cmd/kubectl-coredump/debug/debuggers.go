@@ -20,7 +20,7 @@ const loadPrinters = `python exec('try: import glob, sys; ` +
 // loads no scripts that the core or its files name.
 var debuggers = map[string]func(root, executable, core string) (options, files []string){
 	"gdb": func(root, executable, core string) (options, files []string) {
-		// In a pod, gdb can start before it learns the size of the terminal, and would stop at line 24.
+		// In a pod, gdb can start before it has the size of the terminal, and stop at line 24.
 		options = []string{"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set pagination off", "-iex", loadPrinters}
 		if root != "" {
 			options = append(options, "-iex", "set sysroot "+root)

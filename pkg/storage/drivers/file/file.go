@@ -124,6 +124,9 @@ func object(key string, info fs.FileInfo) storage.Object {
 
 // Ping implements storage.Bucket.
 func (b *Bucket) Ping(ctx context.Context) error {
+	if err := ctx.Err(); err != nil { // select chooses any case that is ready
+		return fail("ping", b.root.Name(), err)
+	}
 	select {
 	case b.pinging <- struct{}{}:
 	case <-ctx.Done():
