@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// TestEachAttackInTheSecurityModelHasATest checks docs/security.md. The tests of an attack have its
-// number in their names, or the table names them. Similar attacks share a row.
+// TestEachAttackInTheSecurityModelHasATest checks docs/reference/attacks.md. The tests of an attack
+// have its number in their names, or the table names them. Similar attacks share a row.
 func TestEachAttackInTheSecurityModelHasATest(t *testing.T) {
 	var tests strings.Builder
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
@@ -27,7 +27,7 @@ func TestEachAttackInTheSecurityModelHasATest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	document, err := os.ReadFile("../docs/security.md")
+	document, err := os.ReadFile("../docs/reference/attacks.md")
 	if err != nil {
 		t.Fatal(err)
 	}

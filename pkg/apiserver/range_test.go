@@ -194,7 +194,7 @@ func TestArchivesOfCoresWithDifferentCodecs(t *testing.T) {
 	}
 }
 
-// docs/downloads.md describes this.
+// docs/api.md describes this.
 func TestCurlResumesAnInterruptedDownload(t *testing.T) {
 	t.Parallel()
 	required.Programs(t, "curl")

@@ -16,7 +16,7 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// The console blocks of docs/downloads.md need a certificate, variables and a further role, which
+// The console blocks of docs/api.md need a certificate, variables and a further role, which
 // the tenant of TestDocumentedCommandsSucceed lacks.
 func TestDocumentedDownloadsReturnTheCore(t *testing.T) {
 	f := &shared
@@ -32,7 +32,7 @@ func TestDocumentedDownloadsReturnTheCore(t *testing.T) {
 		required.NoError(t, os.Symlink(path, filepath.Join(work, name)))
 	}
 
-	const document = "docs/downloads.md"
+	const document = "docs/api.md"
 	page, err := os.ReadFile(filepath.Join(f.repo, document))
 	required.NoError(t, err)
 	prepare := fmt.Sprintf("SERVER=%s; NAME=%s; exec >>output\n", f.cluster.Server, d.Name)
