@@ -174,7 +174,12 @@ func FuzzHeap(f *testing.F) {
 	const changeSize = 6
 	all := stacktest.RecordingsIn[heapRecording](f, heapRecordings)
 	names := slices.Sorted(maps.Keys(all))
-	for i := range names {
+	// The inputs share the addresses and the pages, which take about as long to prepare as a search.
+	sorted := map[string][]uint64{}
+	undamaged := map[string]sparse{}
+	for i, name := range names {
+		sorted[name] = slices.Sorted(maps.Keys(all[name].Words))
+		undamaged[name] = all[name].memory()
 		random := rand.NewChaCha8([32]byte{byte(i)})
 		for _, n := range []int{2, 10, 50} {
 			changes := make([]byte, n*changeSize)
@@ -183,17 +188,26 @@ func FuzzHeap(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, version uint8, changes []byte) {
-		r := all[names[int(version)%len(names)]]
-		addresses := slices.Sorted(maps.Keys(r.Words))
+		name := names[int(version)%len(names)]
+		r := all[name]
+		addresses := sorted[name]
 		pick := func(b []byte) uint64 { return addresses[int(binary.LittleEndian.Uint16(b))%len(addresses)] }
-		memory := r.memory()
+		memory := undamaged[name]
+		var damaged []uint64
+		defer func() {
+			for _, at := range damaged {
+				memory.set(at, r.Words[at])
+			}
+		}()
 		reads := 0
 		heap, _ := readHeap(memoryFunc(func(b []byte, address uint64) error {
 			for reads++; len(changes) >= changeSize && int(changes[5]%64) < reads; changes = changes[changeSize:] {
 				at := pick(changes)
 				other := pick(changes[2:])
 				words := []uint64{r.Words[other], other, r.Words[at] ^ 1<<(changes[2]%64), uint64(int8(changes[2]))}
-				memory.set(at+uint64(changes[4]>>7)*8, words[changes[4]%4])
+				at += uint64(changes[4]>>7) * 8
+				memory.set(at, words[changes[4]%4])
+				damaged = append(damaged, at)
 			}
 			return memory.ReadMemory(b, address)
 		}), r.Symbols, usedBytes, recordingLimits)
