@@ -34,7 +34,7 @@ func heapOf(core *corefile.Core, files []stacktrace.File, used int64) (*stacktra
 		debug.SetMemoryLimit(pythonMemory)
 		return python.ReadHeap(process, symbols[0], used)
 	case symbols[1] != nil:
-		return java.ReadHeap(process, symbols[1])
+		return java.ReadHeap(process, symbols[1], core.Segments())
 	case symbols[2] != nil:
 		return javascript.ReadHeap(process), nil
 	}

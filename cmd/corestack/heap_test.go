@@ -98,6 +98,21 @@ func TestHeapProfileOfRunningProgram(t *testing.T) {
 			}
 		})
 	}
+	t.Run("dependency", func(t *testing.T) {
+		heap, err := readHeap(t, own, 2, server, "dependency")
+		must(t, err)
+		if f := heap.Functions[0]; f.Function != "main.keepMessage" || f.Dependency != "codec" || heap.Goroutines != nil {
+			t.Errorf("ReadHeap = %+v, want main.keepMessage inside codec, and no goroutines", heap)
+		}
+	})
+	t.Run("goroutines without a profile", func(t *testing.T) {
+		heap, err := readHeap(t, own, 1, server, "goroutines", "off")
+		must(t, err)
+		g := append(heap.Goroutines, stacktrace.HeapFunction{})[0]
+		if g.Function != "main.lookup" || g.Count < 5400 || g.Count > 6100 || g.Bytes < g.Count*2<<10 {
+			t.Errorf("the goroutines are %+v, want about 6,000 in main.lookup, with their stacks", heap.Goroutines)
+		}
+	})
 	t.Run("limits", func(t *testing.T) { testHeapLimits(t, own, server) })
 	t.Run("not Go", func(t *testing.T) {
 		if heap, err := readHeap(t, own, 1, "cat"); err != nil || heap != nil {

@@ -6,6 +6,7 @@ package main
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.io/coredump/pkg/stacktrace"
@@ -36,5 +37,16 @@ func testHeapLimits(t *testing.T, own, server string) {
 	stacktest.Run(t, jdks[oldest]+"/javac", "-d", classes, "testdata/Echo.java")
 	for _, dir := range jdks {
 		check(stacktrace.Java, 768, dir+"/java", "-XX:MaxRAM=1g", "-XX:MaxRAMPercentage=75", "-cp", classes, "Echo")
+		for flags, resident := range map[string]int64{
+			"-XX:+UseSerialGC": 0, "-XX:+UseG1GC": 0, "-XX:+UseParallelGC -XX:+AlwaysPreTouch": 64 << 20,
+		} {
+			program := slices.Concat([]string{dir + "/java", "-Xms64m", "-Xmx500m"}, strings.Fields(flags), []string{"-cp", classes, "Echo"})
+			heap, err := readHeap(t, own, 1, program...)
+			must(t, err)
+			near := func(got, want int64) bool { return max(got-want, want-got) < 12<<20 }
+			if j := heap.Java; j == nil || !near(j.CommittedBytes, 64<<20) || !near(j.ResidentBytes, resident) {
+				t.Errorf("the heap of %q is %+v, want about 64 MiB, of which %d bytes are in memory", program, j, resident)
+			}
+		}
 	}
 }

@@ -124,6 +124,9 @@ func run(args []string) error {
 		if err != nil {
 			return err
 		}
+		if result != nil {
+			result.ProcessBytes = used
+		}
 		return json.NewEncoder(os.Stdout).Encode(result)
 	}
 	report, err := tracer.Trace(core, files)

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/capture/process"
 	"example.io/coredump/pkg/node/capture/snapshot"
@@ -87,6 +88,32 @@ func TestPythonLeaks(t *testing.T) {
 		p := startPython(t, "-c", "def f(): used, unused\nused = b'x' * (40<<20); unused = bytes(44<<20)"+wait)
 		if got := readVariables(t, p, run).Variables; len(got) != 1 || got[0].Name != "__main__.used" {
 			t.Errorf("got the variables %+v, want only __main__.used", got)
+		}
+	})
+	t.Run("busy thread", func(t *testing.T) {
+		p := startPython(t, "-c", `import threading
+def idle(): threading.Event().wait()
+def step(n): return n and step(n - 1)
+def report():
+    print("ready", flush=True)
+    while True: step(3)
+threading.Thread(target=idle).start()
+report()`)
+		var heap stacktrace.Heap
+		// A reading discards a stack that changes too much.
+		for i := 0; i < 5 && len(heap.Stacks) != 1; i++ {
+			out, err := snapshot.ReadHeap(t.Context(), p, run)
+			must(t, err)
+			must(t, json.Unmarshal(out, &heap))
+		}
+		var names string
+		for _, thread := range crash.HeapProfile(&heap).Threads {
+			for _, f := range thread.Frames {
+				names += f.Function + " "
+			}
+		}
+		if !regexp.MustCompile(`^(step )*(report (<module> )?)?$`).MatchString(names) || names == "" {
+			t.Errorf("the threads run %q, want only report and what it calls: %+v", names, heap.Stacks)
 		}
 	})
 	// They reach the limits of the search, which must come before those of corestack.

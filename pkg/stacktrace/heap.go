@@ -10,6 +10,13 @@ const GoLibrary = `^(archive|bufio|bytes|cmp|compress|container|context|crypto|d
 	`sort|strconv|strings|structs|sync|syscall|testing|text|time|type|unicode|unique|unsafe|vendor|weak)` +
 	`([/:]|\.[^/]*$|\.[^/]*[[(])`
 
+// GoModule and GoVendored are regular expressions for the source files of a dependency of a Go
+// program. They capture its name. Like GoLibrary, they cannot change.
+const (
+	GoModule   = `([^/]+)(?:/v\d+)?@v\d.*\.go$`
+	GoVendored = `(?:^|/)vendor/.*?([^/]+)(?:/v\d+)?/[^/]+\.go$`
+)
+
 // Heap describes the heap of a running process. For Go, it lists the functions that have allocated
 // the memory in use. Their sizes are estimates from samples. They include memory that the program
 // has allocated, but never accessed.
@@ -17,6 +24,14 @@ type Heap struct {
 	Language Language `json:"language,omitempty"`
 	// Limit is the size in bytes to which the runtime lets the heap grow, or 0 if it is unknown.
 	Limit int64 `json:"limit,omitempty"`
+	// ProcessBytes is the resident anonymous memory of the process.
+	ProcessBytes int64 `json:"processBytes,omitempty"`
+	// Java is nil unless the size of the heap of a JVM is known.
+	Java *JavaHeap `json:"java,omitempty"`
+	// Stacks are those of the threads of Python that do not wait for work.
+	Stacks [][]Frame `json:"stacks,omitempty"`
+	// Goroutines are the functions in which many goroutines wait, with the bytes of their stacks.
+	Goroutines []HeapFunction `json:"goroutines,omitempty"`
 	// Python is nil unless the variables of a Python program were searched.
 	Python *PythonHeap `json:"python,omitempty"`
 	// Disabled is true if a Go program takes no samples. The following fields are then empty.
@@ -27,13 +42,22 @@ type Heap struct {
 	Functions []HeapFunction `json:"functions,omitempty"`
 }
 
-// HeapFunction is a function, with the memory that it has allocated itself or through the standard
-// library. Line is that of its largest allocation site.
+// HeapFunction is a function, with the memory that it has allocated itself or through libraries.
+// Line and Dependency are those of its largest allocation site.
 type HeapFunction struct {
-	Function string `json:"function"`
-	File     string `json:"file,omitempty"`
-	Line     int    `json:"line,omitempty"`
-	Bytes    int64  `json:"bytes"`
+	Function   string `json:"function"`
+	File       string `json:"file,omitempty"`
+	Line       int    `json:"line,omitempty"`
+	Dependency string `json:"dependency,omitempty"`
+	Bytes      int64  `json:"bytes"`
+	// Count is an estimate of the number of goroutines, in Heap.Goroutines.
+	Count int64 `json:"count,omitempty"`
+}
+
+// JavaHeap is the size that a JVM has chosen for its heap, and an estimate of the part in memory.
+type JavaHeap struct {
+	CommittedBytes int64 `json:"committedBytes"`
+	ResidentBytes  int64 `json:"residentBytes"`
 }
 
 // PythonHeap lists the variables that hold the memory of a Python process.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -117,9 +118,13 @@ func checkCrash(k CrashKey, c *v1alpha1.PodCrash) error {
 }
 
 // checkExit returns an error if the record of a container that ended without a core contradicts
-// itself.
+// itself, or if the memory of any record is invalid.
 func checkExit(c *v1alpha1.PodCrash) error {
 	switch p := &c.Spec.Process; {
+	case p.Memory != nil && (p.Exit != nil || !validSize(p.Memory.Limit)):
+		return fmt.Errorf("%w memory of the process: must have a valid limit, and must not belong to an exit", ErrInvalid)
+	case p.Memory != nil:
+		return checkMemory(&v1alpha1.MemoryUsage{Samples: p.Memory.Samples})
 	case p.Exit == nil:
 	case c.Status.Core.State != v1alpha1.CoreMissing:
 		return fmt.Errorf("%w state %s of an exit: must be %s", ErrInvalid, c.Status.Core.State, v1alpha1.CoreMissing)
@@ -135,7 +140,7 @@ func checkExit(c *v1alpha1.PodCrash) error {
 
 // checkMemory returns an error if the lists of m are too long, or a sample is impossible.
 func checkMemory(m *v1alpha1.MemoryUsage) error {
-	if len(m.Samples) > v1alpha1.MaxMemorySamples || !validHeap(m.Heap) || !validHeap(m.OtherHeap) {
+	if len(m.Samples) > v1alpha1.MaxMemorySamples || !validHeap(m.Heap) || !validHeap(m.OtherHeap) || !validHeap(m.EarlierHeap) {
 		return fmt.Errorf("%w memory: must have at most %d samples, %d functions and %d variables",
 			ErrInvalid, v1alpha1.MaxMemorySamples, v1alpha1.MaxHeapFunctions, v1alpha1.MaxHeapVariables)
 	}
@@ -155,7 +160,9 @@ func validHeap(h *v1alpha1.HeapProfile) bool {
 		return true
 	}
 	fewVariables := h.Python == nil || len(h.Python.Variables) <= v1alpha1.MaxHeapVariables
-	return fewVariables && len(h.Functions) <= v1alpha1.MaxHeapFunctions
+	invalid := func(t v1alpha1.HeapThread) bool { return len(t.Frames) == 0 || len(t.Frames) > v1alpha1.MaxHeapFrames }
+	validThreads := len(h.Threads) <= v1alpha1.MaxHeapThreads && !slices.ContainsFunc(h.Threads, invalid)
+	return fewVariables && validThreads && max(len(h.Functions), len(h.Goroutines)) <= v1alpha1.MaxHeapFunctions
 }
 
 // ResourceVersion returns the resource version of the record in the object.

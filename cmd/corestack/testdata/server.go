@@ -47,10 +47,29 @@ func main() {
 	if slices.Contains(os.Args, "undumpable") {
 		syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_DUMPABLE, 0, 0)
 	}
+	if slices.Contains(os.Args, "goroutines") {
+		for i := 0; i < 6000; i++ {
+			go lookup(make(chan int))
+		}
+	}
+	decodes := slices.Contains(os.Args, "dependency")
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); fmt.Println("leaked") {
 		for i := 0; i < 4<<10; i++ {
 			render()
-			remember()
+			if decodes {
+				keepMessage()
+			} else {
+				remember()
+			}
 		}
 	}
 }
+
+func lookup(result chan int) { result <- 1 }
+
+func keepMessage() { sessions = append(sessions, decode()) }
+
+// decode has the path of a function in a dependency.
+//
+//line example.com/codec/v2@v2.1.0/codec.go:1
+func decode() []byte { return bytes.Repeat([]byte{1}, 4<<10) }

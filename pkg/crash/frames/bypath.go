@@ -3,6 +3,8 @@
 
 package frames
 
+import "example.io/coredump/pkg/stacktrace"
+
 // byFile matches the path of a source file in any language, which records can lack. A row for a new
 // language must therefore match only its own files, not those of its extensions in C.
 var byFile = &table{rows: []row{
@@ -29,8 +31,8 @@ var byFile = &table{rows: []row{
 		`^(?:src/)?(aiohttp|asyncpg|gevent|h5py|lxml|msgpack|numpy|pandas|pyarrow|scipy|sklearn|uvloop|yaml)/.*\.(?:pyx|pxi)$`},
 	{Packaged, 3, Current, "/bundle/gems/json-2.9.1/lib/json.rb", `.*/gems/([^/]+?)-\d[^/]*/.*\.rb$`},
 	{Packaged, 3, Current, "/cargo/registry/src/index/serde-1.0.1/src/de.rs", `/registry/src/[^/]+/([^/]+?)-\d+\.`},
-	{Packaged, 3, Current, "go.uber.org/zap@v1.27.0/logger.go", `([^/]+)(?:/v\d+)?@v\d.*\.go$`},
-	{Packaged, 3, Current, "vendor/go.uber.org/zap/logger.go", `(?:^|/)vendor/.*?([^/]+)(?:/v\d+)?/[^/]+\.go$`},
+	{Packaged, 3, Current, "go.uber.org/zap@v1.27.0/logger.go", stacktrace.GoModule},
+	{Packaged, 3, Current, "vendor/go.uber.org/zap/logger.go", stacktrace.GoVendored},
 	{OnlyReporter, 3, Current, "node:internal/errors", `^node:(internal/(errors|validators|assert)|assert)\b`},
 	{Command, 3, Current, "/usr/bin/uvicorn", `/\.?s?bin/[^/]+$`},
 	{Generated, 3, Current, "<string>", `^<.*>$`},

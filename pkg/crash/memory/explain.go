@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -54,20 +55,39 @@ func Explain(c *v1alpha1.PodCrash) *Explanation {
 	if s != nil && s.Heap != nil {
 		return explainSnapshot(newHeap(s.Heap))
 	}
+	if e := explainFullHeap(c); e != nil {
+		return e
+	}
 	exit := c.Spec.Process.Exit
-	if s == nil || Of(exit) == nil {
+	if s == nil || Of(exit) == nil || exit.MemoryLimit == 0 || Used(Of(exit).Last()) < exit.MemoryLimit/10*9 {
 		return nil
 	}
 	e := measured(Of(exit), exit.MemoryLimit, "its end")
+	e.add("That is near the limit, where a program can become too slow for its probes.")
+	e.Next = "If the program was too slow, " + raise(e.Limit) + "."
+	return e
+}
+
+// explainFullHeap returns nil unless the runtime has ended the program for lack of memory.
+func explainFullHeap(c *v1alpha1.PodCrash) (e *Explanation) {
+	p := &c.Spec.Process
+	s := c.Status.Summary
 	switch {
-	case s.ErrorKind == v1alpha1.ErrorHeapFull || strings.Contains(s.Code, "OutOfMemory"):
-		e.Next = "Raise the limit of the runtime that the error names. If that only delays the error, look for a leak."
-	case e.Limit > 0 && Used(e.Curve.Last()) >= e.Limit/10*9:
-		e.add("That is near the limit, where a program can become too slow for its probes.")
-		e.Next = "If the program was too slow, " + raise(e.Limit) + "."
+	case s == nil:
+		return nil
+	case Of(p.Exit) != nil && strings.Contains(s.Code, "OutOfMemory"):
+		e = measured(Of(p.Exit), p.Exit.MemoryLimit, "its end")
+		e.Next = "Raise the limit of the runtime that the error names."
+	case crash.KindOf(p.SignalName, s) == v1alpha1.ErrorHeapFull:
+		e = &Explanation{}
+		if m := p.Memory; m != nil && len(m.Samples) > 0 {
+			e = measured(m.Samples, m.Limit, "the crash")
+		}
+		e.Next = "Raise the heap limit of the runtime, and the limit of the container by as much."
 	default:
 		return nil
 	}
+	e.Next += " If that only delays the error, look for a leak."
 	return e
 }
 
@@ -95,33 +115,88 @@ func measured(curve Curve, limit int64, end string) *Explanation {
 
 func (k *kill) explain() *Explanation {
 	e := measured(k.curve, k.limit, "the kill")
+	if k.leftover > k.limit/10 {
+		e.add("Files in %s from earlier runs still used %s, which counts toward the limit of the pod.", Shared, MiB(k.leftover))
+	}
 	switch {
+	case k.cause() == inLeftover:
 	case k.short():
 		e.add("The container was %s of its start.", killedWithin(k.ran))
 	case k.shape == steady:
 		k.describeGrowth(e)
-	case k.shape == spike && Used(k.last) >= k.top/4*3:
-		e.add("The memory rose from %s within the last %s, which suggests a spike.", MiB(Used(k.from)), Ago(k.from))
+	case k.sawSpike():
+		e.add("The memory %s, which suggests a spike.", k.rise())
 	case k.shape == spike:
 		e.add("That is far below the limit, which suggests a spike. Or the pod or the node ran out of memory.")
 	case k.shape == level && k.limit > 0:
 		e.add("The memory was already near the limit %s before.", Ago(k.from))
 	}
-	switch h := k.heap; {
-	case k.limit == 0:
-		e.add("The container has no limit, so the pod or the node ran out of memory.")
-	case k.cause() == largeHeap:
-		e.add("The heap of %s may grow to %s, and with the rest of the memory that does not fit into %s.",
-			h.collector.name, MiB(h.Limit), MiB(k.limit))
-	case k.cause() == smallHeap:
-		e.add("The heap of %s may grow to only %s, so much of the memory is outside of it.",
-			h.collector.name, MiB(h.Limit))
-	case h.language == stacktrace.Go && h.Limit > 0:
-		e.add("The program was started with a GOMEMLIMIT of %s.", MiB(h.Limit))
+	when := duration.Words(k.heap.age()+time.Second-1) + " before the kill"
+	k.describeLimit(e, when)
+	e.describeHeap(k.heap, when)
+	if k.heap.Python != nil {
+		k.describeVariables(e)
 	}
-	e.describeHeap(k.heap, duration.Words(k.heap.age()+time.Second-1)+" before the kill")
+	if cause, holder := k.blame(); cause != inHolder || k.stayed(holder) {
+		e.describeThreads(k.heap, when)
+	}
 	e.Next = k.next()
 	return e
+}
+
+// describeLimit adds the heap limit, and the size of the heap of Java at the time of its reading.
+func (k *kill) describeLimit(e *Explanation, when string) {
+	h := &k.heap
+	name := h.collector.name
+	switch blamed, _ := k.blame(); {
+	case k.limit == 0:
+		e.add("The container has no limit, so the pod or the node ran out of memory.")
+	case h.Limit == 0:
+	case h.language == stacktrace.Go:
+		e.add("The program was started with %s.", h.collector.limitTo(h.Limit))
+	case blamed == largeHeap:
+		e.add("The heap of %s may grow to %s, and with the rest of the memory that does not fit into %s.",
+			name, MiB(h.Limit), MiB(k.limit))
+	case h.Limit <= k.limit/2:
+		e.add("The heap of %s may grow to only %s, so much of the memory is outside of it.", name, MiB(h.Limit))
+	case blamed == smallHeap:
+		e.add("The heap of %s may grow to %s, but it was much smaller.", name, MiB(h.Limit))
+	case h.hasHardLimit():
+		e.add("The heap of %s may grow to %s, and its size at the kill is unknown. "+
+			"Either it has grown too much for the container, or the memory outside of it has.", name, MiB(h.Limit))
+	}
+	if h.Java == nil {
+		return
+	}
+	e.add("The heap, read %s, used %s of the %s that the JVM had committed, and %s were outside of it.",
+		when, MiB(h.Java.ResidentBytes), MiB(h.Java.CommittedBytes), MiB(k.outside()))
+	if before := k.earlier.Java; before != nil && k.growth() > 0 {
+		e.add("%s, and the heap by %s.", k.processGrowth(), MiB(max(h.Java.ResidentBytes-before.ResidentBytes, 0)))
+	}
+}
+
+// describeVariables adds how much the variables have grown between the readings.
+func (k *kill) describeVariables(e *Explanation) {
+	var parts []string
+	for _, h := range e.Holders {
+		switch growth, known := k.growthOf(h); {
+		case known && growth > h.Bytes/20: // the sizes are estimates
+			parts = append(parts, h.Name+" grew by "+MiB(growth))
+		case known && k.stayed(h):
+			parts = append(parts, h.Name+" did not grow")
+		}
+	}
+	if parts != nil {
+		e.add("%s, and %s.", k.processGrowth(), strings.Join(parts, ", and "))
+	} else if len(e.Holders) > 0 {
+		e.add("%s is the largest holder. It is unknown whether it has grown.", e.Holders[0].Name)
+	}
+}
+
+// processGrowth begins a sentence about the growth between the readings.
+func (k *kill) processGrowth() string {
+	between := duration.Words(max(k.earlier.age()-k.heap.age(), time.Second))
+	return fmt.Sprintf("Since a reading %s earlier, the process grew by %s", between, MiB(k.growth()))
 }
 
 // describeGrowth describes steady growth. A program that loads more than fits has the same curve as

@@ -17,7 +17,8 @@ import (
 const maxLimits = 3
 
 // ExplainGroup describes a group from its newest records, in any order. It returns nil unless they
-// are OOM kills. Of the runs with the newest limit and image, it shows that with the best evidence.
+// are OOM kills or had a full heap. Of the kills with the newest limit and image, it shows that
+// with the best evidence.
 func ExplainGroup(crashes []v1alpha1.PodCrash) *Explanation {
 	var kills []*kill
 	for i := range crashes {
@@ -25,14 +26,19 @@ func ExplainGroup(crashes []v1alpha1.PodCrash) *Explanation {
 			kills = append(kills, k)
 		}
 	}
-	if len(kills) == 0 {
+	if len(crashes) == 0 {
 		return nil
+	}
+	if len(kills) == 0 {
+		newest := slices.MaxFunc(crashes, func(a, b v1alpha1.PodCrash) int { return a.LastTime().Compare(b.LastTime()) })
+		return explainFullHeap(&newest)
 	}
 	slices.SortStableFunc(kills, func(a, b *kill) int { return b.record.LastTime().Compare(a.record.LastTime()) })
 	shown := kills[0]
 	for _, k := range kills {
 		// Holders and heap limits are only known if a reading has succeeded in time.
-		addsReading := k.cause() > atStart && shown.cause() <= atStart
+		addsLanguage := k.heap.language != "" && shown.heap.language == ""
+		addsReading := (k.cause() > atStart || addsLanguage) && shown.cause() <= atStart
 		better := addsReading || shown.cause() == unknown
 		if k.sameProgram(shown) && k.limit == shown.limit && better {
 			shown = k

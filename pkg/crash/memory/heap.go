@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -18,15 +20,19 @@ import (
 const noProfile = "This Go program records no heap profile. To see which functions hold its memory, " +
 	`add import _ "net/http/pprof" (it needs no port), and keep runtime.MemProfileRate above 0.`
 
-// collector is a runtime whose heap grows with garbage, and the setting that limits the heap.
+// collector is a runtime whose heap grows with garbage. setting is the format of the option that
+// limits its heap to a number of MiB, exactly as it must be typed.
 type collector struct{ name, setting string }
 
 // collectors lacks Python, which frees most objects as soon as they are unused.
 var collectors = map[stacktrace.Language]collector{
-	stacktrace.Go:         {"Go", "GOMEMLIMIT"},
-	stacktrace.Java:       {"Java", "-Xmx or -XX:MaxRAMPercentage"},
-	stacktrace.JavaScript: {"Node.js", "--max-old-space-size"},
+	stacktrace.Go:         {"Go", "GOMEMLIMIT=%dMiB"},
+	stacktrace.Java:       {"Java", "-Xmx%dm"},
+	stacktrace.JavaScript: {"Node.js", "--max-old-space-size=%d"},
 }
+
+// limitTo returns the setting for a heap limit in bytes.
+func (c collector) limitTo(bytes int64) string { return fmt.Sprintf(c.setting, max(bytes>>20, 1)) }
 
 // heap is a reading of a process. It is empty if there was none.
 type heap struct {
@@ -40,25 +46,41 @@ func newHeap(p *v1alpha1.HeapProfile) heap {
 		return heap{}
 	}
 	language := cmp.Or(stacktrace.Language(p.Language), stacktrace.Go) // release 5eb836a2 reads only Go
-	return heap{*p, language, collectors[language]}
+	h := heap{*p, language, collectors[language]}
+	if p.Python != nil { // release 6252763b has the size only there
+		h.ProcessBytes = p.Python.ProcessBytes
+	}
+	return h
 }
+
+// hasHardLimit reports whether the runtime ends the program when its heap is full.
+func (h *heap) hasHardLimit() bool { return h.collector.name != "" && h.language != stacktrace.Go }
 
 func (h *heap) age() time.Duration { return time.Duration(h.MillisecondsBeforeExit) * time.Millisecond }
 
-// Holder is a function of Go or a variable of Python that holds memory.
+// Holder is a function of Go, its goroutines, or a variable of Python that holds memory.
 type Holder struct {
 	Bytes int64
 	// Name is short, and Text also has the source line or the type. The process controls both.
 	Name, Text string
+	// dependency is the module of Go that has allocated the memory, or "". goroutines is their
+	// number, if Bytes are their stacks.
+	dependency string
+	goroutines int64
 }
 
 // holders returns the holders, largest first.
 func (h *heap) holders() (all []Holder) {
 	if h.Python == nil {
-		for _, f := range h.Functions {
-			call := []v1alpha1.CrashFrame{{Function: f.Function, File: f.File, Line: f.Line}}
-			all = append(all, Holder{f.Bytes, path.Base(f.Function), crash.FormatCalls(call, 1)})
+		for _, f := range slices.Concat(h.Functions, h.Goroutines) {
+			call := []v1alpha1.CrashFrame{{Function: f.Function, File: f.File, Line: f.Line, Dependency: f.Dependency}}
+			text := crash.FormatCalls(call, 1)
+			if f.Count > 0 {
+				text = "stacks of about " + words.Count(f.Count, "goroutine") + " that wait in " + text
+			}
+			all = append(all, Holder{f.Bytes, path.Base(f.Function), text, f.Dependency, f.Count})
 		}
+		slices.SortStableFunc(all, func(a, b Holder) int { return cmp.Compare(b.Bytes, a.Bytes) })
 		return all
 	}
 	for _, v := range h.Python.Variables {
@@ -66,31 +88,31 @@ func (h *heap) holders() (all []Holder) {
 		if v.Entries > 0 {
 			kind += fmt.Sprintf(" of %s x %s", words.Number(v.Entries), cmp.Or(v.EntryType, "object"))
 		}
-		all = append(all, Holder{v.Bytes, v.Name, v.Name + " (" + kind + ")"})
+		all = append(all, Holder{Bytes: v.Bytes, Name: v.Name, Text: v.Name + " (" + kind + ")"})
 	}
 	return all
 }
 
-// explains reports whether the first holder has much of the top bytes of a container.
-func (h *heap) explains(top int64) bool {
-	all := h.holders()
-	if len(all) == 0 {
-		return false
+// stackBytes returns the size of the stacks of the goroutines that wait.
+func (h *heap) stackBytes() (sum int64) {
+	for _, f := range h.Goroutines {
+		sum += f.Bytes
 	}
-	if p := h.Python; p != nil { // the process can be one of many workers with the same leak
-		return all[0].Bytes >= p.ProcessBytes/5 && p.ProcessBytes >= top/10
-	}
-	// A profile far above the limit counts memory that the program has never touched.
-	return all[0].Bytes >= top/4 && h.Bytes <= top/2*3
+	return sum
 }
 
-// largest describes the first holder, which must exist, in a container with a limit.
-func (h *heap) largest(limit int64) string {
-	first := h.holders()[0]
-	if h.Python != nil {
-		return share(first.Bytes, h.Python.ProcessBytes) + " in " + first.Text
+// running returns the innermost functions of the only busy thread, as in "load > parse", or "".
+func (h *heap) running() string {
+	if len(h.Threads) != 1 {
+		return ""
 	}
-	return share(first.Bytes, limit) + " in " + first.Name
+	var names []string
+	for _, f := range h.Threads[0].Frames {
+		if f.Function != "<module>" && len(names) < 2 {
+			names = slices.Insert(names, 0, f.Function)
+		}
+	}
+	return strings.Join(names, " > ")
 }
 
 // describeHeap adds the holders of Go or Python, or why there are none. when is the time of the
@@ -104,6 +126,13 @@ func (e *Explanation) describeHeap(h heap, when string) {
 		e.add("The heap profile of Go, read %s, has about %s in use.", when, MiB(h.Bytes))
 	case p != nil:
 		e.add("The largest Python process, read %s, used %s.", when, MiB(p.ProcessBytes))
+		rest := p.ProcessBytes
+		for _, holder := range e.Holders {
+			rest -= holder.Bytes
+		}
+		if len(e.Holders) > 0 {
+			e.add("The variables below leave %s of that unexplained.", MiB(max(rest, 0)))
+		}
 		switch {
 		case p.Incomplete && len(e.Holders) == 0:
 			e.add("No variable was found that holds much of it, but the search stopped at its limit.")
@@ -113,5 +142,16 @@ func (e *Explanation) describeHeap(h heap, when string) {
 			e.add("No variable was found that holds much of it. " +
 				"It can be in many small variables, in garbage, or in a library written in C.")
 		}
+	}
+}
+
+// describeThreads adds the functions that ran at the time of a reading.
+func (e *Explanation) describeThreads(h heap, when string) {
+	for _, t := range h.Threads {
+		var calls []string
+		for i := range t.Frames {
+			calls = append(calls, crash.FormatCalls(t.Frames[i:], 1))
+		}
+		e.add("A thread was in %s, %s.", strings.Join(calls, ", reached through "), when)
 	}
 }

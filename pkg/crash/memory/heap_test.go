@@ -27,14 +27,15 @@ func TestHeapOfEachLanguageIsExplained(t *testing.T) {
 		heap        v1alpha1.HeapProfile
 		want, wrong string
 	}{
-		{limit("java", 410), "out of memory: a heap of up to 410 MiB and the rest do not fit into 512 MiB", "leak"},
-		{limit("java", 410), "Lower the heap limit (-Xmx or -XX:MaxRAMPercentage), or raise the limit of 512Mi", "leak"},
+		{limit("java", 410), "Either it has grown too much for the container, or the memory outside of it has", "do not fit"},
+		{limit("java", 410), "half of the limit of 512Mi with -Xmx256m. If the program then reports a full heap", "Lower"},
+		{limit("javascript", 256), "510 of 512 MiB, mostly outside of the heap of Node.js", "--max-old-space-size"},
 		{limit("java", 128), "only 128 MiB, so much of the memory is outside of it", "Lower"},
 		{limit("java", 0), "In Java, garbage alone can cause that", "may grow"},
 		{limit("javascript", 4096), "heap of Node.js may grow to 4,096 MiB", "leak"},
-		{limit("javascript", 0), "set --max-old-space-size to about 384 MiB", "may grow"},
-		{limit("go", 400), "GOMEMLIMIT of 400 MiB", "set GOMEMLIMIT"},
-		{limit("go", 1024), "set GOMEMLIMIT to about 384 MiB", "may grow"},
+		{limit("javascript", 0), "with --max-old-space-size=256.", "may grow"},
+		{limit("go", 400), "with GOMEMLIMIT=400MiB.", "set GOMEMLIMIT"},
+		{limit("go", 1024), "set GOMEMLIMIT=384MiB ", "may grow"},
 		{limit("python", 0), "a leak, or the limit is too low", "variable"},
 		{python(173, false), "out of memory: 173 of 309 MiB in plot.figs (dict of 133 x Figure)", "search"},
 		{python(173, true), "variables can be missing or larger", "No variable"},

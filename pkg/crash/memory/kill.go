@@ -11,6 +11,8 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/util/duration"
+	"example.io/coredump/pkg/util/words"
 )
 
 // maxProfileAge is the age up to which a heap profile can explain a kill.
@@ -20,13 +22,16 @@ const maxProfileAge = 10 * time.Minute
 type cause int
 
 const (
-	unknown   cause = iota
-	onlyCurve       // the samples have a shape, which can be unclear
-	atStart         // the run was too short for a shape
-	largeHeap       // the heap of Java or Node.js may use most of the limit
-	smallHeap       // that heap may use less than half of it, so the memory is elsewhere
-	inHolder        // a function or a variable holds much of the memory
-	inShared        // tmpfs or shared memory does
+	unknown       cause = iota
+	onlyCurve           // the samples have a shape, which can be unclear
+	atStart             // the run was too short for a shape
+	largestHolder       // a variable holds a part of the memory, and may have grown
+	largeHeap           // the heap of Java and the rest do not fit into the limit
+	smallHeap           // most of the memory is outside of the heap of Java or Node.js
+	inHolder            // a function or a variable holds much of the memory, or has grown
+	inGoroutines        // the stacks of goroutines hold much of it
+	inShared            // tmpfs or shared memory does
+	inLeftover          // that of ended runs does
 )
 
 // kill contains the evidence in the record of an OOM kill.
@@ -38,21 +43,31 @@ type kill struct {
 	ran time.Duration
 	// worker is true if the container has survived the kill of one of its processes.
 	worker bool
+	// leftover is the part of limit that the files of ended runs take.
+	leftover int64
 	// curve is nil without samples. The remaining fields are then empty.
 	curve      Curve
 	shape      shape
 	from, last v1alpha1.MemorySample
 	stall      time.Duration
-	heap       heap
+	// heap is the last reading, and earlier the one before the growth.
+	heap, earlier heap
 }
 
-// newKill returns nil unless the kernel has killed the container for lack of memory.
+// newKill returns nil unless the kernel has killed the container for lack of memory, or files have
+// left it no memory to start.
 func newKill(c *v1alpha1.PodCrash) *kill {
 	e := c.Spec.Process.Exit
-	if e == nil || c.Status.Summary == nil || c.Status.Summary.Code != crash.OutOfMemory {
+	if e == nil || c.Status.Summary == nil {
+		return nil
+	}
+	full := e.LeftoverBytes > e.MemoryLimit/10*9
+	starved := full && e.Ending == v1alpha1.EndingStartFailed && e.ErrorClass == ""
+	if c.Status.Summary.Code != crash.OutOfMemory && !starved {
 		return nil
 	}
 	k := &kill{record: c, limit: e.MemoryLimit, curve: Of(e), ran: time.Duration(e.RunMilliseconds) * time.Millisecond}
+	k.leftover = min(max(e.LeftoverBytes, 0), k.limit)
 	if k.ran == 0 && !e.StartTime.IsZero() {
 		k.ran = max(c.Spec.Process.Time.Sub(e.StartTime.Time)+time.Second, 0) // both are rounded down
 	}
@@ -65,21 +80,21 @@ func newKill(c *v1alpha1.PodCrash) *kill {
 		k.shape, k.from = k.curve.shape(k.top)
 		k.stall = k.curve.stall(k.top)
 		k.heap = newHeap(cmp.Or(e.Memory.Heap, e.Memory.OtherHeap))
+		k.earlier = newHeap(e.Memory.EarlierHeap)
 	}
 	return k
 }
 
 func (k *kill) cause() cause {
-	hardLimit := k.heap.Limit > 0 && k.heap.language != stacktrace.Go && k.limit > 0
-	switch {
-	case k.last.Shared > k.last.Anonymous && k.last.Shared >= k.top/3:
+	files := k.last.Shared + k.leftover
+	mostlyFiles := files > k.last.Anonymous && files >= max(k.top, k.limit)/3
+	switch blamed, _ := k.blame(); {
+	case mostlyFiles && k.leftover > k.last.Shared:
+		return inLeftover
+	case mostlyFiles:
 		return inShared
-	case k.heap.explains(k.top) && k.heap.age() <= maxProfileAge+k.stall:
-		return inHolder
-	case hardLimit && k.heap.Limit < k.limit/2:
-		return smallHeap
-	case hardLimit:
-		return largeHeap
+	case blamed != unknown:
+		return blamed
 	case k.short():
 		return atStart
 	case k.curve != nil:
@@ -91,26 +106,47 @@ func (k *kill) cause() cause {
 // short reports whether the container has a limit, and was killed just after its start.
 func (k *kill) short() bool { return k.limit > 0 && k.ran > 0 && k.ran < minSpan }
 
+// sawSpike reports whether the samples show a spike, and do not only suggest one.
+func (k *kill) sawSpike() bool {
+	return k.shape == spike && (Used(k.last) >= k.top/4*3 || Used(k.last)-Used(k.from) >= k.top/4)
+}
+
+// rise describes a spike that the samples show, as in "rose from 50 to 380 MiB in 6 seconds".
+func (k *kill) rise() string {
+	took := duration.Words(max(Age(k.from)-k.stall, 1) + time.Second - 1)
+	return fmt.Sprintf("rose from %s to %s in %s", words.Number(Used(k.from)>>20), MiB(Used(k.last)), took)
+}
+
 // details returns a few words for tables, such as "431 of 512 MiB in cache.Put", or "".
 func (k *kill) details() string {
-	sample := k.last
+	_, holder := k.blame()
 	switch cause := k.cause(); {
 	case cause == unknown:
 		return ""
+	case cause == inLeftover:
+		return share(k.leftover, k.limit) + " in " + Shared + " of earlier runs"
 	case cause == inShared:
 		return share(k.last.Shared, k.limit) + " in " + Shared
+	case cause == inGoroutines:
+		return "about " + words.Count(holder.goroutines, "goroutine") + " wait in " + holder.Name
+	case cause == inHolder && k.heap.Python != nil:
+		return share(holder.Bytes, k.heap.ProcessBytes) + " in " + holder.Text
 	case cause == inHolder:
-		return k.heap.largest(k.limit)
+		return share(holder.Bytes, k.limit) + " in " + holder.Name + unlessEmpty(", inside %s", holder.dependency)
+	case cause == largestHolder:
+		return "the largest holder is " + holder.Text + ", with " + share(holder.Bytes, k.heap.ProcessBytes)
 	case cause == largeHeap:
 		return fmt.Sprintf("a heap of up to %s and the rest do not fit into %s", MiB(k.heap.Limit), MiB(k.limit))
+	case cause == smallHeap:
+		return share(Used(k.last), k.limit) + ", mostly outside of the heap of " + k.heap.collector.name
 	case cause == atStart:
 		return killedWithin(k.ran) + ", with a limit of " + quantity(k.limit)
 	case k.shape == steady:
-		return share(Used(k.last), k.limit) + " after steady growth"
-	case k.shape == spike:
-		sample = k.from
+		return share(Used(k.last), k.limit) + " after steady growth" + unlessEmpty(", while %s ran", k.running())
+	case k.sawSpike():
+		return k.rise() + unlessEmpty(", while %s ran", k.running())
 	}
-	return fmt.Sprintf("%s, %s before the kill", share(Used(sample), k.limit), Ago(sample))
+	return fmt.Sprintf("%s, %s before the kill", share(Used(k.last), k.limit), Ago(k.last))
 }
 
 // Set adds the memory to the record of an exit, after crash.SetExit. usage is nil without samples,
@@ -125,6 +161,9 @@ func Set(c *v1alpha1.PodCrash, usage *v1alpha1.MemoryUsage) {
 			stored.Heap = usage.Heap
 		default: // the plugin of release 5eb836a2 takes each Heap for that of Go
 			stored.OtherHeap = usage.Heap
+		}
+		if stored.Heap != nil || stored.OtherHeap != nil {
+			stored.EarlierHeap = usage.EarlierHeap
 		}
 		c.Spec.Process.Exit.Memory = stored
 	}

@@ -16,40 +16,58 @@ func raise(limit int64) string { return "raise the limit of " + quantity(limit) 
 // experiment that distinguishes them.
 func (k *kill) next() string {
 	h := k.heap
+	_, holder := k.blame()
+	raised := raise(k.limit)
 	switch cause := k.cause(); {
 	case k.limit == 0:
 		return "Set a memory request that covers what the container needs, and a limit."
-	case cause == inShared:
-		return "Remove the files in /dev/shm and in emptyDir volumes with the medium Memory, move them to a disk, or " +
-			raise(k.limit) + "."
+	case cause == inShared, cause == inLeftover:
+		return "Remove the files in /dev/shm and in emptyDir volumes with the medium Memory, or replace the pod, " +
+			"because they survive restarts of the container. If the program needs them, move them to a disk, or " + raised + "."
+	case cause == inGoroutines:
+		return fmt.Sprintf("Check why the goroutines in %s do not end, and add a timeout or a cancellation. "+
+			"If the program needs all of them, %s.", holder.Name, raised)
+	case cause == inHolder && k.stayed(holder):
+		return fmt.Sprintf("If the program needs all that %s holds, %s. If the kill then only comes later, "+
+			"look for a leak in the unexplained rest.", holder.Name, raised)
 	case cause == inHolder:
 		return fmt.Sprintf("Check whether the program needs all that %s holds. "+
-			"If so, %s. If not, free it or bound it.%s",
-			h.holders()[0].Name, raise(k.limit), k.collectEarlier())
+			"If so, %s. If not, free it or bound it.%s", holder.Name, raised, k.collectEarlier())
+	case cause == largestHolder:
+		return fmt.Sprintf("To see whether %s grows, take two snapshots some time apart. If it does, bound it. "+
+			"If not, look at the unexplained rest, or %s.", holder.Name, raised)
 	case cause == largeHeap:
-		return fmt.Sprintf("Lower the heap limit (%s), or %s and keep the size of the heap. "+
-			"If the kills continue, look for growth outside of the heap.", h.collector.setting, raise(k.limit))
+		return fmt.Sprintf("Lower the heap limit with %s, and -Xms if that is higher. Or %s and keep the size of the heap. "+
+			"If an OutOfMemoryError follows, the objects need more. If the kills continue, look for growth outside of the heap.",
+			h.collector.limitTo(k.fittingHeap()), raised)
 	case cause == smallHeap:
-		return "Check buffers, threads, native libraries and other processes. If they need that much, " +
-			raise(k.limit) + "."
+		return "Check buffers, threads, native libraries and other processes. If they need that much, " + raised + "."
 	case cause == atStart:
-		return "To let the program start, " + raise(k.limit) + "."
+		return "To let the program start, " + raised + "."
+	case k.shape == spike && k.running() != "":
+		return "Check whether " + k.running() + " can use less memory at once, or " + raised + "."
 	case k.shape == spike:
-		return "Look in the log for the last request or job, and let it use less memory at once, or " +
-			raise(k.limit) + "."
+		return "Look in the log for the last request or job, and let it use less memory at once, or " + raised + "."
+	case h.hasHardLimit():
+		return fmt.Sprintf("To find the cause, limit the heap to half of the limit of %s with %s. "+
+			"If the program then reports a full heap, its objects need more. "+
+			"If the kills continue, the memory is outside of the heap.", quantity(k.limit), h.collector.limitTo(k.limit/2))
 	}
-	return "To find the cause, " + raise(k.limit) + ". If the memory then levels off, the limit was too low. " +
+	return unlessEmpty("Check what %s allocates, also through libraries. ", k.running()) +
+		"To find the cause, " + raised + ". If the memory then levels off, the limit was too low. " +
 		"If the kill only comes later, look for a leak." + k.collectEarlier()
 }
 
-// collectEarlier returns a sentence with a leading space if a heap limit could prevent the kill.
+// collectEarlier returns a sentence with a leading space if GOMEMLIMIT could prevent the kill. That
+// needs much garbage. Below the memory in use, it would only make Go collect all the time.
 func (k *kill) collectEarlier() string {
 	h := k.heap
+	advised := k.limit / 4 * 3
 	limited := h.Limit > 0 && h.Limit <= k.limit/10*9
-	littleGarbage := h.language == stacktrace.Go && h.Bytes >= k.limit/4*3
-	if h.collector.name == "" || limited || littleGarbage {
+	live := h.Bytes + h.stackBytes()
+	littleGarbage := live >= advised || h.ProcessBytes > 0 && live >= h.ProcessBytes/4*3
+	if h.language != stacktrace.Go || limited || littleGarbage {
 		return ""
 	}
-	return fmt.Sprintf(" Also set %s to about %s, so that %s collects its garbage in time.",
-		h.collector.setting, MiB(k.limit/4*3), h.collector.name)
+	return " Also set " + h.collector.limitTo(advised) + " in the environment, so that Go collects its garbage in time."
 }

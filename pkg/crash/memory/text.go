@@ -39,3 +39,11 @@ func killedWithin(d time.Duration) string {
 	}
 	return "killed within " + duration.Words(d+time.Second-1)
 }
+
+// unlessEmpty formats a text, or returns "" if it is empty.
+func unlessEmpty(format, text string) string {
+	if text == "" {
+		return ""
+	}
+	return fmt.Sprintf(format, text)
+}

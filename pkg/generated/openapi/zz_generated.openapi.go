@@ -39,6 +39,7 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.CrashGroupList{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_CrashGroupList(ref),
 		v1alpha1.CrashGroupSpec{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_CrashGroupSpec(ref),
 		v1alpha1.CrashGroupStatus{}.OpenAPIModelName():       schema_pkg_apis_coredump_v1alpha1_CrashGroupStatus(ref),
+		v1alpha1.CrashMemory{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_CrashMemory(ref),
 		v1alpha1.CrashModule{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_CrashModule(ref),
 		v1alpha1.CrashNode{}.OpenAPIModelName():              schema_pkg_apis_coredump_v1alpha1_CrashNode(ref),
 		v1alpha1.CrashRepeats{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_CrashRepeats(ref),
@@ -46,7 +47,9 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.CrashVersion{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_CrashVersion(ref),
 		v1alpha1.HeapFunction{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_HeapFunction(ref),
 		v1alpha1.HeapProfile{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref),
+		v1alpha1.HeapThread{}.OpenAPIModelName():             schema_pkg_apis_coredump_v1alpha1_HeapThread(ref),
 		v1alpha1.HeapVariable{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref),
+		v1alpha1.JavaHeap{}.OpenAPIModelName():               schema_pkg_apis_coredump_v1alpha1_JavaHeap(ref),
 		v1alpha1.MemorySample{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_MemorySample(ref),
 		v1alpha1.MemoryUsage{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_MemoryUsage(ref),
 		v1alpha1.OwnerReference{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_OwnerReference(ref),
@@ -286,6 +289,13 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 						SchemaProps: spec.SchemaProps{
 							Description: "memory describes the memory of the container before its end. It is absent without samples.",
 							Ref:         ref(v1alpha1.MemoryUsage{}.OpenAPIModelName()),
+						},
+					},
+					"leftoverBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "leftoverBytes is the part of memoryLimit that this run could not use, because files in tmpfs or shared memory from ended runs still count toward the limit of the pod.",
+							Type:        []string{"integer"},
+							Format:      "int64",
 						},
 					},
 					"recordedSince": {
@@ -1490,6 +1500,47 @@ func schema_pkg_apis_coredump_v1alpha1_CrashGroupStatus(ref common.ReferenceCall
 	}
 }
 
+func schema_pkg_apis_coredump_v1alpha1_CrashMemory(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "CrashMemory describes the memory of a container before a crash by a signal.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"limit": {
+						SchemaProps: spec.SchemaProps{
+							Description: "limit is the memory limit of the container in bytes, or 0 if it has none.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"samples": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "samples are like those of an exit. Their times refer to the crash.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Ref: ref(v1alpha1.MemorySample{}.OpenAPIModelName()),
+									},
+								},
+							},
+						},
+					},
+				},
+				Required: []string{"samples"},
+			},
+		},
+		Dependencies: []string{
+			v1alpha1.MemorySample{}.OpenAPIModelName()},
+	}
+}
+
 func schema_pkg_apis_coredump_v1alpha1_CrashModule(ref common.ReferenceCallback) common.OpenAPIDefinition {
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
@@ -1995,10 +2046,24 @@ func schema_pkg_apis_coredump_v1alpha1_HeapFunction(ref common.ReferenceCallback
 							Format:      "int32",
 						},
 					},
+					"dependency": {
+						SchemaProps: spec.SchemaProps{
+							Description: "dependency is the module that the function has called, if that has allocated the memory.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"bytes": {
 						SchemaProps: spec.SchemaProps{
 							Description: "bytes is the memory that the function has allocated and that is still in use.",
 							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"count": {
+						SchemaProps: spec.SchemaProps{
+							Description: "count is an estimate of the number of goroutines. Only the list goroutines has it.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
@@ -2037,6 +2102,55 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 							Description: "limit is the size in bytes to which the runtime lets its heap grow: MaxHeapSize of Java, --max-old-space-size of Node.js, or GOMEMLIMIT. It is 0 if it is unknown.",
 							Type:        []string{"integer"},
 							Format:      "int64",
+						},
+					},
+					"processBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "processBytes is the size of the heap and the stacks of the process. Older records lack it.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"java": {
+						SchemaProps: spec.SchemaProps{
+							Description: "java describes the size of the heap of a JVM. It is absent if that is unknown, as with ZGC.",
+							Ref:         ref(v1alpha1.JavaHeap{}.OpenAPIModelName()),
+						},
+					},
+					"threads": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "threads are up to 3 threads of a Python program that did not wait for work. They are read while the process runs, and do not affect the signature or the group.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Ref: ref(v1alpha1.HeapThread{}.OpenAPIModelName()),
+									},
+								},
+							},
+						},
+					},
+					"goroutines": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "goroutines are up to 5 functions in which many goroutines wait, largest first. Their bytes are those of the stacks, which the profile does not contain.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Ref: ref(v1alpha1.HeapFunction{}.OpenAPIModelName()),
+									},
+								},
+							},
 						},
 					},
 					"python": {
@@ -2082,7 +2196,41 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.HeapFunction{}.OpenAPIModelName(), v1alpha1.PythonHeap{}.OpenAPIModelName()},
+			v1alpha1.HeapFunction{}.OpenAPIModelName(), v1alpha1.HeapThread{}.OpenAPIModelName(), v1alpha1.JavaHeap{}.OpenAPIModelName(), v1alpha1.PythonHeap{}.OpenAPIModelName()},
+	}
+}
+
+func schema_pkg_apis_coredump_v1alpha1_HeapThread(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "HeapThread is what a thread ran while the heap was read.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"frames": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "frames are up to 3 functions of the program, innermost first, without those of libraries.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Ref: ref(v1alpha1.CrashFrame{}.OpenAPIModelName()),
+									},
+								},
+							},
+						},
+					},
+				},
+				Required: []string{"frames"},
+			},
+		},
+		Dependencies: []string{
+			v1alpha1.CrashFrame{}.OpenAPIModelName()},
 	}
 }
 
@@ -2133,6 +2281,36 @@ func schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref common.ReferenceCallback
 					},
 				},
 				Required: []string{"name", "type", "bytes"},
+			},
+		},
+	}
+}
+
+func schema_pkg_apis_coredump_v1alpha1_JavaHeap(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "JavaHeap is the size of the heap of a JVM, including its garbage.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"committedBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "committedBytes is the size that the JVM has chosen for its heap so far.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"residentBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "residentBytes is an estimate of the part that the JVM has used, and that therefore needs memory.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+				},
+				Required: []string{"committedBytes", "residentBytes"},
 			},
 		},
 	}
@@ -2209,6 +2387,12 @@ func schema_pkg_apis_coredump_v1alpha1_MemoryUsage(ref common.ReferenceCallback)
 					"otherHeap": {
 						SchemaProps: spec.SchemaProps{
 							Description: "otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set.",
+							Ref:         ref(v1alpha1.HeapProfile{}.OpenAPIModelName()),
+						},
+					},
+					"earlierHeap": {
+						SchemaProps: spec.SchemaProps{
+							Description: "earlierHeap is the first reading since the memory last fell, if heap or otherHeap is a later one. Their difference shows what has grown.",
 							Ref:         ref(v1alpha1.HeapProfile{}.OpenAPIModelName()),
 						},
 					},
@@ -2725,12 +2909,18 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 							Format:      "",
 						},
 					},
+					"memory": {
+						SchemaProps: spec.SchemaProps{
+							Description: "memory is set in a PodCrash if a full heap of Java or JavaScript has ended the process with a signal. It is absent without samples.",
+							Ref:         ref(v1alpha1.CrashMemory{}.OpenAPIModelName()),
+						},
+					},
 				},
 				Required: []string{"time"},
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.ContainerExit{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
+			v1alpha1.ContainerExit{}.OpenAPIModelName(), v1alpha1.CrashMemory{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
 	}
 }
 

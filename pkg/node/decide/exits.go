@@ -160,8 +160,12 @@ func (h *Handler) hasDumped(exit *exits.Exit) (dumped bool, err error) {
 	return dumped || recent(h.opts.Exits.LastCrash(exit.ContainerID)), nil
 }
 
-// readKills adds what the counters of OOM kills show about an exit. They change while it waits.
+// readKills adds what the cgroups show about OOM kills at an exit. They change while it waits.
 func (h *Handler) readKills(ctx context.Context, e *exits.Exit) {
+	mayLackMemory := e.Ending == v1alpha1.EndingStartFailed || e.Ending == "" && (e.Reason == crash.OOMKilled || e.Code == lastwords.Killed)
+	if mayLackMemory && e.Leftover == 0 {
+		e.Leftover = h.opts.Memory.Leftover(e.ID, e.MemoryLimit)
+	}
 	if e.Ending != "" {
 		return
 	}

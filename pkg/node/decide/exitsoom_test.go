@@ -4,6 +4,7 @@
 package decide
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/memoryusage"
+	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/spool"
 )
 
 // cgroups contains the files of the container of newMeta, with the names of both versions.
@@ -120,5 +123,24 @@ func TestOnlyAnOOMKillAtTheEndExplainsAnExit(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestOnlyACoreWithAFullHeapHasSamples(t *testing.T) {
+	for function, want := range map[string]bool{"node::OOMErrorHandler": true, "Throw": false} {
+		synctest.Test(t, func(t *testing.T) {
+			_, sampler := sampleCgroups(t, 2, 0)
+			f := newFixture(t)
+			f.recordExits(t, &fakeRuntime{}, "", func(o *Options) { o.Memory = sampler })
+			f.watch(t, 11*time.Second)
+			w, crash := f.begin(t)
+			f.Decide(t.Context(), crash)
+			must(t, w.WriteFile(spool.TraceFile, bytes.ReplaceAll(runtimeReport(t), []byte("Throw"), []byte(function))))
+			c, err := publish.Load(f.end(t, w, crash, outcomeOf(f.Traced(t.Context(), crash))))
+			must(t, err)
+			if got := c.PodCrash().Spec.Process.Memory; (got != nil) != want {
+				t.Errorf("the crash in %s has the memory %+v, want samples: %t", function, got, want)
+			}
+		})
 	}
 }

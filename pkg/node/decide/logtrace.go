@@ -74,6 +74,23 @@ func (h *Handler) readExitLog(ctx context.Context, j *job) error {
 	return nil
 }
 
+// readMemory saves the samples of the container, once, for a crash with a full heap. The crash is
+// also recorded without them.
+func (h *Handler) readMemory(ctx context.Context, j *job) error {
+	needed := h.opts.Memory != nil && j.Memory == nil && j.Container.Verified && j.Suppressed() != spool.ReasonOptedOut
+	if !needed || crash.KindOf(j.SignalName(), j.PodCrash().Status.Summary) != v1alpha1.ErrorHeapFull {
+		return nil
+	}
+	id, _ := cgroup.Parse(j.Meta.Cgroup)
+	if j.Memory = h.opts.Memory.BeforeCrash(id, j.Time()); j.Memory == nil {
+		return nil
+	}
+	if err := j.SaveMemory(j.entry); err != nil {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to save the memory samples; the crash may lack its chart", "dump", j.Entry)
+	}
+	return nil
+}
+
 // logUnread logs the error of reading a log, if there is one.
 func logUnread(ctx context.Context, c identity.Container, err error) {
 	if err != nil {

@@ -52,6 +52,7 @@ var steps = []struct {
 	{(*Handler).identifyCluster, traced | scanned | exited},
 	{(*Handler).loadStacks, traced | repeated | scanned}, // context/stacks.json
 	{(*Handler).readLog, traced | repeated | scanned},    // logtrace.json
+	{(*Handler).readMemory, traced | repeated | scanned}, // memory.json
 	{(*Handler).linkSnapshot, traced | repeated | scanned | exited},
 	{(*Handler).confirm, traced | exited},          // in a scan, identify runs it
 	{(*Handler).report, scanned},                   // told

@@ -19,6 +19,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
@@ -54,6 +55,8 @@ type Crash struct {
 	Verdict podexit.Verdict
 	// LogTrace is the fatal trace in the log of the container, or nil.
 	LogTrace *logtrace.Trace
+	// Memory is that of the container before a crash with a full heap, or nil.
+	Memory *v1alpha1.CrashMemory
 	// Log is the end of the log of an Exit, at most v1alpha1.MaxLogBytes. Words are its lines that
 	// say why. Both can contain secrets, so only the stored log may contain their texts.
 	Log   []byte
@@ -92,7 +95,8 @@ func LoadOutline(e *spool.Entry) (*Crash, error) {
 // LoadRest reads what LoadOutline omits.
 func (c *Crash) LoadRest(e *spool.Entry) {
 	c.Trace = LoadStacks(e)
-	c.LogTrace = loadLogTrace(e)
+	c.LogTrace = load[logtrace.Trace](e, LogTraceFile)
+	c.Memory = load[v1alpha1.CrashMemory](e, memoryFile)
 	c.Echo = e.Has(spool.EchoFile)
 	if data, err := e.ReadFile(spool.CopyFile, podcopy.MaxResult); err == nil {
 		if result, err := podcopy.DecodeResult(data); err == nil {

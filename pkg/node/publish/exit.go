@@ -19,11 +19,13 @@ import (
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/podcontext"
 	"example.io/coredump/pkg/node/spool"
-	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
 // LogTraceFile contains Crash.LogTrace in an entry, or null if the log has none.
 const LogTraceFile = "logtrace.json"
+
+// memoryFile contains Crash.Memory in an entry.
+const memoryFile = "memory.json"
 
 // NewExit returns the crash of a container that has failed without a core.
 func NewExit(e *exits.Exit) *Crash {
@@ -51,6 +53,7 @@ func (c *Crash) exitRecord(p *v1alpha1.PodCrash) {
 	if p.Spec.Process.Exit.Ending.ByProbe() {
 		crash.SetDetails(p.Status.Summary, cmp.Or(c.LastSnapshot.HangTitle, c.LastSnapshot.Location))
 	}
+	p.Spec.Process.Exit.LeftoverBytes = e.Leftover
 	memory.Set(p, e.Memory)
 }
 
@@ -78,19 +81,24 @@ func (c *Crash) SetVerdict(v podexit.Verdict) {
 }
 
 // SaveLogTrace adds LogTrace to an entry.
-func (c *Crash) SaveLogTrace(e *spool.Entry) error {
-	data, err := json.Marshal(c.LogTrace)
+func (c *Crash) SaveLogTrace(e *spool.Entry) error { return save(e, LogTraceFile, c.LogTrace) }
+
+// SaveMemory adds Memory to an entry.
+func (c *Crash) SaveMemory(e *spool.Entry) error { return save(e, memoryFile, c.Memory) }
+
+func save(e *spool.Entry, name string, value any) error {
+	data, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return e.WriteFile(LogTraceFile, data)
+	return e.WriteFile(name, data)
 }
 
-// loadLogTrace returns the result of SaveLogTrace, or nil.
-func loadLogTrace(e *spool.Entry) (trace *logtrace.Trace) {
+// load returns the result of save, or nil.
+func load[T any](e *spool.Entry, name string) (value *T) {
 	const maxBytes = 4 << 20
-	if data, err := e.ReadFile(LogTraceFile, maxBytes); err != nil || json.Unmarshal(data, &trace) != nil {
+	if data, err := e.ReadFile(name, maxBytes); err != nil || json.Unmarshal(data, &value) != nil {
 		return nil
 	}
-	return trace
+	return value
 }

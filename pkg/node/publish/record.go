@@ -122,6 +122,7 @@ func (c *Crash) PodCrash() *v1alpha1.PodCrash {
 		p.Status.Summary = crash.Summary(info, c.Trace)
 	}
 	FillProcess(&p.Spec.Process, info)
+	p.Spec.Process.Memory = c.Memory
 	crash.SetTracedGroup(p, c.Trace)
 	crash.AddLogTrace(p, c.Trace, c.LogTrace)
 	p.Status.Core.Size = min(cmp.Or(p.Status.Core.Size, info.PromisedSize), storage.MaxSize) // the header may be forged

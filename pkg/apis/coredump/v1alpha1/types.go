@@ -153,6 +153,10 @@ type Process struct {
 	// lastSnapshot is the name of the last snapshot of this run of the container, if it has one.
 	// The summary of the crash repeats its hang. +optional
 	LastSnapshot string `json:"lastSnapshot,omitempty"`
+	// memory is set in a PodCrash if a full heap of Java or JavaScript has ended the process with a
+	// signal. It is absent without samples.
+	// +optional
+	Memory *CrashMemory `json:"memory,omitempty"`
 }
 
 // CaptureMode is the way in which the node handler received a dump.

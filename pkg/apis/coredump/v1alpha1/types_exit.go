@@ -44,6 +44,10 @@ type ContainerExit struct {
 	// memory describes the memory of the container before its end. It is absent without samples.
 	// +optional
 	Memory *MemoryUsage `json:"memory,omitempty"`
+	// leftoverBytes is the part of memoryLimit that this run could not use, because files in tmpfs
+	// or shared memory from ended runs still count toward the limit of the pod.
+	// +optional
+	LeftoverBytes int64 `json:"leftoverBytes,omitempty"`
 	// recordedSince is the time since which the node has recorded such exits without interruption.
 	// +optional
 	RecordedSince *metav1.Time `json:"recordedSince,omitempty"`

@@ -10,6 +10,9 @@ const (
 	MaxHeapFunctions = 5
 	// MaxHeapVariables is the maximum number of variables of a Python program.
 	MaxHeapVariables = 3
+	// MaxHeapThreads is the maximum number of threads of a heap profile, and MaxHeapFrames that of
+	// the frames of each.
+	MaxHeapThreads, MaxHeapFrames = 3, 3
 )
 
 // MemoryUsage describes the memory of a container before its end.
@@ -25,6 +28,10 @@ type MemoryUsage struct {
 	// otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set.
 	// +optional
 	OtherHeap *HeapProfile `json:"otherHeap,omitempty"`
+	// earlierHeap is the first reading since the memory last fell, if heap or otherHeap is a later
+	// one. Their difference shows what has grown.
+	// +optional
+	EarlierHeap *HeapProfile `json:"earlierHeap,omitempty"`
 }
 
 // MemorySample is a measurement of the cgroup of a container. It does not count the page cache,
@@ -54,6 +61,22 @@ type HeapProfile struct {
 	// --max-old-space-size of Node.js, or GOMEMLIMIT. It is 0 if it is unknown.
 	// +optional
 	Limit int64 `json:"limit,omitempty"`
+	// processBytes is the size of the heap and the stacks of the process. Older records lack it.
+	// +optional
+	ProcessBytes int64 `json:"processBytes,omitempty"`
+	// java describes the size of the heap of a JVM. It is absent if that is unknown, as with ZGC.
+	// +optional
+	Java *JavaHeap `json:"java,omitempty"`
+	// threads are up to 3 threads of a Python program that did not wait for work. They are read
+	// while the process runs, and do not affect the signature or the group.
+	// +optional
+	// +listType=atomic
+	Threads []HeapThread `json:"threads,omitempty"`
+	// goroutines are up to 5 functions in which many goroutines wait, largest first. Their bytes
+	// are those of the stacks, which the profile does not contain.
+	// +optional
+	// +listType=atomic
+	Goroutines []HeapFunction `json:"goroutines,omitempty"`
 	// python describes the variables of a Python program.
 	// +optional
 	Python *PythonHeap `json:"python,omitempty"`
@@ -80,8 +103,40 @@ type HeapFunction struct {
 	// line is the line in the source file.
 	// +optional
 	Line int32 `json:"line,omitempty"`
+	// dependency is the module that the function has called, if that has allocated the memory.
+	// +optional
+	Dependency string `json:"dependency,omitempty"`
 	// bytes is the memory that the function has allocated and that is still in use.
 	Bytes int64 `json:"bytes"`
+	// count is an estimate of the number of goroutines. Only the list goroutines has it.
+	// +optional
+	Count int64 `json:"count,omitempty"`
+}
+
+// JavaHeap is the size of the heap of a JVM, including its garbage.
+type JavaHeap struct {
+	// committedBytes is the size that the JVM has chosen for its heap so far.
+	CommittedBytes int64 `json:"committedBytes"`
+	// residentBytes is an estimate of the part that the JVM has used, and that therefore needs
+	// memory.
+	ResidentBytes int64 `json:"residentBytes"`
+}
+
+// HeapThread is what a thread ran while the heap was read.
+type HeapThread struct {
+	// frames are up to 3 functions of the program, innermost first, without those of libraries.
+	// +listType=atomic
+	Frames []CrashFrame `json:"frames"`
+}
+
+// CrashMemory describes the memory of a container before a crash by a signal.
+type CrashMemory struct {
+	// limit is the memory limit of the container in bytes, or 0 if it has none.
+	// +optional
+	Limit int64 `json:"limit,omitempty"`
+	// samples are like those of an exit. Their times refer to the crash.
+	// +listType=atomic
+	Samples []MemorySample `json:"samples"`
 }
 
 // PythonHeap lists the variables that hold the memory of a Python process. It contains the names of

@@ -104,6 +104,11 @@ func (in CrashGroupStatus) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in CrashMemory) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.CrashMemory"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in CrashModule) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.CrashModule"
 }
@@ -139,8 +144,18 @@ func (in HeapProfile) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in HeapThread) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.HeapThread"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in HeapVariable) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.HeapVariable"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
+func (in JavaHeap) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.JavaHeap"
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.

@@ -39,6 +39,8 @@ type Exit struct {
 	Text []byte `json:"text,omitempty"`
 	// Memory is the memory of the container before the end, or nil.
 	Memory *v1alpha1.MemoryUsage `json:"memory,omitempty"`
+	// Leftover is v1alpha1.ContainerExit.LeftoverBytes.
+	Leftover int64 `json:"leftover,omitempty"`
 }
 
 // newExit returns the exit of a container.

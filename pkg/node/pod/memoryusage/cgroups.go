@@ -44,9 +44,7 @@ func (h hierarchy) find(dir string, found map[cgroup.ID]string) {
 		found[id] = dir // the container controls the names below it
 		return
 	}
-	// At most two directories precede the first name with kubepods, as in
-	// system.slice/containerd.service; see package cgroup.
-	if depth := strings.Count(dir, "/"); depth > 5 || depth > 2 && !strings.Contains(dir, "kubepods") {
+	if !mayHavePods(dir) {
 		return
 	}
 	entries, _ := os.ReadDir(h.dir + dir) // it can be removed at any time
@@ -55,6 +53,13 @@ func (h hierarchy) find(dir string, found map[cgroup.ID]string) {
 			h.find(dir+"/"+e.Name(), found)
 		}
 	}
+}
+
+// mayHavePods reports whether containers can be below a cgroup. At most two directories precede the
+// first name with kubepods, as in system.slice/containerd.service; see package cgroup.
+func mayHavePods(dir string) bool {
+	depth := strings.Count(dir, "/")
+	return depth <= 2 || depth <= 5 && strings.Contains(dir, "kubepods")
 }
 
 // readUsage returns the memory of a cgroup. It does not use memory.current, because the page cache

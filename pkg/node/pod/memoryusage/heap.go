@@ -24,8 +24,9 @@ const (
 
 // heapReadings contains the calls of ReadHeap for a container.
 type heapReadings struct {
-	// last is the newest call, and kept the one with the profile. Both can be nil.
-	last, kept *heapReading
+	// last is the newest call, and kept the one with the profile. first is the oldest one with a
+	// profile since the memory fell. All can be nil.
+	last, kept, first *heapReading
 	// attempts is the number of calls since the time counted.
 	attempts int
 	counted  time.Time
@@ -72,6 +73,7 @@ func (s *Sampler) readHeap(ctx context.Context, id cgroup.ID, c *container, m sa
 	h := &c.heap
 	h.last.observe(m, limit)
 	h.kept.observe(m, limit)
+	h.first.observe(m, limit)
 	if s.ReadHeap == nil || limit == 0 || m.used() < limit/4*3 {
 		return
 	}
@@ -103,6 +105,9 @@ func (s *Sampler) readHeap(ctx context.Context, id cgroup.ID, c *container, m sa
 		// A search for variables finds none if the process is killed meanwhile.
 		if worse := h.kept.currentAt(r.time) && h.kept.hasVariables() && !r.hasVariables(); !worse {
 			h.kept = r
+		}
+		if !h.first.validAt(r.time) {
+			h.first = r
 		}
 	})
 }

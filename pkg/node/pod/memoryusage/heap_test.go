@@ -100,3 +100,19 @@ func TestVariableOutlivesASearchThatTheKillHasEnded(t *testing.T) {
 		}
 	})
 }
+
+func TestTwoReadingsShowThatAVariableDidNotGrow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := defaultNode(t)
+		process := int64(310 << 20)
+		n.ReadHeap = func(context.Context, cgroup.ID) *v1alpha1.HeapProfile {
+			process += 75 << 20
+			model := []v1alpha1.HeapVariable{{Name: "app.MODEL", Bytes: 152 << 20}}
+			return &v1alpha1.HeapProfile{Language: "python", Python: &v1alpha1.PythonHeap{ProcessBytes: process, Variables: model}}
+		}
+		n.run(40*time.Second, func(s float64) float64 { return 5 + 12.5*s })
+		if got := n.explanation(); !strings.Contains(got, "by 75 MiB, and app.MODEL did not grow") {
+			t.Errorf("the explanation does not compare the readings:\n%s", got)
+		}
+	})
+}

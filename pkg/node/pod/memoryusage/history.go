@@ -112,6 +112,25 @@ func (s *Sampler) Usage(id cgroup.ID, end time.Time) *v1alpha1.MemoryUsage {
 	if r := c.heap.kept; r.validAt(last) && !r.time.After(end) { // a later one is of the next worker
 		usage.Heap = r.profile.DeepCopy()
 		usage.Heap.MillisecondsBeforeExit = before(r.time)
+		if first := c.heap.first; first.validAt(last) && first.time.Before(r.time) {
+			usage.EarlierHeap = first.profile.DeepCopy()
+			usage.EarlierHeap.MillisecondsBeforeExit = before(first.time)
+		}
 	}
 	return usage
+}
+
+// BeforeCrash is like Usage, for a crash by a signal.
+func (s *Sampler) BeforeCrash(id cgroup.ID, crash time.Time) *v1alpha1.CrashMemory {
+	usage := s.Usage(id, crash)
+	if usage == nil {
+		return nil
+	}
+	memory := &v1alpha1.CrashMemory{Samples: usage.Samples}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c := s.containers[id]; c != nil {
+		memory.Limit = c.limit
+	}
+	return memory
 }

@@ -40,7 +40,7 @@ type Sampler struct {
 	cgroups   hierarchy
 	list      func() []cgroup.ID
 	heapReads sync.WaitGroup
-	// Only Run uses running and ended. ended is in the order of the ends.
+	// Only Run changes running and ended, with the mutex. ended is in the order of the ends.
 	running map[cgroup.ID]*container
 	ended   []cgroup.ID
 
@@ -49,11 +49,13 @@ type Sampler struct {
 	reading    map[cgroup.ID]bool
 }
 
-// container is a run of a container. The mutex of the Sampler guards history, kills and heap.
+// container is a run of a container. The mutex of the Sampler guards history, limit, kills and
+// heap.
 type container struct {
 	// dir is the cgroup, or "" if it has not been found.
 	dir     string
 	history history
+	limit   int64
 	kills   kills
 	heap    heapReadings
 	// due is the time of the next sample since the start of Run.
@@ -143,6 +145,7 @@ func (s *Sampler) sample(ctx context.Context, id cgroup.ID, c *container) time.D
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c.history = c.history.add(m)
+	c.limit = limit
 	s.readHeap(ctx, id, c, m, limit)
 	return interval
 }

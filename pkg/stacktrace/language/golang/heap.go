@@ -4,15 +4,10 @@
 package golang
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"maps"
-	"regexp"
-	"slices"
 
 	"example.io/coredump/pkg/stacktrace"
-	"example.io/coredump/pkg/util/safetext"
 )
 
 const (
@@ -38,6 +33,7 @@ func ReadHeap(process *stacktrace.Process) (*stacktrace.Heap, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read heap profile: %w", err)
 		}
+		heap.Goroutines = p.waiting(process.Memory)
 		heap.Language = stacktrace.Go
 		heap.Limit = memoryLimit(process.StartStrings())
 		return heap, nil
@@ -62,91 +58,28 @@ func (p *program) heap(memory *stacktrace.Reader) (*stacktrace.Heap, error) {
 
 // addBuckets returns the profile with the list of buckets at an address.
 func (p *program) addBuckets(memory *stacktrace.Reader, at uint64, rate int64) (*stacktrace.Heap, error) {
-	all := allocators{p, regexp.MustCompile(stacktrace.GoLibrary), map[uint64]call{}, map[string]*allocator{}}
+	all := newAllocators(p)
 	for n := 0; at != 0; n++ {
 		b := p.bucket(memory, at)
 		if !b.valid {
 			return nil, errors.New("it is damaged or not in memory, or the process has ended")
 		}
-		if all.add(&b, b.weight(rate)); n == maxBuckets || len(all.calls) > maxCalls || p.file.Budget < 0 {
+		if all.add(&b, b.weight(rate)); n == maxBuckets || all.full() {
 			return nil, errors.New("it is too large")
 		}
 		at = b.next
 	}
 	heap := &stacktrace.Heap{}
-	for _, name := range slices.Sorted(maps.Keys(all.byName)) {
-		f := all.byName[name].HeapFunction
-		if f.Bytes = all.byName[name].inUse(); f.Bytes > 0 {
-			heap.Bytes += f.Bytes
-			heap.Functions = append(heap.Functions, f)
-		}
-	}
-	slices.SortStableFunc(heap.Functions, func(a, b stacktrace.HeapFunction) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	heap.Functions = heap.Functions[:min(len(heap.Functions), maxHeapFunctions)]
+	heap.Functions, heap.Bytes = all.largest((*allocator).inUse)
 	return heap, nil
 }
 
-// allocators adds up the buckets by function.
-type allocators struct {
-	program *program
-	library *regexp.Regexp
-	calls   map[uint64]call // by return address
-	byName  map[string]*allocator
-}
-
-// call is a line of a function.
-type call struct {
-	*allocator
-	line int
-}
-
-// allocator is a function with the bytes of its buckets.
-type allocator struct {
-	stacktrace.HeapFunction
-	inLibrary         bool
-	published, recent counts
-	// largest is the size of the bucket to which Line belongs.
-	largest float64
-}
-
-// add adds a bucket to its innermost function outside the standard library. Without one, that is
-// the outermost function, which shows the purpose of the goroutine.
+// add adds a bucket to the owner of its stack.
 func (all *allocators) add(b *bucket, weight float64) {
-	var c call
-	for _, pc := range b.stack {
-		if next := all.call(pc); next.Function != "runtime.goexit" {
-			c = next
-		}
-		if c.allocator != nil && !c.inLibrary {
-			break
-		}
-	}
-	if c.allocator == nil {
-		c = all.call(0)
-	}
+	c := all.owner(b.stack)
 	c.published.add(b.published, weight)
 	c.recent.add(b.recent, weight)
-	if size := weight * (b.published.allocated - b.published.freed); size > c.largest || c.Line == 0 {
-		c.largest = size
-		c.Line = c.line
-	}
-}
-
-// call returns the call with a return address. Inlined calls have addresses of their own.
-func (all *allocators) call(pc uint64) call {
-	if c, known := all.calls[pc]; known {
-		return c
-	}
-	f := append(all.program.lookup(pc-1-all.program.bias), stacktrace.Frame{Function: "runtime.unknown"})[0]
-	name := safetext.Line(f.Function, stacktrace.MaxText)
-	if all.byName[name] == nil {
-		all.byName[name] = &allocator{
-			HeapFunction: stacktrace.HeapFunction{Function: name, File: safetext.Tail(f.File, stacktrace.MaxText)},
-			inLibrary:    all.library.MatchString(name),
-		}
-	}
-	all.calls[pc] = call{all.byName[name], f.Line}
-	return all.calls[pc]
+	c.noteSite(weight * (b.published.allocated - b.published.freed))
 }
 
 // inUse estimates the bytes that the function holds now. The published numbers, which pprof shows,

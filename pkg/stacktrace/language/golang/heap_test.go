@@ -39,6 +39,10 @@ func FuzzHeapProfile(f *testing.F) {
 			b := p.bucket(r, uint64(at))
 			binary.LittleEndian.PutUint64(data[at+hash:], b.hash())
 		}
+		goroutines := &reader{layout: p.layout, Reader: *r, machine: machines[p.machine], states: map[byte]string{}}
+		if stack, bytes := goroutines.parkedStack(first); len(stack) > maxWalked || bytes > maxStack {
+			t.Errorf("as a goroutine, the input has %d calls in %d bytes; want both within the limits", len(stack), bytes)
+		}
 		heap, err := p.addBuckets(r, first, max(rate, 1))
 		if err != nil {
 			return

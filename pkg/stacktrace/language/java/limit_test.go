@@ -4,8 +4,10 @@
 package java
 
 import (
+	"debug/elf"
 	"testing"
 
+	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/language/languagetest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
@@ -18,7 +20,7 @@ func TestUnreadableHeapLimitIsAnError(t *testing.T) {
 	r := stacktest.Recordings[languagetest.Recording](t)["testdata/21"]
 	p, err := r.Process()
 	required.NoError(t, err)
-	if heap, err := ReadHeap(p, r.Symbols); err == nil {
+	if heap, err := ReadHeap(p, r.Symbols, nil); err == nil {
 		t.Errorf("ReadHeap = %+v, want an error", heap)
 	}
 }
@@ -28,7 +30,7 @@ func FuzzHeapLimit(f *testing.F) {
 	r := stacktest.Recordings[languagetest.Recording](f)["testdata/21"]
 	f.Add([]byte("\x08\x00\x00\x00\x00\x00\x00\x00MaxHeapSize\x00"))
 	f.Fuzz(func(t *testing.T, flags []byte) {
-		heap, err := ReadHeap(&stacktrace.Process{Memory: filled{r.Memory, append([]byte{0}, flags...)}}, r.Symbols)
+		heap, err := ReadHeap(&stacktrace.Process{Memory: filled{r.Memory, append([]byte{0}, flags...)}}, r.Symbols, []corefile.Segment{{End: 1 << 63, Flags: elf.PF_W}})
 		if err == nil && heap.Limit < 0 {
 			t.Errorf("the limit is %d, want no negative size", heap.Limit)
 		}

@@ -4,6 +4,7 @@
 package python
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -32,9 +33,10 @@ const (
 	firstSample, sampleGrowth = 8, 4
 )
 
-// ReadHeap returns the variables that hold the memory of a process. symbols are those of Language,
-// and used is the resident anonymous memory in bytes. The process can run meanwhile. ReadHeap
-// returns an error if it has ended. The texts of the result are printable.
+// ReadHeap returns the variables that hold the memory of a process, and the stacks of its busy
+// threads. symbols are those of Language, and used is the resident anonymous memory in bytes. The
+// process can run meanwhile. If it ends, ReadHeap returns only the stacks, or an error without any.
+// The texts of the result are printable.
 //
 // The search has four parts:
 //
@@ -43,7 +45,14 @@ const (
 //   - heapholders.go chooses the variables.
 //   - heapnames.go names them.
 func ReadHeap(p *stacktrace.Process, symbols map[string]uint64, used int64) (*stacktrace.Heap, error) {
-	return readHeap(p.Memory, symbols, used, heapLimits)
+	stacks := busyStacks(p.Memory, symbols)
+	heap, err := readHeap(p.Memory, symbols, used, heapLimits)
+	if err != nil && stacks == nil {
+		return nil, err
+	}
+	heap = cmp.Or(heap, &stacktrace.Heap{Language: stacktrace.Python})
+	heap.Stacks = stacks
+	return heap, nil
 }
 
 func readHeap(memory stacktrace.Memory, symbols map[string]uint64, used int64, l limits) (*stacktrace.Heap, error) {

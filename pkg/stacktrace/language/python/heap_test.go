@@ -149,6 +149,9 @@ func TestVariableThatHoldsTheMemory(t *testing.T) {
 					recordHeap(t, version, p)
 				}
 			}
+			if got := busyStacks(p, p.symbols); len(got) != 1 || got[0][0].Function != "in_call" || len(got[0]) != 2 {
+				t.Errorf("busyStacks = %+v, want in_call and its caller", got)
+			}
 		})
 	}
 }

@@ -214,6 +214,9 @@ func FuzzHeap(f *testing.F) {
 		if limit := recordingLimits.work / pageWork * 3 / 2; reads > limit {
 			t.Errorf("the search has read %d times, want at most %d", reads, limit)
 		}
+		if stacks := busyStacks(memory, r.Symbols); len(stacks) > maxStackBytes/frameBytes {
+			t.Errorf("busyStacks has returned %d stacks, want only what fits into a message", len(stacks))
+		}
 		if heap.Python == nil {
 			return
 		}
