@@ -108,8 +108,13 @@ func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 			return
 		}
 	}
-	if e != nil {
-		w.Quotes = appendText(nil, quote(cmp.Or(e.Source.Component, e.ReportingController, "event"), e.Message))
+	if e == nil {
+		return
+	}
+	text := quote(cmp.Or(e.Source.Component, e.ReportingController, "event"), e.Message)
+	w.Quotes = appendText(nil, text)
+	if f.pod == nil || slices.Contains(publicReasons, e.Reason) {
+		w.publicQuote = text
 	}
 }
 

@@ -120,6 +120,8 @@ type State struct {
 	scalable bool
 	// title is the title of the crash.
 	title string
+	// publicQuote is the result of PublicQuote.
+	publicQuote string
 	// endWithoutDetails is the run that has crashed, if a record can know more than the pod.
 	endWithoutDetails *cluster.ContainerRun
 	// allPods is set by Workload.

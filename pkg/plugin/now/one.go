@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -68,15 +67,18 @@ func (s *State) Readiness() string {
 	return fmt.Sprintf("Now %d of %d pods are ready.", s.ReadyPods, all)
 }
 
-// PublicQuote returns the message of the scheduler or the controller, or "". Any other quote can
-// contain text of a log, a probe or a hook.
-func (s *State) PublicQuote() string {
-	for _, quote := range s.Quotes {
-		if s.Pod == "" || strings.HasPrefix(quote, scheduler+": ") {
-			return quote
-		}
-	}
-	return ""
+// PublicQuote returns the message of the scheduler, the controller or the kubelet, or "". Unlike
+// Quotes, it contains no log, no termination message, and no output of a probe or a hook.
+func (s *State) PublicQuote() string { return s.publicQuote }
+
+// publicReasons are the reasons of waiting containers and of Events whose messages are about
+// images, settings, volumes, networks and nodes. Others can quote a container.
+var publicReasons = []string{
+	"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "ImageInspectError",
+	"RegistryUnavailable", "SignatureValidationFailed", "FailedToRetrieveImagePullSecret",
+	"CreateContainerConfigError", "CreateContainerError",
+	"FailedMount", "FailedMapVolume", "FailedAttachVolume",
+	"FailedCreatePodSandBox", "NetworkNotReady", "FailedScheduling",
 }
 
 // find returns the workload that Workload describes, without its details, or nil.

@@ -31,8 +31,6 @@ const (
 	day = 24 * time.Hour
 
 	lacksPods = "lacks pods"
-	// scheduler is the source of the quote about a pod without a node.
-	scheduler = "scheduler"
 )
 
 // finding is what the objects of the API show about a pod or a controller.
@@ -41,6 +39,8 @@ type finding struct {
 	reason, quote, note string
 	since               time.Time
 	pod                 *corev1.Pod
+	// private is true if quote can contain text from a container.
+	private bool
 	// run is the run of a container that has ended, that is not ready, or that cannot start.
 	run *cluster.ContainerRun
 	// waits is true if run belongs to an init container that does not end.
@@ -137,6 +137,10 @@ func (w *workload) set(f finding) {
 	w.Reason = f.reason
 	w.Crashes = f.ended() || f.workers != nil
 	w.Quotes = appendText(nil, f.quote)
+	w.publicQuote = f.quote
+	if f.private {
+		w.publicQuote = ""
+	}
 	w.Notes = appendText(nil, f.note)
 	if !w.Crashes && !f.since.IsZero() {
 		w.Since = &metav1.Time{Time: f.since}
@@ -167,7 +171,7 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 	}
 	if c := condition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
 		message, _, _ := strings.Cut(c.Message, " preemption:") // it repeats the number of nodes
-		f.quote = quote(scheduler, strings.TrimSuffix(message, ","))
+		f.quote = quote("scheduler", strings.TrimSuffix(message, ","))
 		return after(scheduleTime, "cannot be scheduled")
 	}
 	if f.note = silentNode(p); f.note != "" {
@@ -181,6 +185,7 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 		if r.CannotStart() {
 			f.run = &r
 			f.quote = quote("kubelet", cmp.Or(r.Waiting.Message, r.Waiting.Reason))
+			f.private = !slices.Contains(publicReasons, r.Waiting.Reason)
 			return after(0, "cannot start")
 		}
 		if r.Terminated != nil && stillFails(&r, now) {
@@ -231,7 +236,13 @@ func stillFails(end *cluster.ContainerRun, now time.Time) bool {
 	loops := c.RestartCount > 1 && length < stableTime && !end.Lost()
 	again := now.Sub(duration.Later(c.State.Running.StartedAt.Time, end.Terminated.FinishedAt.Time))
 	suspect := loops || !c.Ready
-	return suspect && again < min(max(2*length, startTime), stableTime)
+	return suspect && again < RecoveryTime(length)
+}
+
+// RecoveryTime returns how long a container must run to show that it has left a crash loop. length
+// is that of its last run.
+func RecoveryTime(length time.Duration) time.Duration {
+	return min(max(2*length, startTime), stableTime)
 }
 
 // ofEnd returns the finding about a run that has ended. Its log can give a better reason.
