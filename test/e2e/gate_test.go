@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -86,6 +87,37 @@ func TestGateStopsARolloutThatCrashes(t *testing.T) {
 		return nil
 	})
 	testDocumentedPipeline(t, ns)
+}
+
+func TestGateNeverPassesWhatDoesNotRun(t *testing.T) {
+	f := sideBySide(t)
+	f.load(t, shellImage)
+	ns := f.namespace(t, "not-running")
+	user := f.user(t, ns)
+	f.admin(t, "create", "rolebinding", "-n", ns, "view", "--clusterrole=view", "--user="+ns+"-developer")
+	f.admin(t, "create", "-n", ns, "-f", "testdata/not-running.yaml")
+	gate := func(name string, code int, want string, flags ...string) {
+		t.Helper()
+		await(t, func(context.Context) error {
+			out, errs, got := f.runPlugin(t, user, append([]string{"gate", "deployment/" + name, "-n", ns}, flags...)...)
+			if out += errs; got != code || !regexp.MustCompile(want).MatchString(out) || strings.Contains(out, "password") {
+				return fmt.Errorf("gate %s: exit code %d, want %d with %q, and no password:\n%s", name, got, code, want, out)
+			}
+			t.Logf("gate %s %v: exit code %d\n%s", name, flags, got, out)
+			return nil
+		})
+	}
+
+	f.admin(t, "rollout", "status", "-n", ns, "deployment/typo", "--timeout=2m")
+	gate("typo", 0, "no crash")
+	f.admin(t, "set", "image", "-n", ns, "deployment/typo", "app="+shellImage+".O")
+	gate("typo", 4, `no new pod .* has started.*\n.*cannot start.*\n  kubelet: .*shell:1\.O`)
+	gate("no-secret", 4, `kubelet: secret "absent" not found`)
+	gate("no-volume", 4, `kubelet: MountVolume.*secret "absent" not found`)
+	gate("nowhere", 4, `scheduler: .*node affinity/selector`)
+	gate("probe", 8, `crashes \(liveness probe failed`)
+	f.admin(t, "wait", "-n", ns, "pod", "-l", "app=late", "--for=jsonpath={.status.containerStatuses[0].restartCount}=3", "--timeout=2m")
+	gate("late", 0, "no crash.*1 container ended with only an exit code")
 }
 
 // testDocumentedPipeline runs the script in docs/rollouts.md with a bad and a good image.

@@ -30,19 +30,16 @@ spec:
   - name: workload
   metrics:
   - name: crashes
-    initialDelay: 2m
-    interval: 2m
-    count: 3
     provider:
       job:
         spec:
           backoffLimit: 3
           podFailurePolicy:
             rules:
-            - action: FailJob # without a retry if the new version crashes
+            - action: FailJob # without a retry if the new version is not ready in time, or crashes
               onExitCodes:
                 operator: In
-                values: [8]
+                values: [4, 8]
           template:
             spec:
               serviceAccountName: coredump-gate
@@ -50,7 +47,8 @@ spec:
               containers:
               - name: gate
                 image: registry.example.com/coredump/kubectl-coredump:v0.3.0
-                args: [gate, "{{args.workload}}"]
+                # The new pods have ten minutes to become ready, and must then run for five.
+                args: [gate, "{{args.workload}}", --wait=5m, --timeout=10m]
                 resources:
                   requests: {cpu: 10m, memory: 64Mi}
                   limits: {memory: 256Mi}

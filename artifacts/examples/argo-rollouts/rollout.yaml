@@ -1,5 +1,5 @@
-# A Rollout whose step "analysis" runs the template in analysis.yaml. If gate finds a new crash,
-# Argo Rollouts aborts the rollout and returns to the stable version.
+# A Rollout whose step "analysis" runs the template in analysis.yaml. If the new pods crash or do
+# not become ready, Argo Rollouts aborts the rollout and returns to the stable version.
 apiVersion: argoproj.io/v1alpha1
 kind: Rollout
 metadata:

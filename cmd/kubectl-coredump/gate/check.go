@@ -34,7 +34,7 @@ type check struct {
 	stripped map[string]bool
 	// exitCodes is true if a container that has only an exit code counts without a crash loop.
 	exitCodes bool
-	// ends is the result of endsOf for pods.
+	// ends is the result of findEnds.
 	ends map[string][]*end
 	// loops is the result of findLoops.
 	loops []Loop
@@ -62,8 +62,10 @@ func (c *check) result() *Result {
 		Version: timeline.FieldName(&version),
 		Since:   metav1.NewTime(c.from(current.Started)), Crashes: []Crash{},
 	}
+	r.NotStarted = len(c.pods) > 0 && !slices.ContainsFunc(c.pods, hasStarted)
+	r.unreadyPod = c.unreadyPod()
 	started := c.started()
-	c.ends = endsOf(c.pods)
+	c.ends = c.findEnds()
 	c.loops = c.findLoops()
 	r.Loops = c.loops
 	records := c.byGroup()

@@ -54,6 +54,7 @@ type pod struct {
 	looping       bool
 	failures      int
 	status        object // replaces the status that the other fields describe
+	spec          object
 }
 
 // apply changes the template. A version that the cluster still knows gets a new number.

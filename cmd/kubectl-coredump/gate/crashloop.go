@@ -16,7 +16,8 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 )
 
-// Loop is a container of the version that has failed at least three times, and is not ready.
+// Loop is a container of the version that has failed at least three times, and is not ready. If a
+// probe has killed it each time, it can be ready between the kills.
 type Loop struct {
 	Pod       string `json:"pod"`
 	Container string `json:"container"`

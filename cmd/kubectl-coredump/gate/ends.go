@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -23,17 +21,17 @@ type end struct {
 	time               time.Time
 	restarted          bool
 	ran                time.Duration // 0 if it could not start
-	failures           int32         // see loopFailures
+	failures           int32         // 0 outside a crash loop
 }
 
 // since reports whether the container has failed since a time, or waits for its restart.
 func (e *end) since(t time.Time) bool { return !e.restarted || !e.time.Before(t) }
 
-// endsOf returns the ends by the name of their pod.
-func endsOf(pods []corev1.Pod) map[string][]*end {
+// findEnds returns the ends by the name of their pod.
+func (c *check) findEnds() map[string][]*end {
 	ends := map[string][]*end{}
-	for i := range pods {
-		p := &pods[i]
+	for i := range c.pods {
+		p := &c.pods[i]
 		for _, s := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 			t := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)
 			if t == nil {
@@ -49,6 +47,9 @@ func endsOf(pods []corev1.Pod) map[string][]*end {
 			}
 			if t.StartedAt.Unix() > 0 {
 				e.ran = t.FinishedAt.Sub(t.StartedAt.Time)
+			}
+			if c.inProbeLoop(p, &s, e) {
+				e.failures = s.RestartCount
 			}
 			if e.code != 0 || e.failures > 0 {
 				ends[p.Name] = append(ends[p.Name], e)

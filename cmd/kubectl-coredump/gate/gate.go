@@ -6,6 +6,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -38,27 +39,22 @@ func Command(a *cli.App) *cobra.Command {
 	o := &options{}
 	cmd := &cobra.Command{
 		Use:   "gate WORKLOAD",
-		Short: "Check in a pipeline whether a new version has new crashes",
+		Short: "Check in a pipeline whether a new version runs without new crashes",
 		Long: "gate compares the crashes of the version that is being rolled out with those of earlier versions. " +
 			"It prints the result, and exits with one of these codes:\n" +
 			"  0  the version has no new crash\n" +
-			"  8  the version has a new crash\n" +
-			"  1  the evidence is not sufficient; the sentence says why\n" +
-			"All other codes mean that gate could not check the version. With 4, its pods have not started.\n\n" +
+			"  8  the version has a new crash, or a new crash loop\n" +
+			"  1  gate cannot decide, and says why\n" +
+			"  4  the new pods have not started, or with --wait are not ready in time\n" +
+			"All other codes mean that gate could not check the version.\n\n" +
+			"With --wait, gate ends as soon as the version fails, and passes when all new pods have been ready for that time. " +
+			"Without it, gate checks once. Right after a change of the workload, use --wait.\n\n" +
+			"One new panic, uncaught exception, OOM kill or signal such as SIGSEGV fails the check. " +
+			"Other exits and failed probes count only in a crash loop. " +
+			"A crash passes if the workload has already run with it for a day, or for four days if it is frequent. " +
+			"The manual has the exact rules, in \"Rules of gate\".\n\n" +
 			"WORKLOAD is deployment/NAME, statefulset/NAME, daemonset/NAME, or rollout/NAME for Argo Rollouts. " +
-			"The kind is optional, and a crash group, a pod or a crash stands for its workload. You need the ClusterRole view.\n\n" +
-			"With --wait, gate watches the rollout. It ends as soon as the version fails, " +
-			"and passes when all new pods have been ready for that time. Without it, gate checks once.\n\n" +
-			"A container that has failed three times and is not ready is in a crash loop. " +
-			"That fails the gate whatever the exit code is, unless earlier versions had the same loop.\n\n" +
-			"A crash is known if the workload has run with it for a day. Frequent crashes can need four days. " +
-			"Versions that were rolled back or never replaced the older pods do not count, so a second attempt with the same bug fails, too.\n\n" +
-			"A crash before --since counts while its repeats can still wait on the node, and while its container is in a crash loop. " +
-			"gate knows crashes by a signal that dumps core, in pods that have not opted out. " +
-			"With the setting capture.exits, it also knows panics, uncaught exceptions and OOM kills. " +
-			"Other exits count only in a crash loop, or with --exit-codes. " +
-			"To compare stripped programs, specify the new and the earlier builds with --symbol-path; " +
-			"a crash of each must still be stored.",
+			"The kind is optional, and a crash group, a pod or a crash stands for its workload. You need the ClusterRole view.",
 		Example: "  kubectl set image deployment/checkout app=example.com/checkout:1.1.0 -n shop\n" +
 			"  kubectl coredump gate deployment/checkout -n shop --wait=5m",
 		ValidArgsFunction: cluster.Complete(a, cluster.WorkloadNames),
@@ -130,18 +126,28 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		c.joinBuilds(func(g *v1alpha1.CrashGroup) *v1alpha1.PodCrash { return resolver.Group(ctx, s, g) })
 		return c, nil
 	}
-	r, err := o.await(ctx, s, look)
-	if o.wait > 0 && cli.ExitCode(ctx, err) == cli.ExitNotFound {
-		return fmt.Errorf("%w%s", err, whyNotReady(ctx, s, workload))
+	r, err := o.await(ctx, s, workload, look)
+	if cli.ExitCode(ctx, err) == cli.ExitNotFound {
+		name := cmp.Or(cmp.Or(r, &Result{}).unreadyPod, workload)
+		return fmt.Errorf("%w%s", err, withHint(whyNotReady(ctx, s, name), name, s.App.Scope(s.Namespace)))
 	} else if err != nil {
 		return err
+	}
+	return o.report(ctx, s, r)
+}
+
+// report prints a result, and returns its exit code as an error.
+func (o *options) report(ctx context.Context, s *cluster.Session, r *Result) (err error) {
+	code := r.exitCode(o.failIfWorse)
+	if code == cli.ExitNotFound {
+		r.NotStartedReason = whyNotReady(ctx, s, r.unreadyPod)
 	}
 	if o.output != "" {
 		err = cli.Marshal(s.App.Out, r, o.output)
 	} else {
 		err = s.App.Print(func(w io.Writer) { printResult(w, r, s.App.Scope(s.Namespace)) })
 	}
-	if code := r.exitCode(o.failIfWorse); err == nil && code != 0 {
+	if err == nil && code != 0 {
 		return cli.Exit(code)
 	}
 	return err

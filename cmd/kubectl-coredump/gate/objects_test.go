@@ -36,7 +36,8 @@ func (c *controller) serve(w http.ResponseWriter, r *http.Request) bool {
 		}
 	case resource == "pods":
 		for _, p := range c.pods {
-			if key, value := c.label(p.version); r.URL.Query().Get("labelSelector") == key+"="+value {
+			key, value := c.label(p.version)
+			if selector := r.URL.Query().Get("labelSelector"); selector == "" || selector == key+"="+value {
 				items = append(items, c.pod(p))
 			}
 		}
@@ -126,7 +127,7 @@ func (c *controller) pod(p *pod) object {
 	kind, owner := c.owner(p.version)
 	status := object{"startTime": p.started.Add(-c.slow), "containerStatuses": []object{container}}
 	maps.Copy(status, p.status)
-	return object{"metadata": c.meta(p.name, p.version, p.started, kind, owner), "status": status}
+	return object{"metadata": c.meta(p.name, p.version, p.started, kind, owner), "spec": p.spec, "status": status}
 }
 
 // record returns the record of crashes of a pod in a function. times is sorted.

@@ -55,6 +55,13 @@ type Result struct {
 	// Ignored is the number of failed containers that do not count. They have only an exit code, or
 	// neither a record nor a signal that dumps core.
 	Ignored int `json:"ignored,omitempty"`
+	// NotStarted is true if the pods could be read, and none has ever started all its containers.
+	NotStarted bool `json:"notStarted,omitempty"`
+	// NotStartedReason says why, if that decides the exit code and is known. It can have two lines.
+	NotStartedReason string `json:"notStartedReason,omitempty"`
+
+	// unreadyPod is the pod that NotStartedReason describes.
+	unreadyPod string
 }
 
 // Crash describes the crashes of the version in a crash group.
@@ -101,6 +108,8 @@ func (r *Result) exitCode(failIfWorse bool) int {
 		return cli.ExitNewCrash
 	case r.Has(Unclear), r.Ungrouped > 0, len(loopsOf(r.Loops, "")) > 0:
 		return cli.ExitOther
+	case r.NotStarted:
+		return cli.ExitNotFound
 	}
 	return 0
 }

@@ -18,6 +18,9 @@ import (
 // times if one does not. All crashes in r must be known. These do not restart the time, which could
 // otherwise never end.
 func (c *check) runningSince(r *Result) (first, all time.Time) {
+	if r.NotStarted { // also with a known loop of an init container
+		return first, all
+	}
 	for i := range c.pods {
 		p := &c.pods[i]
 		if isOver(p) {

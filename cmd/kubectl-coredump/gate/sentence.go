@@ -25,6 +25,8 @@ func (r *Result) sentence(watched time.Duration) string {
 			"which cannot be compared with earlier crashes because it has no record", l.Container, l.Pod, l.Failures, l.ExitCode)
 	case r.Ungrouped > 0 && !r.Has(New, Unclear):
 		return words.Count(r.Ungrouped, "crash") + " of new pods cannot be compared with earlier crashes, because the record or its group is missing"
+	case r.NotStarted && !r.Has(New, Unclear, Worse):
+		return "no new pod of " + r.Workload + " has started all its containers"
 	case len(r.Crashes) == 0:
 		return fmt.Sprintf("no crash in %s with %s of %s", duration.Words(watched), words.Count(r.Pods, "new pod"), r.Workload)
 	}
@@ -100,7 +102,7 @@ func (c *Crash) history() string {
 }
 
 func printResult(w io.Writer, r *Result, scope string) {
-	fmt.Fprintln(w, cli.Line(r.Message))
+	fmt.Fprintln(w, cli.Line(r.Message)+withHint(r.NotStartedReason, r.unreadyPod, scope))
 	if slices.ContainsFunc(r.Crashes, func(c Crash) bool { return c.Reason == timeline.DoubtUnnamed }) {
 		fmt.Fprintln(w, "To compare stripped programs, specify each build with --symbol-path, or set DEBUGINFOD_URLS.")
 	}

@@ -7,17 +7,21 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
+	"slices"
 	"time"
 
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/util/duration"
 )
 
 // patience is the time for which --wait continues without sufficient evidence. A record arrives
 // some seconds after its crash, and further crashes can prove that it is new.
 const patience = time.Minute
+
+// explainInterval is the least time between two calls of whyNotReady, which lists a namespace.
+const explainInterval = 30 * time.Second
 
 // watch is the state of --wait. Its times are those of the server.
 type watch struct {
@@ -30,13 +34,17 @@ type watch struct {
 	running, unclear time.Time
 	// lastReady is the time of the last check at which all new pods ran.
 	lastReady time.Time
+	// explained is the time of the last call of whyNotReady, and said are the last printed reasons.
+	explained time.Time
+	said      []string
 }
 
 // reader reads what a check needs from the cluster.
 type reader func(context.Context) (*check, error)
 
 // await returns the result of a check. With --wait, it repeats the check until that is final.
-func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*Result, error) {
+// With an error, the result is that of the last check, or nil if that has failed.
+func (o *options) await(ctx context.Context, s *cluster.Session, workload string, look reader) (*Result, error) {
 	if o.wait == 0 {
 		c, err := look(ctx)
 		if err != nil {
@@ -53,18 +61,20 @@ func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*
 	fmt.Fprintf(s.App.ErrOut, "Waiting until the new pods have run for %s.\n", duration.Words(o.wait))
 	w := &watch{options: o, began: s.ServerTime()}
 	var r *Result
-	var missing string
 	err := s.App.Poll(ctx, 2*s.App.PollInterval, func(ctx context.Context) (bool, error) {
 		c, err := look(ctx)
 		if err == nil {
 			r = c.result()
-			return w.isFinal(c, r)
-		}
-		if cli.ExitCode(ctx, err) == cli.ExitNotFound && !w.timedOut(s.ServerTime()) {
-			if text := cli.Message(err); text != missing {
-				missing = text
-				fmt.Fprintln(s.App.ErrOut, "waiting:", text)
+			final, err := w.isFinal(c, r)
+			if waitsForPods := !final && err == nil && w.running.IsZero(); waitsForPods {
+				w.explain(ctx, s, r.unreadyPod)
 			}
+			return final, err
+		}
+		r = nil
+		if cli.ExitCode(ctx, err) == cli.ExitNotFound && !w.timedOut(s.ServerTime()) {
+			w.say(s.App.ErrOut, cli.Message(err))
+			w.explain(ctx, s, workload)
 			w.running = time.Time{}
 			return false, nil
 		}
@@ -73,20 +83,21 @@ func (o *options) await(ctx context.Context, s *cluster.Session, look reader) (*
 	return r, err
 }
 
-// whyNotReady returns lines about the state of a workload, each after a line break. Pipelines keep
-// them, so they contain no private quote.
-func whyNotReady(ctx context.Context, s *cluster.Session, workload string) (lines string) {
-	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
-	defer cancel()
-	state := now.Workload(ctx, s, workload, "")
-	if state == nil || state.Reason == "" {
-		return ""
+// explain prints why a pod or a workload is not ready, at most once in explainInterval.
+func (w *watch) explain(ctx context.Context, s *cluster.Session, name string) {
+	if name != "" && s.ServerTime().Sub(w.explained) >= explainInterval {
+		w.explained = s.ServerTime()
+		w.say(s.App.ErrOut, whyNotReady(ctx, s, name))
 	}
-	lines = "\n" + workload + ": " + state.Summary(s.ServerTime())
-	if quote := state.PublicQuote(); quote != "" {
-		return lines + "\n  " + quote
+}
+
+// say prints a reason for waiting, unless it is a recent one. The kubelet alternates between some.
+func (w *watch) say(out io.Writer, reason string) {
+	const recent = 10
+	if reason != "" && !slices.Contains(w.said, reason) {
+		w.said = append(w.said[max(len(w.said)-recent, 0):], reason)
+		fmt.Fprintln(out, "waiting:", reason)
 	}
-	return lines + "\nTo see why, run kubectl coredump info " + workload + " " + s.App.Scope(s.Namespace)
 }
 
 func (w *watch) timedOut(now time.Time) bool { return w.timeout > 0 && now.Sub(w.began) >= w.timeout }

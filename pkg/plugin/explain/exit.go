@@ -78,16 +78,16 @@ func evidenceAdvice(c *v1alpha1.PodCrash) string {
 	case c.Status.Core.Reason == crash.ReasonNotCapturing:
 		return "This record has no core. Either the node runs in mode file, which stores cores separately, " +
 			"or it could not capture cores, and an Event of the node says why."
-	case canHang(p.Exit) && p.LastSnapshot == "":
+	case CanHang(p.Exit) && p.LastSnapshot == "":
 		return fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
 			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)
 	}
 	return ""
 }
 
-// canHang reports whether a probe has ended a container that had worked before. A snapshot can then
+// CanHang reports whether a probe has ended a container that had worked before. A snapshot can then
 // show where it hangs. Otherwise, the probe itself is usually wrong.
-func canHang(e *v1alpha1.ContainerExit) bool {
+func CanHang(e *v1alpha1.ContainerExit) bool {
 	return e.Ending.ByProbe() && e.Ending != v1alpha1.EndingStartupProbe && !e.NeverReady
 }
 
@@ -97,7 +97,7 @@ func modeAdvice(c *v1alpha1.PodCrash) string {
 	switch e := c.Spec.Process.Exit; {
 	case isOOMKill(c):
 		return adds + "heap profiles for some languages."
-	case canHang(e):
+	case CanHang(e):
 		return adds + "snapshots, which show where a program hangs."
 	case crash.IsFault(e.Code):
 		return adds + "the stack trace and the core."
