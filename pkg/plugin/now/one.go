@@ -71,7 +71,7 @@ func (s *State) Readiness() string {
 // Quotes, it contains no log, no termination message, and no output of a probe or a hook.
 func (s *State) PublicQuote() string { return s.publicQuote }
 
-// publicReasons are the reasons of waiting containers and of Events whose messages are about
+// publicReasons are the reasons of waiting containers and of Events with messages about
 // images, settings, volumes, networks and nodes. Others can quote a container.
 var publicReasons = []string{
 	"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "ImageInspectError",
