@@ -144,3 +144,7 @@ const (
 	WaitSemaphore = "a semaphore"
 	WaitMessage   = "a message"
 )
+
+// UnreadFiles begins the gap that lists the names of missing files, separated by commas. Records
+// contain it, so it cannot be reworded.
+const UnreadFiles = "functions and their callers can be missing, because files could not be read: "

@@ -12,9 +12,12 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
+	"example.io/coredump/pkg/stacktrace/tracer"
 	"example.io/coredump/test/required"
 	"example.io/coredump/test/transcript"
 )
@@ -82,6 +85,28 @@ func TestInfoSaysHowToGetAMissingName(t *testing.T) {
 		c.Expect(0, []string{"\nsymbols: server is stripped", "--symbol-path", "DEBUGINFOD_URLS", "strip -g"}, "info", name)
 		if c.Expect(0, nil, "info", name, "--symbol-path="+program); strings.Contains(c.Out.String(), "symbols:") {
 			t.Errorf("info %s: want no hint if the function has a name:\n%s", name, &c.Out)
+		}
+	}
+}
+
+func TestProgramThatTheNodeHasNotReadIsNotCalledStripped(t *testing.T) {
+	t.Setenv("DEBUGINFOD_URLS", "")
+	program := stacktest.Compile(t, "server.c", "int parse(int *p) { return *p; }\nint main(void) { return parse(0); }", "-g", "-Wl,--build-id")
+	file, _ := stacktest.Crash(t, program)
+	core, _ := stacktest.Files(t, file)
+	withoutFiles, err := tracer.Trace(core, nil)
+	required.NoError(t, err)
+	for mode, report := range map[v1alpha1.CaptureMode]*stacktrace.Report{v1alpha1.CaptureFile: nil, v1alpha1.CapturePipe: withoutFiles} {
+		c := clustertest.New(t, Command)
+		d := c.Dump("checkout", time.Hour, clustertest.Read(t, file))
+		d.Spec.Capture.Mode = mode
+		d.Status.Summary = crash.Summary(core.CrashInfo(), report)
+		for _, name := range []string{"checkout", "group/" + crashgroup.Name(d.PodCrash())} {
+			c.Expect(0, []string{"symbols: server was not available on the node", "--symbol-path"}, "info", name)
+			if strings.Contains(c.Out.String(), "strip") {
+				t.Errorf("mode %s: info %s speaks of strip, although the program has symbols:\n%s", mode, name, &c.Out)
+			}
+			c.Expect(0, []string{"parse (server.c:1)"}, "info", name, "--symbol-path="+program)
 		}
 	}
 }

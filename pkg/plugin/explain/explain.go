@@ -96,7 +96,7 @@ func OfCrash(c *v1alpha1.PodCrash) Explanation {
 	e := Explanation{
 		Subject: c.Workload(), Title: Title(c), SinceStart: sinceStart(c), Hang: s.Hang,
 		Notes: nonEmpty(crash.FormatRemark(p), workerNote(p)), Advice: advice(c),
-		Symbols: symbolsHint(crash.SummaryCause(s)), Memory: memory.Explain(c), Stacks: stacksOf(p, s),
+		Symbols: symbolsHint(crash.SummaryCause(s), *c), Memory: memory.Explain(c), Stacks: stacksOf(p, s),
 	}
 	e.Heading, e.Location = crashHeading(c)
 	if c.Spec.WorkloadName == crash.SharedWorkload {
@@ -120,7 +120,7 @@ func OfGroup(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time)
 	s := &g.Status
 	beginning, present := crashgroup.Describe(g, now)
 	e := Explanation{
-		Subject: g.Spec.Workload, Title: GroupTitle(g), Symbols: symbolsHint(s.Frames), Memory: memory.ExplainGroup(crashes),
+		Subject: g.Spec.Workload, Title: GroupTitle(g), Symbols: symbolsHint(s.Frames, crashes...), Memory: memory.ExplainGroup(crashes),
 		Extent: nonEmpty(Extent(g, crashes, now), beginning, present), Change: crashgroup.ChangeOf(g),
 	}
 	e.Heading, e.Location = GroupHeading(g)

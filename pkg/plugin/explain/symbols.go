@@ -10,11 +10,13 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/stacktrace"
 )
 
 // symbolsHint says how to get the name of the function with the bug. It returns "" if the name is
-// known, or if the code is in no file. cause begins with that function.
-func symbolsHint(cause []v1alpha1.CrashFrame) string {
+// known, or if the code is in no file. cause begins with that function, and crashes are records
+// with this cause.
+func symbolsHint(cause []v1alpha1.CrashFrame, crashes ...v1alpha1.PodCrash) string {
 	i := slices.IndexFunc(cause, func(f v1alpha1.CrashFrame) bool { return f.Function == "" })
 	if i < 0 || crash.NamesBug(cause) {
 		return ""
@@ -23,9 +25,30 @@ func symbolsHint(cause []v1alpha1.CrashFrame) string {
 	if !path.IsAbs(f.Module) || strings.HasPrefix(f.Module, "/memfd:") {
 		return ""
 	}
-	const advice = " Unlike strip, strip -g keeps the names."
-	if f.BuildID == "" {
-		return path.Base(f.Module) + " is stripped, and has no build ID by which to find its function names." + advice
+	const (
+		supply    = " For function names, add --symbol-path=FILE|DIR or set DEBUGINFOD_URLS."
+		keepNames = " Unlike strip, strip -g keeps the names."
+	)
+	file := path.Base(f.Module)
+	unread := len(crashes) > 0 && wasUnread(&crashes[0], file)
+	switch {
+	case unread && f.BuildID == "":
+		return file + " was not available on the node, and has no build ID. For function names, use debug with --executable or --sysroot."
+	case unread:
+		return file + " was not available on the node." + supply
+	case f.BuildID == "":
+		return file + " is stripped, and has no build ID by which to find its function names." + keepNames
 	}
-	return path.Base(f.Module) + " is stripped. For function names, add --symbol-path=FILE|DIR or set DEBUGINFOD_URLS." + advice
+	return file + " is stripped." + supply + keepNames
+}
+
+// wasUnread reports whether the node has lacked a file of a crash, which can then have symbols. A
+// core in the watched directory comes without any files.
+func wasUnread(c *v1alpha1.PodCrash, file string) bool {
+	namesFile := func(problem string) bool {
+		_, files, _ := strings.Cut(problem, stacktrace.UnreadFiles)
+		return slices.Contains(strings.Split(files, ", "), file)
+	}
+	s := c.Status.Summary
+	return c.Spec.Capture.Mode == v1alpha1.CaptureFile || s != nil && slices.ContainsFunc(s.Problems, namesFile)
 }

@@ -35,7 +35,7 @@ func (t *tracer) missingFiles(stacks []nativeStack) {
 		}
 	}
 	if names != nil {
-		t.gap("functions and their callers can be missing, because files could not be read: %s", strings.Join(names, ", "))
+		t.gap("%s%s", stacktrace.UnreadFiles, strings.Join(names, ", "))
 	}
 }
 
