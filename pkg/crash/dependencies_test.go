@@ -98,6 +98,38 @@ func TestCrashedInNamesTheUserAndThePackage(t *testing.T) {
 	}
 }
 
+func TestExtensionOfPythonKeepsItsLine(t *testing.T) {
+	const (
+		geo    = "|/usr/lib/python3/dist-packages/geo.so "
+		script = "cfunction_call||/usr/bin/python3.11 route|/app/a.py"
+	)
+	inlined := calls("Py_INCREF|/opt/conda/include/python3.12/object.h" + geo + "latitude|geo.c" + geo + script)
+	inlined[0].Inlined = true
+	for want, stack := range map[string][]stacktrace.Frame{
+		"route (a.py:3), inside geo (geo.c:1)": calls("latitude|/src/geo.c" + geo + script),
+		"route (a.py:4), inside geo (geo.c:2)": inlined,
+		"route (a.py:5), inside geo (geo.c:3)": calls("strlen||/lib/libc.so.6 PyUnicode_FromString||/usr/bin/python3.11 latitude|geo.c" + geo + script),
+		"route (a.py:3), inside geo":           calls("latitude|" + geo + script),
+		"route (a.py:2), inside orm":           calls("connect|/venv/site-packages/orm/pool.py route|/app/a.py"),
+	} {
+		s := recordOf(&stacktrace.Report{
+			Crash:  corefile.CrashInfo{Class: elf.ELFCLASS64, Signal: 11, Threads: 1, Meaning: "address not mapped", Fault: true, HasAddress: true},
+			Stacks: []stacktrace.Stack{{Count: 1, Frames: stack}},
+		}).Status.Summary
+		short := crash.WithoutStacks("SIGSEGV", s)
+		if listed := crash.Text("SIGSEGV", short); s.Text != "null pointer in "+want || listed != s.Text {
+			t.Errorf("the text is %q, and %q in lists, want a null pointer in %s", s.Text, listed, want)
+		}
+		if listed := crash.CrashedIn(short); listed != crash.CrashedIn(s) {
+			t.Errorf("%q is listed as %q, want %q", s.Text, listed, crash.CrashedIn(s))
+		}
+		origin := crash.OriginOf(s).Frames
+		if hasLine := strings.Contains(want, "geo.c"); hasLine != (len(origin) > 0) || hasLine && origin[0].Function != "latitude" {
+			t.Errorf("%q: a debugger opens at %+v, want latitude if it has a line, and otherwise no frame", s.Text, origin)
+		}
+	}
+}
+
 func TestEachCallerOfForeignCodeHasAGroup(t *testing.T) {
 	for _, inner := range []string{"|", "connect|/site-packages/orm/pool.py create|<string>", "x.Preconditions.checkState|P.java"} {
 		if crash.GroupSignature(raised(inner+" load|a.py")) == crash.GroupSignature(raised(inner+" save|a.py")) {

@@ -12,6 +12,9 @@ import (
 	"example.io/coredump/pkg/crash/frames"
 )
 
+// MainGoroutine is the ID of the goroutine that runs main.main.
+const MainGoroutine = 1
+
 // Crash is a summary as one rule sees it.
 type Crash struct {
 	*v1alpha1.CrashSummary
@@ -34,7 +37,7 @@ func (c Crash) Blame() Blame { return Find(c.Crashed(), EndedItself(c.CrashSumma
 // Crashed returns the stack that shows the cause of the crash. That is the stack of the crashing
 // thread, or that of the main goroutine if the thread has found a deadlock of a Go program.
 func (c Crash) Crashed() frames.Stack {
-	isMain := func(s v1alpha1.ThreadStack) bool { return s.State != "" && slices.Contains(s.ThreadIDs, 1) }
+	isMain := func(s v1alpha1.ThreadStack) bool { return s.State != "" && slices.Contains(s.ThreadIDs, MainGoroutine) }
 	if i := slices.IndexFunc(c.Stacks, isMain); i >= 0 && c.Stack.Contains(frames.GoDeadlock) {
 		return c.Rule.Classify(c.Stacks[i].Frames)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/stacktrace"
 )
 
 // Cause returns the frames that users see as the cause. These are the frames of Faulty, but after
@@ -23,6 +24,29 @@ func (c Crash) Cause() frames.Stack {
 		return c.Faulty()
 	}
 	return b.User()
+}
+
+// Extension returns the frames from the place of an error in the dependency that Cause names, if
+// that is an extension of Python with source lines. Otherwise it returns nil. Users install their
+// own extensions like the packages of others, so that line can have the bug.
+func (c Crash) Extension() frames.Stack {
+	if !c.Stack.Contains(frames.Packaged) {
+		return nil
+	}
+	blamed := c.Cause()
+	calledByPython := len(blamed) > 0 && blamed[0].Dependency != "" && blamed[0].Language == string(stacktrace.Python)
+	if !calledByPython {
+		return nil
+	}
+	native := WithoutLibraryCall(c.Faulty())
+	for len(native) > 1 && native[0].Inlined && strings.Contains(native[0].File, "/include/") { // such as Py_INCREF
+		native = native[1:]
+	}
+	hasLine := !native[0].Is(frames.Script) && native[0].File != ""
+	if !hasLine || native.Package() != blamed[0].Dependency {
+		return nil
+	}
+	return native
 }
 
 // Bystander reports whether the stack shows only where the runtime noticed the error: in a parked

@@ -5,6 +5,7 @@ package text
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"slices"
 
@@ -40,6 +41,9 @@ func Place(c cause.Crash, n int) string {
 		default:
 			place = formatCall(before[i].CrashFrame) + ", called from " + place
 		}
+	}
+	if extension := c.Extension(); extension != nil {
+		place += fmt.Sprintf(" (%s:%d)", path.Base(extension[0].File), extension[0].Line)
 	}
 	if own := cause.IndexOwn(blamed); own >= 0 && blamed[own:].Contains(frames.Signal) {
 		place += ", in a signal handler"

@@ -121,6 +121,11 @@ func in(s *stacktrace.Stack) string {
 	return ""
 }
 
+// TitleNames reports whether the title of a hang names the first function of a stack.
+func TitleNames(title string, user frames.Stack) bool {
+	return len(user) > 0 && strings.HasSuffix(title, " in "+formatCall(user[0].CrashFrame))
+}
+
 // object returns what the threads wait for.
 func object(r *stacktrace.Report, s *stacktrace.Stack) string {
 	switch w := s.Wait; {
