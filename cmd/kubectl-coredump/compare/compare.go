@@ -37,10 +37,11 @@ type comparison struct {
 // maxNotCompared limits the lines of text with values that were not compared.
 const maxNotCompared = 20
 
-const long = `compare reads the variables of the crashed function and its callers in several core dumps, and in the
-threads that did not crash. It prints the values that all crashes have, but few healthy calls. They often
-show the cause of a crash. If there are too few healthy calls, as in programs with one thread, it prints
-the values that are equal in all crashes, marked as not compared.
+const long = `compare reads the variables of the function that info names, and of its callers, in several core
+dumps. A healthy call is the same function in a thread that did not crash. compare prints the values
+that all crashes have, but few healthy calls. They often show the cause of a crash. If there are too
+few healthy calls, as in programs with one thread, it prints the values that are equal in all
+crashes, marked as not compared.
 
 compare reads three dumps of a crash group, of different pods if possible. For one pod, crash or workload,
 it uses the group of the newest crash. For several names, it reads the newest dump of each.

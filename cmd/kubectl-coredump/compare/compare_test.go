@@ -19,11 +19,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/plugin/variables"
 	"example.io/coredump/pkg/stacktrace/stacktest"
+	"example.io/coredump/pkg/stacktrace/tracer"
 	"example.io/coredump/test/required"
 	"example.io/coredump/test/transcript"
 )
@@ -202,4 +204,17 @@ int main(void) {
 		}
 		c.Expect(0, []string{`"notCompared"`, `"fact": "is NULL"`}, append(args, "-o", "json")...)
 	}
+}
+
+// The main thread has received the last signal, and the handler has more calls than compare reads.
+func TestCompareReadsTheFunctionThatInfoNames(t *testing.T) {
+	core := stacktest.CrashWithHandler(t)
+	c := clustertest.New(t, Command)
+	c.Exec = cli.New().Exec
+	report, err := tracer.Trace(stacktest.Files(t, core))
+	required.NoError(t, err)
+	for _, pod := range []string{"checkout-0", "checkout-1"} {
+		c.Dump(pod, time.Hour, clustertest.Read(t, core)).Status.Summary = crash.Summary(report.Crash, report)
+	}
+	c.Expect(0, []string{`currency = "CHF": in 2 of 2 crashes in convert`}, "compare", c.Dumps[0].Name, "checkout-1")
 }

@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/debug"
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/variables"
@@ -41,9 +42,10 @@ func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.Cor
 			return nil, err
 		}
 	}
-	args := []string{"-batch", "-iex", "set script-extension strict", "-x", script}
 	for i := range dumps {
 		files.Dump = &dumps[i]
+		selection := debug.GDBOptions(crash.OriginOf(dumps[i].Status.Summary))
+		args := append(selection, "-batch", "-iex", "set script-extension strict", "-x", script)
 		err := debug.OpenRemotely(ctx, files, "gdb", args, func(commandLine []string) error {
 			c, err := runScript(ctx, s.App, commandLine)
 			crashes = append(crashes, c)

@@ -18,6 +18,7 @@ import (
 
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/symbols"
@@ -30,6 +31,7 @@ type options struct {
 	filter       cluster.Filter
 	debugger     string
 	debuggerArgs []string
+	origin       crash.Origin // at which the debugger opens
 	// To debug on this machine.
 	executable  string
 	sysroot     string
@@ -54,8 +56,13 @@ const (
 	accessProcess = "process" // as a second container
 )
 
-const long = `debug opens a core dump in a debugger, on your machine or in the cluster. Arguments after -- go to
-the debugger.
+const long = `debug opens a core dump in a debugger, on your machine or in the cluster. gdb and delve open
+at the thread and the function that info names, so that "print" shows its variables. For that, gdb
+needs Python. Only delve can open a goroutine that waits. debug also prints the thread and the
+function, so that you can select them in lldb.
+
+Arguments after -- go to the debugger. It then opens at the innermost frame of the thread that
+received the last signal, unless the only arguments are -tui, -quiet or --interpreter=NAME.
 
 By default, the debugger runs on your machine and reads only the parts of the core that it needs. It
 uses the executable and the libraries with the build IDs of the crash. debug searches for them in
@@ -108,6 +115,7 @@ func Command(a *cli.App) *cobra.Command {
 		Short: "Open a core dump in a debugger",
 		Long:  long + "\n\n" + cluster.NamesHelp + " debug opens the newest dump.",
 		Example: "  kubectl coredump debug checkout -n shop --executable=./checkout\n" +
+			"  kubectl coredump debug checkout -n shop -- --interpreter=mi\n" +
 			"  kubectl coredump debug deployment/checkout -n shop -- -batch -ex bt\n" +
 			"  kubectl coredump debug checkout -n shop --debugger-image=example.com/gdb \\\n" +
 			"    -- -batch -ex 'thread apply all bt'",
@@ -183,6 +191,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, _ []string) error
 	if o.debugger == "gdb" && IsGo(dumps[0].Status.Summary) {
 		fmt.Fprintln(s.App.ErrOut, "warning: gdb prints wrong values of variables for optimized Go programs. Use --debugger=delve.")
 	}
+	o.origin = o.findOrigin(ctx, s.App.ErrOut, &dumps[0])
 	d := &download.Downloader{Session: s}
 	if o.image != "" {
 		return openInPod(ctx, d, &dumps[0], o)

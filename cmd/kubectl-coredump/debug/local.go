@@ -56,6 +56,14 @@ func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.Cor
 	}
 	files.Executable = o.executable
 	files.Sysroot = o.sysroot
+	selection, err := originOptions(o.debugger, o.origin, func(name, content string) (string, error) {
+		file := filepath.Join(files.Dir, name)
+		return file, os.WriteFile(file, []byte(content), 0o600)
+	})
+	if err != nil {
+		return err
+	}
+	o.debuggerArgs = append(selection, o.debuggerArgs...)
 	if !o.download {
 		err := OpenRemotely(ctx, files, o.debugger, o.debuggerArgs, func(args []string) error { return runOnTerminal(ctx, d.App, args) })
 		if !errors.Is(err, download.ErrNeedsFile) {

@@ -72,7 +72,14 @@ func openInPod(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreD
 	if err := copyCore(ctx, d, dump, pod.Name); err != nil {
 		return fmt.Errorf("copy core to the debug pod: %w", err)
 	}
-	args := commandLine(o.debugger, rootPlaceholder, executable, coreFile, o.debuggerArgs)
+	selection, err := originOptions(o.debugger, o.origin, func(name, content string) (string, error) {
+		file := path.Join(coreDir, name)
+		return file, writeInPod(ctx, d, pod.Name, file, strings.NewReader(content))
+	})
+	if err != nil {
+		return fmt.Errorf("copy script to the debug pod: %w", err)
+	}
+	args := commandLine(o.debugger, rootPlaceholder, executable, coreFile, append(selection, o.debuggerArgs...))
 	// On a terminal, kubectl passes Ctrl-C to the debugger as input. Signals end the session.
 	err = d.App.RunDebugger(ctx, cli.Program{Args: execCommand(d, pod.Name, args)})
 	if ctx.Err() != nil {

@@ -68,8 +68,7 @@ func copyCore(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDu
 		_ = w.CloseWithError(err) // io.EOF for nil
 		downloaded <- err
 	}()
-	cat := kubectl(d, "exec", "-i", "-n", d.Namespace, pod, "-c", debugContainer, "--", "sh", "-c", "cat >"+coreFile)
-	err := d.App.Exec(ctx, cli.Program{Args: cat, In: r, Out: d.App.ErrOut, Err: d.App.ErrOut})
+	err := writeInPod(ctx, d, pod, coreFile, r)
 	_ = r.CloseWithError(errPodClosed)
 	if e := <-downloaded; e != nil && !errors.Is(e, errPodClosed) { // the download failed first
 		err = e
@@ -86,6 +85,12 @@ func copyCore(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDu
 		return fmt.Errorf("the copy is damaged, run the same command again: its SHA-256 is %.64q", got)
 	}
 	return nil
+}
+
+// writeInPod creates a file in the pod. Its path must be safe for a shell.
+func writeInPod(ctx context.Context, d *download.Downloader, pod, file string, content io.Reader) error {
+	cat := kubectl(d, "exec", "-i", "-n", d.Namespace, pod, "-c", debugContainer, "--", "sh", "-c", "cat >"+file)
+	return d.App.Exec(ctx, cli.Program{Args: cat, In: content, Out: d.App.ErrOut, Err: d.App.ErrOut})
 }
 
 // kubectl returns a command line of kubectl for the same cluster and user.

@@ -69,11 +69,21 @@ func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
 	if !requested && (f.set.Changed("symbols") || len(finder.Servers) == 0 || output != "" && output != "wide") {
 		return nil, nil
 	}
-	if err := finder.AddPaths(f.paths); err != nil {
+	return newResolver(finder, f.paths, requested, warnings)
+}
+
+// OpenPaths returns a Resolver that only adds symbols if the function with the bug has no name. It
+// prints no warnings. paths are like those of --symbol-path. The caller closes the Resolver.
+func OpenPaths(paths []string) (*Resolver, error) {
+	return newResolver(debuginfod.FromEnvironment(), paths, false, io.Discard)
+}
+
+func newResolver(finder *debuginfod.Finder, paths []string, all bool, warnings io.Writer) (*Resolver, error) {
+	if err := finder.AddPaths(paths); err != nil {
 		return nil, cli.Usagef("--symbol-path: %v", err)
 	}
 	return &Resolver{
-		finder: finder, all: requested, warnings: warnings, modules: map[string]*module{}, opened: map[string]io.Closer{},
+		finder: finder, all: all, warnings: warnings, modules: map[string]*module{}, opened: map[string]io.Closer{},
 		reasons: map[string]error{}, explained: map[string]bool{}, keys: map[string]v1alpha1.CrashGroupKey{},
 	}, nil
 }

@@ -1,8 +1,8 @@
 # Copyright The coredump authors.
 # SPDX-License-Identifier: Apache-2.0
 
-# gdb runs this script in a crashed process. It only reads. It prints the variables of the crashed
-# function and its callers, and those of the same functions in other threads, as a line of JSON.
+# gdb runs this script in a crashed process. It only reads. It prints the variables of the selected
+# frame and its callers, and those of the same functions in other threads, as a line of JSON.
 import codecs
 import gdb
 import json
@@ -207,25 +207,29 @@ def is_own(frame):
                 not SYSTEM.match(gdb.solib_name(frame.pc()) or ''))
 
 
-def stack(thread):
-    thread.switch()
-    frame, n = gdb.newest_frame(), 0
+def own_calls(frame):
+    """Returns the functions of the program among a frame and its callers."""
+    own, n = [], 0
     while frame and n < FRAMES:
-        yield frame
+        if is_own(frame):
+            own.append(frame)
         frame, n = frame.older(), n + 1
+    return own
 
 
 def main():
     crashed, frames, places, calls = gdb.selected_thread(), [], {}, []
-    for f in stack(crashed):
-        if len(frames) <= CALLERS and is_own(f) and f.name() not in places:
+    innermost = [(f.name(), f.pc()) for f in own_calls(gdb.newest_frame())[:1]]
+    for f in own_calls(gdb.selected_frame()):
+        if len(frames) <= CALLERS and f.name() not in places:
             places[f.name()] = f.pc()
             frames.append({'function': f.name(), 'file': f.find_sal().symtab.filename, 'line': f.find_sal().line,
                            'arguments': read(f), 'locals': read(f, False)})
     threads = [t for t in gdb.selected_inferior().threads() if t.num != crashed.num]
     for t in threads[:THREADS]:
-        own = [f for f in stack(t) if is_own(f)]
-        if frames and own and (own[0].name(), own[0].pc()) == (frames[0]['function'], places[frames[0]['function']]):
+        t.switch()
+        own = own_calls(gdb.newest_frame())
+        if own and (own[0].name(), own[0].pc()) in innermost:
             continue  # this thread crashes, too
         unread = set(places)  # a recursion counts once, as in the crashed thread
         for f in own:

@@ -24,3 +24,30 @@ func CrashInLibrary(t testing.TB) (program, library, core string) {
 	core, _ = Crash(t, program)
 	return program, library, core
 }
+
+// CrashWithHandler returns the core of a program whose second thread crashes in convert (shop.c:9),
+// with the currency CHF. As in glog, a handler sends the signal to the process, so that the waiting
+// main thread receives it.
+func CrashWithHandler(t testing.TB) (core string) {
+	t.Helper()
+	program := Compile(t, "shop.c", `#include <pthread.h>
+#include <signal.h>
+#include <unistd.h>
+void resend(int s) { signal(s, SIG_DFL); kill(getpid(), s); for (;;) pause(); }
+void flush(int s) { resend(s); }
+void print(int s) { flush(s); }
+void handle(int s, siginfo_t *info, void *context) { print(s); }
+int convert(const char *currency, int *rate) {
+  return *rate;
+}
+void *work(void *unused) { convert("CHF", 0); return 0; }
+int main(void) {
+  sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = handle, .sa_flags = SA_SIGINFO}, 0);
+  pthread_t t;
+  pthread_create(&t, 0, work, 0);
+  return pthread_join(t, 0);
+}`, "-g", "-pthread")
+	core = filepath.Join(t.TempDir(), "core")
+	Crash(t, program, "continue", "generate-core-file "+core)
+	return core
+}

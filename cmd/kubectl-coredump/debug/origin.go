@@ -1,0 +1,110 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package debug
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/symbols"
+)
+
+// These scripts define the function select, for gdb and for delve.
+var (
+	//go:embed origin.py
+	gdbScript string
+	//go:embed origin.star
+	delveScript string
+)
+
+// maxPlaces is the number of frames that a debugger searches for. It can lack the first ones, for
+// example a function that has ended with a jump.
+const maxPlaces = 3
+
+// interfaceOption matches the arguments of gdb that select its interface, and run no commands.
+var interfaceOption = regexp.MustCompile(`^--?(tui|q|quiet|(i|interpreter)=\w+)$`)
+
+// findOrigin returns the thread and the frame at which the debugger opens, and prints them. It
+// returns the zero value if the user has passed arguments, because scripts expect the frame that the
+// debugger selects.
+func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.CoreDump) crash.Origin {
+	if slices.ContainsFunc(o.debuggerArgs, func(a string) bool { return !interfaceOption.MatchString(a) }) {
+		return crash.Origin{}
+	}
+	c := dump.PodCrash().DeepCopy()
+	paths := o.symbolPaths
+	if o.executable != "" {
+		paths = append([]string{o.executable}, paths...)
+	}
+	// In a stripped program, only the names show which functions report the error. openLocally
+	// reports the files that are missing.
+	if resolver, err := symbols.OpenPaths(paths); err == nil && o.image == "" {
+		defer resolver.Close()
+		resolver.Crash(ctx, c)
+	}
+	origin := crash.OriginOf(c.Status.Summary)
+	if len(origin.Frames) > 0 {
+		thread := fmt.Sprintf("the thread with ID %d", origin.Thread)
+		if origin.Goroutine != 0 {
+			thread = fmt.Sprintf("goroutine %d", origin.Goroutine)
+		}
+		fmt.Fprintf(w, "The function that info names is %s, in %s.\n", cli.Line(crash.FormatFrame(&origin.Frames[0])), thread)
+	}
+	return origin
+}
+
+// GDBOptions returns the options with which gdb selects an origin after it has opened the core.
+func GDBOptions(origin crash.Origin) []string {
+	if origin.Thread == 0 {
+		return nil
+	}
+	if origin.Goroutine != 0 { // gdb knows only threads
+		origin.Frames = nil
+	}
+	script := fmt.Sprintf("%sselect(%d, %s)", gdbScript, origin.Thread, places(origin))
+	return []string{"-ex", fmt.Sprintf("python exec(%+q, {})", script)}
+}
+
+// originOptions is like GDBOptions, for any debugger. write creates a file that the debugger can
+// read, and returns its path. lldb gets no options: it could only search with Python, which its
+// packages often lack.
+func originOptions(debugger string, origin crash.Origin, write func(name, content string) (string, error)) ([]string, error) {
+	if debugger == "gdb" {
+		return GDBOptions(origin), nil
+	}
+	if debugger != "delve" || origin.Thread == 0 {
+		return nil, nil
+	}
+	script, err := write("origin.star", delveScript+"select("+places(origin)+")\n")
+	if err != nil {
+		return nil, err
+	}
+	commands := fmt.Sprintf("thread %d\n", origin.Thread)
+	if origin.Goroutine != 0 {
+		commands = fmt.Sprintf("goroutine %d\n", origin.Goroutine)
+	}
+	file, err := write("init", commands+"source "+script+"\n")
+	return []string{"--init", file}, err
+}
+
+// places returns the addresses and lines of the first frames as a list for the scripts. It contains
+// only numbers, because a pod controls the texts of its records.
+func places(origin crash.Origin) string {
+	var pairs []string
+	for _, f := range origin.Frames[:min(len(origin.Frames), maxPlaces)] {
+		if address, err := strconv.ParseUint(f.Address, 0, 64); err == nil {
+			pairs = append(pairs, fmt.Sprintf("(%d, %d)", address, f.Line))
+		}
+	}
+	return "[" + strings.Join(pairs, ", ") + "]"
+}
