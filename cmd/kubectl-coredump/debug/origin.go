@@ -35,8 +35,8 @@ const maxPlaces = 3
 var interfaceOption = regexp.MustCompile(`^--?(tui|q|quiet|(i|interpreter)=\w+)$`)
 
 // findOrigin returns the thread and the frame at which the debugger opens, and prints them. It
-// returns the zero value if the user has passed arguments, because scripts expect the frame that the
-// debugger selects.
+// returns the zero value if the user has passed arguments, because scripts expect the frame that
+// the debugger selects.
 func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.CoreDump) crash.Origin {
 	if slices.ContainsFunc(o.debuggerArgs, func(a string) bool { return !interfaceOption.MatchString(a) }) {
 		return crash.Origin{}

@@ -25,9 +25,9 @@ func CrashInLibrary(t testing.TB) (program, library, core string) {
 	return program, library, core
 }
 
-// CrashWithHandler returns the core of a program whose second thread crashes in convert (shop.c:9),
-// with the currency CHF. As in glog, a handler sends the signal to the process, so that the waiting
-// main thread receives it.
+// CrashWithHandler returns the core of a program that crashes in its second thread, in convert with
+// the currency CHF. As in glog, a handler sends the signal to the process, so that the waiting main
+// thread receives it.
 func CrashWithHandler(t testing.TB) (core string) {
 	t.Helper()
 	program := Compile(t, "shop.c", `#include <pthread.h>

@@ -174,7 +174,7 @@ func FuzzHeap(f *testing.F) {
 	const changeSize = 6
 	all := stacktest.RecordingsIn[heapRecording](f, heapRecordings)
 	names := slices.Sorted(maps.Keys(all))
-	// The inputs share the addresses and the pages, which take about as long to prepare as a search.
+	// The inputs share the addresses and the pages: to prepare them takes as long as a search.
 	sorted := map[string][]uint64{}
 	undamaged := map[string]sparse{}
 	for i, name := range names {
