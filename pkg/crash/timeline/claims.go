@@ -17,6 +17,9 @@ const maxChance = 0.1
 // soon is the time after the beginning of a rollout in which a first crash is evidence against it.
 const soon = 15 * time.Minute
 
+// StartPeriod is the time after the start of a rollout or a pod in which failures begin with it.
+const StartPeriod = 5 * time.Minute
+
 // SetClaims sets the versions that introduced and repaired the bug of a group, if its crashes prove
 // them. The group must have a version and status.observedTime. No version is blamed unless canBeNew
 // returns true. With repeatsWait, the time since the last crash proves nothing yet.

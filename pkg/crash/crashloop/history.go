@@ -1,0 +1,97 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package crashloop
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/util/duration"
+)
+
+const (
+	// Horizon is the age of the oldest records that matter. gc does not thin them out.
+	Horizon = 3 * time.Hour
+	// usualCrashes on each of the two previous days make a group usual.
+	usualCrashes = 10
+)
+
+// History contains the series of a workload, sorted by their first failures.
+type History struct {
+	Series []*Series
+	// since is the time from which no failure is missing.
+	since time.Time
+}
+
+// New returns the history in the records of a workload, which must be complete since a time. groups
+// are the groups of the workload. The history refers to the records.
+func New(records []v1alpha1.PodCrash, since time.Time, groups []*v1alpha1.CrashGroup, now time.Time) *History {
+	usual := map[string]bool{}
+	for _, g := range groups {
+		usual[g.Name] = IsUsual(g, now)
+	}
+	type container struct {
+		pod, podUID, revision, name string
+		usual                       bool
+	}
+	failures := map[container][]Failure{}
+	for i := range records {
+		if s := &records[i].Spec; s.Process.HasGroup() {
+			all := failuresOf(&records[i])
+			key := container{s.PodName, s.PodUID, all[0].Revision(), s.ContainerName, usual[all[0].Group]}
+			failures[key] = append(failures[key], all...)
+		}
+	}
+	h := &History{since: since}
+	for key, all := range failures {
+		h.Series = append(h.Series, split(all, key.usual)...)
+	}
+	slices.SortFunc(h.Series, func(a, b *Series) int {
+		return cmp.Or(a.First().Time.Compare(b.First().Time), cmp.Compare(a.First().Record.Name, b.First().Record.Name))
+	})
+	return h
+}
+
+// IsUsual reports whether a group has crashed often on each of the two previous days, in UTC.
+func IsUsual(g *v1alpha1.CrashGroup, now time.Time) bool {
+	often := func(days int) bool {
+		date := now.UTC().AddDate(0, 0, -days).Format(time.DateOnly)
+		return slices.ContainsFunc(g.Status.Days, func(d v1alpha1.CrashDay) bool {
+			return d.Date == date && d.Count >= usualCrashes
+		})
+	}
+	return often(1) && often(2)
+}
+
+// Episode contains series that overlap in time, sorted by their first failures.
+type Episode struct {
+	Series []*Series
+	// Until is the time from which a failure no longer continues the episode.
+	Until time.Time
+	// Cut is true if the episode can have begun before the records.
+	Cut bool
+}
+
+// First returns the first failure.
+func (e *Episode) First() Failure { return e.Series[0].First() }
+
+// Episodes joins the series for which a function returns true. It returns the oldest first.
+func (h *History) Episodes(include func(*Series) bool) (all []*Episode) {
+	e := &Episode{}
+	for _, s := range h.Series {
+		if !include(s) {
+			continue
+		}
+		if first := s.First(); !first.Time.Before(e.Until) {
+			e = &Episode{Cut: !s.Worked && first.Time.Sub(h.since) < crash.LoopEndsAfter}
+			all = append(all, e)
+		}
+		e.Series = append(e.Series, s)
+		e.Until = duration.Later(e.Until, s.until)
+	}
+	return all
+}

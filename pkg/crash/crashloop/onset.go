@@ -1,0 +1,110 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package crashloop
+
+import (
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/timeline"
+)
+
+// Onset is the beginning of an episode of a crash group.
+type Onset struct {
+	// Time is the time of the first failure, and Revision and PodStart describe its pod.
+	Time     time.Time
+	Revision string
+	PodStart time.Time
+	// FromStart is true if the container failed soon after the start of its pod.
+	FromStart bool
+	// IsLoop is true if the episode consists of crash loops, and Until is its earliest end.
+	IsLoop bool
+	Until  time.Time
+	// Pods contains the sorted names of the pods that have failed in the episode, by revision.
+	Pods map[string][]string
+	// Looped contains the revisions in which the container had a loop of any group, from just before
+	// the episode on.
+	Looped map[string]bool
+}
+
+// Onset returns the beginning of the last episode of a group that began by a time, or nil if the
+// records do not show one. Where there are loops, single failures do not count: a container that
+// exits once while it waits for its proxy has begun nothing.
+func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
+	last := func(loops bool) (found *Episode) {
+		ofGroup := func(s *Series) bool { return s.IsLoop() == loops && contains(s.Failures, g.Name) }
+		for _, e := range h.Episodes(ofGroup) {
+			if !e.First().Time.After(by) {
+				found = e
+			}
+		}
+		return found
+	}
+	e := last(true)
+	single := last(false)
+	if e == nil || single != nil && single.First().Time.After(e.Until) {
+		e = single
+	}
+	if e == nil {
+		return nil
+	}
+	first := e.First()
+	o := &Onset{
+		Time: first.Time, Revision: first.Revision(), PodStart: first.PodStart(), FromStart: h.fromStart(e.Series[0]),
+		IsLoop: e.Series[0].IsLoop(), Until: e.Until, Pods: podsOf(e), Looped: map[string]bool{},
+	}
+	if e.Cut && g.Status.FirstTime.Time.Before(o.Time) && !o.extend(g) {
+		return nil
+	}
+	for _, s := range h.Series {
+		sameContainer := s.First().Record.Spec.ContainerName == first.Record.Spec.ContainerName
+		if s.IsLoop() && sameContainer && s.until.After(o.Time) {
+			o.Looped[s.First().Revision()] = true
+		}
+	}
+	return o
+}
+
+// extend moves the onset to the first crash of the group, if the group has never paused. It reports
+// whether it did.
+func (o *Onset) extend(g *v1alpha1.CrashGroup) bool {
+	if g.Status.Incidents != 1 || len(g.Status.Versions) == 0 {
+		return false
+	}
+	v := &g.Status.Versions[0]
+	o.Time = v.FirstTime.Time
+	o.Revision = v.Revision
+	o.PodStart = timeline.Began(v)
+	o.FromStart = v.StartTime != nil && v.Count >= timeline.LoopFailures && o.Time.Sub(o.PodStart) <= timeline.StartPeriod
+	return true
+}
+
+// fromStart reports whether a series began with its pod. The first run can begin much later than
+// the pod, for example after the pull of a large image.
+func (h *History) fromStart(s *Series) bool {
+	f := s.First()
+	if s.Worked {
+		return false
+	}
+	exit := f.Record.Spec.Process.Exit
+	neverReady := exit != nil && exit.NeverReady
+	shortRun := 0 < f.run && f.run <= timeline.StartPeriod
+	firstRun := s.isFirst && f.Record.Spec.PodStartTime != nil && f.PodStart().After(h.since)
+	firstRunFailed := firstRun && (shortRun || neverReady)
+	return firstRunFailed || f.Time.Sub(f.PodStart()) <= timeline.StartPeriod
+}
+
+func podsOf(e *Episode) map[string][]string {
+	pods := map[string][]string{}
+	for _, s := range e.Series {
+		revision := s.First().Revision()
+		pods[revision] = append(pods[revision], s.First().Record.Spec.PodName)
+	}
+	for revision, names := range pods {
+		slices.Sort(names)
+		pods[revision] = slices.Compact(names)
+	}
+	return pods
+}
