@@ -83,14 +83,14 @@ func TestBadRolloutSendsOneMessageWithCauseAndChange(t *testing.T) {
 	f.storePast(t, f.awaitVersions(t, ns, "known", 1))
 	f.deployNotify(t, c)
 	f.admin(t, "rollout", "status", "-n", ns, "deploy", "checkout", "cart", "catalog", "--timeout=2m")
-	c.awaitSenders(t, "[", 2)
+	c.AwaitSenders(t, "[", 2)
 
 	step := stopwatch(t)
 	for _, r := range badRollouts {
 		f.admin(t, append(strings.Fields(r.command), "-n", ns)...)
 	}
 	for _, r := range badRollouts {
-		message := c.await(t, ns+"/"+r.name)
+		message := c.Await(t, ns+"/"+r.name)
 		step(message)
 		expectTexts(t, "the message", message, r.channel+" New crash in "+ns+"/"+r.name+": "+r.cause, "since "+r.version+", ",
 			"Changed: "+r.change+"\n", "kubectl rollout undo deployment/"+r.name+" -n "+ns)
@@ -98,24 +98,23 @@ func TestBadRolloutSendsOneMessageWithCauseAndChange(t *testing.T) {
 	}
 
 	restarted := badRollouts[0]
-	restarted.version = "1.1.0 (revision 2)"
 	f.admin(t, "rollout", "restart", "-n", ns, "deploy/checkout", "deploy/known")
 	f.awaitVersions(t, ns, "checkout", 2)
 	f.awaitVersions(t, ns, "known", 2)
-	c.awaitSenders(t, ns+"/checkout", 2)
+	c.AwaitSenders(t, ns+"/checkout", 2)
 	f.admin(t, "delete", "pods", "-n", cluster.SystemNamespace, notifyPods, "--wait=false")
-	f.checkNames(t, ns, restarted, c.await(t, ns+"/checkout"))
-	c.awaitSenders(t, ns+"/checkout", 4)
+	f.checkNames(t, ns, restarted, c.Await(t, ns+"/checkout"))
+	c.AwaitSenders(t, ns+"/checkout", 4)
 
 	// This last message shows that Alertmanager has handled the earlier alerts.
 	other := f.namespace(t, "neighbor")
 	f.apply(t, fmt.Sprintf(shopService, other, "web", "payments", 1, "1.1.0", ""))
-	expectTexts(t, "the message for a team of another namespace", c.await(t, other+"/web"), "#platform ")
-	if got := c.with(" -n " + ns); len(got) != len(badRollouts) {
+	expectTexts(t, "the message for a team of another namespace", c.Await(t, other+"/web"), "#platform ")
+	if got := c.With(" -n " + ns); len(got) != len(badRollouts) {
 		t.Errorf("the chat has the messages %q, want one for each bad rollout", got)
 	}
-	if c.senders(shopSecret) > 0 {
-		t.Errorf("an alert contains the secret %s; the messages are %q", shopSecret, c.with(""))
+	if c.Senders(shopSecret) > 0 {
+		t.Errorf("an alert contains the secret %s; the messages are %q", shopSecret, c.With(""))
 	}
 }
 

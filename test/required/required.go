@@ -45,7 +45,7 @@ func unpacked(t testing.TB, debianPackage, program string) string {
 	t.Helper()
 	NotQuick(t, "needs "+program)
 	file := "../_output/" + debianPackage + "/usr/bin/" + program
-	for _, name := range []string{program, file, "../" + file} {
+	for _, name := range []string{program, file, "../" + file, "../../" + file} {
 		if path, err := exec.LookPath(name); err == nil {
 			return path
 		}
