@@ -1,5 +1,5 @@
 # Reports new crashes to Alertmanager. Your overlay must set its URL and the image
-# coredump.invalid/kubectl-coredump, as docs/notify.md shows.
+# coredump.invalid/kubectl-coredump, as docs/reference/notify.md shows.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 

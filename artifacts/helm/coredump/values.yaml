@@ -203,6 +203,9 @@ notify:
   alertmanagers: []
   # Labels of pods or workloads that become labels of the alerts, such as [team].
   labels: []
+  # Adds the line of the log that explains an exit to the alerts of each namespace that binds the
+  # role coredump-log-reader to the account coredump-notify. All readers of Alertmanager see it.
+  logLines: false
   # Optional Secret for the Alertmanagers. It can have the keys ca.crt, tls.crt and tls.key, and
   # either token, or username and password.
   secret: coredump-notify

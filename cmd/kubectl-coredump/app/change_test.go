@@ -84,8 +84,8 @@ func TestRolloutHasOneNameEverywhere(t *testing.T) {
 	c.deployment.Spec.Template.Annotations["kubectl.kubernetes.io/restartedAt"] = "now"
 	c.apply("restarted", 3*time.Minute)
 	c.crashCurrent("restarted", time.Minute)
-	c.expectChange("1.1.0 (revision 2)", "image 1.0.0 → 1.1.0")
-	c.Expect(8, []string{`"displayName": "1.1.0 (revision 3)"`}, "gate", "checkout", "-o", "json")
+	c.expectChange("1.1.0", "image 1.0.0 → 1.1.0")
+	c.Expect(8, []string{`"displayName": "1.1.0"`}, "gate", "checkout", "-o", "json")
 
 	c = badRollout(t, func(app *corev1.Container) { app.Resources.Limits["memory"] = resource.MustParse("64Mi") })
 	c.expectChange("1.0.0 (revision 2)", "same image; memory limit 256Mi → 64Mi")

@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashloop"
 	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
@@ -28,6 +29,8 @@ type check struct {
 	// pods and crashes are those of the current version. Both can be incomplete.
 	pods    []corev1.Pod
 	crashes []v1alpha1.PodCrash
+	// history contains the recent crashes of all versions, or is nil. It changes no exit code.
+	history *crashloop.History
 	since   time.Time // the flag, or the zero time
 	now     time.Time
 	// stripped contains the names of the groups that lack the name of the function without symbols.
@@ -50,10 +53,7 @@ func (c *check) from(t time.Time) time.Time {
 // result compares each group that the rollout has crashed in, and sorts them by severity.
 func (c *check) result() *Result {
 	c.workload.SetPods(c.pods, c.crashes)
-	var groups []*v1alpha1.CrashGroup
-	for i := range c.groups {
-		groups = append(groups, &c.groups[i])
-	}
+	groups := pointers(c.groups)
 	c.timeline = timeline.New(&c.workload.Workload, groups, c.now)
 	current := c.workload.Current
 	version := v1alpha1.CrashVersion{Image: current.Image, Version: current.Label, Revision: current.Revision}
@@ -90,6 +90,13 @@ func (c *check) result() *Result {
 	return r
 }
 
+func pointers(groups []v1alpha1.CrashGroup) (all []*v1alpha1.CrashGroup) {
+	for i := range groups {
+		all = append(all, &groups[i])
+	}
+	return all
+}
+
 // describeChange names the version, and says what has changed.
 func (c *check) describeChange(r *Result) {
 	var worst *v1alpha1.CrashGroup
@@ -98,6 +105,13 @@ func (c *check) describeChange(r *Result) {
 		worst = &c.groups[slices.IndexFunc(c.groups, isWorst)]
 		if known, _ := c.timeline.Knows(worst); !known {
 			r.Change = c.workload.Origin(c.timeline, worst, r.Has(New))
+		}
+		if c.history != nil {
+			judged := *worst
+			judged.Status.Workload = &v1alpha1.WorkloadStatus{Introduced: r.Has(New), Change: r.Change}
+			c.workload.Judge(c.timeline, &judged, c.history.Onset(worst, c.now), c.now)
+			r.Change = judged.Status.Workload.Change
+			r.Advice = judged.Status.Workload.Advice
 		}
 	}
 	current := c.workload.Change(c.timeline, c.workload.Current, worst)

@@ -80,6 +80,9 @@ func read(ctx context.Context, s *cluster.Session, workload string, needsPods bo
 		c.crashes = append(c.crashes, *r.PodCrash)
 	}
 	c.groups, err = s.WorkloadGroups(ctx, s.Namespace, w.Name)
+	if err == nil && len(c.crashes) > 0 {
+		c.history, _ = s.History(ctx, s.Namespace, w.Name, pointers(c.groups)) // only the advice needs it
+	}
 	if err != nil || w.Primary == nil {
 		return c, err
 	}

@@ -13,7 +13,7 @@ import (
 // With other selectors, the server reads the records of all workloads in the namespace.
 func TestGateRequestsOnlyItsWorkload(t *testing.T) {
 	want := map[string]string{
-		"podcrashes": "status.workload=deployment/web;", "coredumps": "status.workload=deployment/web;", "crashgroups": "spec.workload=deployment/web;spec.workload=deployment/web;",
+		"podcrashes": "status.workload=deployment/web;status.workload=deployment/web;", "coredumps": "status.workload=deployment/web;", "crashgroups": "spec.workload=deployment/web;spec.workload=deployment/web;",
 	}
 	got := map[string]string{}
 	h := upgrade().installed(41*day).crash("v2", minute)

@@ -39,6 +39,8 @@ type Result struct {
 	DisplayName string `json:"displayName"`
 	// Change is the rollout with which the first of Crashes began, or else the current rollout.
 	Change *v1alpha1.VersionChange `json:"change"`
+	// Advice is status.workload.advice of the group of the first of Crashes.
+	Advice string `json:"advice,omitempty"`
 	// Message is the sentence that the command prints.
 	Message string `json:"message"`
 	// Pods is the number of pods of the version.

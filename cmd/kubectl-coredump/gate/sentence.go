@@ -115,5 +115,6 @@ func printResult(w io.Writer, r *Result, scope string) {
 	if c := r.Change; r.exitCode(true) != 0 {
 		fmt.Fprint(w, cli.Enclose("Changed in "+cli.Line(c.Version)+": ", cli.Change(c.Summary), "\n"))
 		fmt.Fprint(w, cli.Enclose("Commit: ", c.CommitURL, "\n"))
+		fmt.Fprint(w, cli.Enclose("", cli.Line(r.Advice), "\n"))
 	}
 }

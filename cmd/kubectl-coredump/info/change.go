@@ -18,7 +18,7 @@ func (d describer) change(g *v1alpha1.CrashGroup, cause string) {
 	if c == nil || c.Summary+c.CommitURL+cause == "" {
 		return
 	}
-	d.section("Rollout before the first crash")
+	d.section("Rollout before the crashes")
 	d.field("Version", c.Version+", rolled out "+duration.Words(d.app.Now().Sub(c.Time.Time))+" ago")
 	d.field("Previous", c.PreviousVersion)
 	if c.Summary != "" {
@@ -26,5 +26,5 @@ func (d describer) change(g *v1alpha1.CrashGroup, cause string) {
 	}
 	d.field("Change cause", cause)
 	d.field("Commit", c.CommitURL)
-	d.field("Undo", cli.Enclose("", crashgroup.UndoCommand(g), d.app.ClusterFlags()))
+	d.field("Undo", crashgroup.UndoCommand(g, d.app.ClusterFlags()))
 }

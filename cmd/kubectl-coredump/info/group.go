@@ -79,8 +79,15 @@ func (d describer) group(g *v1alpha1.CrashGroup, e *explain.Explanation) {
 	d.field("Last crash", fmt.Sprintf("%s (%s)", ago(s.LastTime), s.LastTime.UTC().Format(time.RFC3339)))
 	d.field("Ended with", cli.Enclose("version ", crashgroup.EndedWith(s), ""))
 	var versions, nodes []string
+	counts := map[string]int64{} // a restart shares the name of its version
 	for _, v := range slices.Backward(s.Versions) {
-		versions = append(versions, fmt.Sprintf("%s (%d)", crashgroup.NameOf(s, &v), v.Count))
+		name := crashgroup.NameOf(s, &v)
+		if counts[name] += v.Count; !slices.Contains(versions, name) {
+			versions = append(versions, name)
+		}
+	}
+	for i, name := range versions {
+		versions[i] = fmt.Sprintf("%s (%d)", name, counts[name])
 	}
 	for _, n := range s.Nodes {
 		nodes = append(nodes, fmt.Sprintf("%s (%d)", n.Name, n.Count))

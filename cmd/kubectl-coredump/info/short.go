@@ -70,7 +70,7 @@ func (d describer) head(e *explain.Explanation) []string {
 	if c := e.Change; c != nil && c.Summary != "" {
 		ago := duration.Words(d.app.Now().Sub(c.Time.Time))
 		lines = append(lines, cli.Change(fmt.Sprintf("Changed in %s, rolled out %s ago: %s", c.Version, ago, c.Summary)))
-		lines = append(lines, safe(cli.Enclose("Commit: ", c.CommitURL, ""))...)
+		lines = append(lines, safe(cli.Enclose("Commit: ", c.CommitURL, ""), cli.Enclose("To roll back, run ", e.Undo, ""))...)
 	}
 	details := safe(cli.Enclose("Change cause: ", e.ChangeCause, ""), cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""))
 	return slices.Concat(lines, details, safe(e.Advice...))

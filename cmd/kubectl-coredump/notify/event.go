@@ -4,6 +4,7 @@
 package notify
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -18,6 +19,8 @@ const (
 	// Alertmanager repeats a message by default.
 	window = time.Hour
 	day    = 24 * time.Hour
+	// quarter is the time in which the events of a namespace are one incident.
+	quarter = 15 * time.Minute
 )
 
 // reason is the annotation that says why a group is reported.
@@ -38,7 +41,7 @@ const (
 	daily  period = "day"
 )
 
-// event is the latest news about a group.
+// event is news about a group.
 type event struct {
 	*v1alpha1.CrashGroup
 	reason reason
@@ -46,6 +49,44 @@ type event struct {
 	period period
 	// remark is a sentence that explains the reason, or "".
 	remark string
+
+	// loopBegan is the first failure of the crash loop that the event reports, or the zero time.
+	// onlyLoop is true if that loop is the news, and start is the failure that has proven it.
+	loopBegan time.Time
+	onlyLoop  bool
+	// earlier counts the loops of the same container and version that began in the same quarter.
+	earlier int
+	// plain is true for an exit outside a Job that has no stack, signal, OOM kill or loop.
+	plain bool
+	// verdict is the result of rollout.Workload.Judge, and failedPods the number of pods of
+	// status.workload.change that have failed.
+	verdict    rollout.Verdict
+	failedPods int
+}
+
+// incident returns the quarter of an hour in which the event began, such as 2026-12-23T14:15Z. A
+// second outage in that quarter is 2026-12-23T14:15Z+1.
+func (e event) incident() string {
+	name := e.start.UTC().Truncate(quarter).Format("2006-01-02T15:04Z")
+	if e.earlier > 0 {
+		name += fmt.Sprint("+", e.earlier)
+	}
+	return name
+}
+
+// key identifies the alert of the event within its namespace.
+func (e event) key() string {
+	switch {
+	case e.onlyLoop:
+		return e.Name + " " + e.incident()
+	case e.plain:
+		return e.Name + " plain"
+	}
+	return e.Name
+}
+
+func newEvent(g *v1alpha1.CrashGroup, why reason, start time.Time, p period, remark string) event {
+	return event{CrashGroup: g, reason: why, start: start, period: p, remark: remark}
 }
 
 func (e event) end() time.Time {
@@ -68,7 +109,7 @@ func eventOf(g *v1alpha1.CrashGroup, all []v1alpha1.CrashGroup, w *rollout.Workl
 	// On the next two days, the trend would report the same crashes again.
 	if i := crashgroup.WorseVersion(s); i > 0 && now.Sub(s.Versions[i].FirstTime.Time) < 3*day {
 		present := sinceVersion(g, i, w, now)
-		return event{present, worse, present.Status.FirstTime.Time, hourly, "It was rare in earlier versions."}, true
+		return newEvent(present, worse, present.Status.FirstTime.Time, hourly, "It was rare in earlier versions."), true
 	}
 	first := g.CreationTimestamp.Time // unlike firstTime, it is not inherited from a related group
 	continuesOther := s.FirstTime.Time.Before(first) && !s.PastUncertain
@@ -76,16 +117,16 @@ func eventOf(g *v1alpha1.CrashGroup, all []v1alpha1.CrashGroup, w *rollout.Workl
 		proven, doubt := crashgroup.Novelty(g, all, now)
 		if doubt != "" {
 			remark := "It is uncertain whether this crash is new, because " + doubt + "."
-			return event{g, uncertain, first, hourly, remark}, true
+			return newEvent(g, uncertain, first, hourly, remark), true
 		}
-		return event{g, isNew, first, hourly, ""}, proven
+		return newEvent(g, isNew, first, hourly, ""), proven
 	}
 	today := s.LastTime.Truncate(day)
 	if quiet := crashgroup.QuietBefore(s); quiet > 0 {
-		return event{g, returned, today, daily, "It had been quiet for " + duration.Words(quiet) + "."}, true
+		return newEvent(g, returned, today, daily, "It had been quiet for "+duration.Words(quiet)+"."), true
 	}
 	trend := crashgroup.TrendOf(s, s.LastTime.Time)
-	return event{g, worse, today, daily, trend.String() + "."}, crashgroup.BecameWorse(s)
+	return newEvent(g, worse, today, daily, trend.String()+"."), crashgroup.BecameWorse(s)
 }
 
 // returnWithRollout finds a version of the last day at whose first crash the group had ended.
@@ -95,7 +136,7 @@ func returnWithRollout(g *v1alpha1.CrashGroup, w *rollout.Workload, now time.Tim
 		return event{}, false
 	}
 	if retried(g, w) && now.Sub(w.Current.Started) < day {
-		return event{g, returned, w.Current.Started, hourly, "A version with this crash was rolled out again."}, true
+		return newEvent(g, returned, w.Current.Started, hourly, "A version with this crash was rolled out again."), true
 	}
 	for i := len(s.Versions) - 1; i > 0 && now.Sub(s.Versions[i].FirstTime.Time) < day; i-- {
 		start := s.Versions[i].FirstTime.Time
@@ -104,7 +145,7 @@ func returnWithRollout(g *v1alpha1.CrashGroup, w *rollout.Workload, now time.Tim
 		w.UpdateClaims([]*v1alpha1.CrashGroup{past}, start)
 		if quiet > window && crashgroup.Assess(past, start).State == crashgroup.Ended {
 			present := sinceVersion(g, i, w, now)
-			return event{present, returned, start, hourly, "It had been quiet for " + duration.Words(quiet) + "."}, true
+			return newEvent(present, returned, start, hourly, "It had been quiet for "+duration.Words(quiet)+"."), true
 		}
 	}
 	return event{}, false

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"example.io/coredump/test/required"
 )
 
@@ -28,6 +30,7 @@ func TestBadRolloutHasTheDocumentedMessage(t *testing.T) {
 	want := map[string]string{
 		"alertname": "CoredumpCrash", "severity": "warning", "cluster": "east", "namespace": "shop",
 		"workload": "deployment/checkout", "group": s.Groups[0].Name, "example_com_team": "payments",
+		"incident": "2026-11-21T04:15Z/checkout/1.1.0",
 	}
 	if got := s.notifier.alerts()[0].Labels; !maps.Equal(got, want) {
 		t.Errorf("the labels are %v, want %v", got, want)
@@ -45,8 +48,10 @@ func TestSteadyLoopIsReportedOnceAndThenCostsNoRequest(t *testing.T) {
 	s.rollOut("1.1.1")
 	s.crash("total", 1, time.Minute)
 	s.expect()
+	s.wait(window)
 	s.Locked(func() { s.Requests = nil })
 	for range 10 {
+		s.due = new(metav1.NewTime(s.now().Add(12*time.Hour + 30*time.Minute)))
 		s.crash("total", 24, 30*time.Minute)
 		s.expect()
 	}
@@ -61,7 +66,7 @@ func TestKnownCrashIsReportedOnlyWhenItGetsWorse(t *testing.T) {
 	s.rollOut("1.1.0")
 	s.crash("total", 1, 3*time.Hour)
 	s.expect()
-	s.crash("total", 10, time.Minute)
+	s.crash("total", 10, 20*time.Minute)
 	s.expect("Crash gets worse in shop/checkout|13 crashes since yesterday, usually about 1")
 	for range 8 {
 		s.crash("total", 12, time.Hour)
@@ -77,17 +82,27 @@ func TestRolloutThatTurnsARecentCrashIntoALoopIsReportedOnce(t *testing.T) {
 		s.wait(after)
 		s.rollOut("1.1.0")
 		s.crash("total", 9, 10*time.Second)
-		s.expect()
-		s.crash("total", 1, 10*time.Second)
 		if s.notify(); len(s.messages) == 0 {
 			t.Errorf("after %s, the running process has no message, want one", after)
 		}
-		s.expect("Crash gets worse|image 1.0.0 → 1.1.0")
+		s.expect("Crash loop|image 1.0.0 → 1.1.0|--to-revision=1")
+		s.crash("total", 1, 10*time.Second) // the group is worse now
+		s.expect()
 		for range 4 {
 			s.crash("total", 200, 5*time.Minute)
 			s.expect()
 		}
 	}
+}
+
+func TestRolloutThatMakesARecentCrashFrequentIsReportedAsWorse(t *testing.T) {
+	s := newShop(t)
+	s.crash("total", 1, time.Minute)
+	s.expect("New crash")
+	s.wait(5 * time.Hour)
+	s.rollOut("1.1.0")
+	s.crash("total", 10, 3*time.Minute) // five in each pod are no loop
+	s.expect("Crash gets worse|image 1.0.0 → 1.1.0")
 }
 
 func TestCrashThatComesBackIsReportedOnce(t *testing.T) {
@@ -179,7 +194,7 @@ func TestGroupOfAnUpgradeIsReportedOnlyIfItsPastIsUncertain(t *testing.T) {
 
 func TestGroupThatContinuesANewOneIsNotReportedAgain(t *testing.T) {
 	s := newShop(t)
-	s.crash("total", 6, time.Minute)
+	s.crash("total", 4, time.Minute)
 	s.Locked(func() { s.Groups[0].CreationTimestamp = s.now() })
 	s.expect()
 }
@@ -203,7 +218,7 @@ func TestManyGroupsGetOneSummary(t *testing.T) {
 	}
 	s.expect(slices.Repeat([]string{"New crash"}, 10)...)
 	s.crash("eleventh", 1, time.Second)
-	s.expect("Many crashes in shop: more than 10|list --group -n shop")
+	s.expect("Many crashes in shop: more than 10|info -n shop")
 	for i := range 20 {
 		s.crash(fmt.Sprintf("more_%c", 'a'+i), 1, 4*time.Minute)
 		s.expect()

@@ -18,6 +18,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/storage"
 	"example.io/coredump/test/required"
 )
 
@@ -31,9 +32,12 @@ type shop struct {
 	podStart   metav1.Time
 	// observed is the time for which crashes have been recorded before clustertest.Now.
 	observed time.Duration
+	// due is status.repeatsDueTime of further crashes, and logLine the error of further exits.
+	due      *metav1.Time
+	logLine  string
 	notifier *notifier
 	// firing and messages are the state of a model of Alertmanager: an alert causes a message
-	// unless one with the same labels has not ended yet.
+	// unless one with the same labels has not ended yet, or it is for a plain exit.
 	firing   map[string]time.Time
 	messages []string
 }
@@ -83,8 +87,13 @@ func (s *shop) rollOut(version string) {
 		s.sets = append(s.sets, set)
 	}
 	for _, set := range s.sets {
+		if set.Status.Replicas > 0 { // the new pods need some seconds to become ready
+			set.Spec.Replicas = new(int32(0))
+			set.ManagedFields = clustertest.ScaledAt(s.now().Add(5 * time.Second))
+		}
 		set.Status.Replicas = 0
 		if set.Name == version {
+			set.Spec.Replicas = new(int32(2))
 			set.Status.Replicas = 2
 			set.Annotations = map[string]string{number: fmt.Sprint(s.rollouts), number + "-history": set.Annotations[number]}
 		}
@@ -99,19 +108,58 @@ func (s *shop) crash(function string, n int, pause time.Duration) {
 	defer s.Unlock()
 	for range n {
 		s.wait(pause)
-		var c v1alpha1.PodCrash
-		c.Namespace = "shop"
-		c.Name = fmt.Sprint("crash.", len(s.Crashes))
-		c.Labels = map[string]string{"pod-template-hash": s.version}
-		c.Spec.PodName = fmt.Sprint("pod-", len(s.Crashes)%2)
-		c.Spec.PodStartTime = new(s.podStart)
-		c.Spec.Image = "checkout:" + s.version
-		c.Spec.Owner = &v1alpha1.OwnerReference{Kind: "ReplicaSet", Name: "checkout-" + s.version}
-		c.Spec.Process = v1alpha1.Process{Executable: "/server", Signal: 11, SignalName: "SIGSEGV", Time: s.now()}
+		c := s.record("checkout", len(s.Crashes)%2)
 		frame := v1alpha1.CrashFrame{Function: function, Module: "/server", Offset: "0x10", BuildID: s.version}
 		c.Status.Summary = &v1alpha1.CrashSummary{Frames: []v1alpha1.CrashFrame{frame}}
+		c.Status.RepeatsDueTime = s.due
 		s.Crashes = append(s.Crashes, c)
 	}
+	s.count()
+}
+
+// record returns a crash of a pod of a Deployment, now.
+func (s *shop) record(workload string, pod int) (c v1alpha1.PodCrash) {
+	c.Namespace = "shop"
+	c.Labels = map[string]string{"pod-template-hash": s.version}
+	c.Spec.PodName = fmt.Sprint(workload, "-", pod)
+	c.Name = c.Spec.PodName + ".app." + storage.NewID(s.now().Time, fmt.Sprint(len(s.Crashes)))
+	c.Spec.PodStartTime = new(s.podStart)
+	c.Spec.Image = workload + ":" + s.version
+	c.Spec.Owner = &v1alpha1.OwnerReference{Kind: "ReplicaSet", Name: workload + "-" + s.version}
+	c.Spec.Process = v1alpha1.Process{Executable: "/server", Signal: 11, SignalName: "SIGSEGV", Time: s.now()}
+	return c
+}
+
+// exit lets one pod of each workload exit with code 3 after a pause and a run. Its log is stored.
+func (s *shop) exit(pause, run time.Duration, workloads ...string) {
+	s.Lock()
+	defer s.Unlock()
+	s.wait(pause + run)
+	for _, workload := range workloads {
+		c := s.record(workload, 0)
+		exit := clustertest.ExitCode.Record(&c).Spec.Process.Exit
+		exit.RunMilliseconds = run.Milliseconds()
+		exit.RecordedSince = new(metav1.NewTime(clustertest.Now.Add(-s.observed)))
+		c.Status.Log = v1alpha1.LogStored
+		s.Logs[c.Name] = &v1alpha1.PodCrashLog{Lines: []string{s.logLine}}
+		s.Crashes = append(s.Crashes, c)
+	}
+	s.count()
+}
+
+// loop lets workloads exit after a run, and then at once after each of n restarts, with the
+// back-off of the kubelet. notify sees each exit.
+func (s *shop) loop(run time.Duration, n int, workloads ...string) {
+	s.exit(0, run, workloads...)
+	s.notify()
+	for i := range n {
+		s.exit(min(10*time.Second<<min(i, 5), 5*time.Minute), time.Second, workloads...)
+		s.notify()
+	}
+}
+
+// count updates the groups. The caller holds the lock.
+func (s *shop) count() {
 	var set crashgroup.Set
 	for i := range s.Crashes {
 		set.Add(fmt.Sprint(i), &s.Crashes[i])
@@ -135,7 +183,7 @@ func (s *shop) notify() {
 	n.readDue(s.Context(), false)
 	for _, a := range n.alerts() {
 		id := fmt.Sprint(a.Labels)
-		if !s.firing[id].After(s.now().Time) {
+		if !s.firing[id].After(s.now().Time) && a.Labels[plainLabel] == "" {
 			s.messages = append(s.messages, a.Annotations["summary"]+"\n"+a.Annotations["description"])
 		}
 		s.firing[id] = a.EndsAt

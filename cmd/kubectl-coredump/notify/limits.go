@@ -12,11 +12,12 @@ import (
 const maxEvents = 10
 
 // limit divides the events of a namespace into those with their own alerts, and those for a
-// summary. It drops an uncertain event that follows another one of its workload within the window.
+// summary. It drops an uncertain event that follows another one of its workload within the window,
+// unless it reports a loop. Plain exits have limits of their own, because few people receive them.
 // Events that were sent come first, so that a late record cannot exceed the limits.
 func limit(events []event, sent map[string]alert) (single, summarized []event) {
 	unsent := func(e event) int {
-		if _, ok := sent[e.Name]; ok {
+		if _, ok := sent[e.key()]; ok {
 			return 0
 		}
 		return 1
@@ -26,9 +27,11 @@ func limit(events []event, sent map[string]alert) (single, summarized []event) {
 	})
 	var kept []event
 	for i, e := range events {
-		near := func(o event) bool { return o.period == e.period && o.start.Sub(e.start).Abs() < window }
+		near := func(o event) bool {
+			return o.period == e.period && o.plain == e.plain && o.start.Sub(e.start).Abs() < window
+		}
 		covers := func(o event) bool { return o.Spec.Workload == e.Spec.Workload && near(o) }
-		if e.reason == uncertain && slices.ContainsFunc(events[:i], covers) {
+		if e.reason == uncertain && e.loopBegan.IsZero() && slices.ContainsFunc(events[:i], covers) {
 			continue
 		}
 		others := 0

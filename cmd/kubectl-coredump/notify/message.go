@@ -15,6 +15,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
@@ -25,6 +26,14 @@ import (
 // because they can change, and Alertmanager would then send a second message.
 var ownLabels = []string{
 	"alertname", "cluster", "group", "namespace", "period", "severity", "workload"}
+
+// These labels are not among ownLabels, because release 6252763b accepted them for --label.
+const (
+	// incidentLabel is equal for the alerts of a namespace that belong into one message.
+	incidentLabel = "incident"
+	// plainLabel marks the alerts for event.plain.
+	plainLabel = "plain_exit"
+)
 
 var notInLabel = regexp.MustCompile(`^[0-9]|\W`)
 
@@ -44,38 +53,54 @@ func plain(line string) string { return markup.Replace(cli.Change(line)) }
 
 // newAlert returns an alert for the namespace and the time of an event. It omits empty lines.
 func (n *notifier) newAlert(name string, e event, summary string, lines ...string) alert {
+	a := alert{ // Alertmanager removes empty labels
+		Labels: map[string]string{"alertname": name, "severity": "warning", "cluster": n.clusterName, "namespace": e.Namespace},
+		Annotations: map[string]string{
+			"summary": plain(summary), "description": plainLines(lines...), "heading": "Crashes in " + e.Namespace,
+		},
+		EndsAt: e.end(),
+	}
+	if e.plain {
+		a.Labels[plainLabel] = "true"
+	}
+	return a
+}
+
+func plainLines(lines ...string) string {
 	lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 	for i := range lines {
 		lines[i] = plain(lines[i])
 	}
-	return alert{ // Alertmanager removes empty labels
-		Labels:      map[string]string{"alertname": name, "severity": "warning", "cluster": n.clusterName, "namespace": e.Namespace},
-		Annotations: map[string]string{"summary": plain(summary), "description": strings.Join(lines, "\n")},
-		StartsAt:    e.start, EndsAt: e.end(),
-	}
+	return strings.Join(lines, "\n")
 }
 
 // alertOf returns the alert for an event. w can be nil.
 func (n *notifier) alertOf(ctx context.Context, e event, w *rollout.Workload) alert {
-	var rolledOut, undo, commit string
-	if c := crashgroup.ChangeOf(e.CrashGroup); c != nil && w != nil && e.period == hourly {
-		started := c.Time.Time
-		if w.Current != nil && w.Current.Revision == c.Revision {
-			started = duration.Later(started, w.Current.Started)
-		}
-		rolledOut = fmt.Sprintf("%s, since %s, rolled out %s ago.%s", n.extent(ctx, e, c), c.Version,
-			duration.Words(n.App.Now().Sub(started)), cli.Enclose(" Changed: ", c.Summary, ""))
-		undo = crashgroup.UndoCommand(e.CrashGroup)
-		commit = c.CommitURL
+	heading := headings[e.reason]
+	if e.onlyLoop {
+		heading = "Crash loop"
 	}
 	_, name, _ := strings.Cut(e.Spec.Workload, "/")
-	summary := fmt.Sprintf("%s in %s/%s: %s", headings[e.reason], e.Namespace, name, explain.ShortTitle(e.CrashGroup))
-	a := n.newAlert("CoredumpCrash", e, summary, rolledOut, e.remark,
+	summary := fmt.Sprintf("%s in %s/%s: %s", heading, e.Namespace, name, explain.ShortTitle(e.CrashGroup))
+	change := changeOf(e)
+	advice := crashgroup.AdviceOf(e.CrashGroup)
+	undo := crashgroup.UndoCommand(e.CrashGroup, "")
+	a := n.newAlert("CoredumpCrash", e, summary, n.rolledOut(e, change, w), e.remark, advice,
 		fmt.Sprintf("kubectl coredump info group/%s -n %s", e.Name, e.Namespace), undo)
 	a.Annotations["reason"] = string(e.reason)
-	a.Annotations["commit"] = commit // it has no special characters
 	a.Labels["workload"] = plain(e.Spec.Workload)
 	a.Labels["group"] = plain(e.Name)
+	a.Labels[incidentLabel] = e.incident()
+	if change != nil {
+		a.Annotations["commit"] = change.CommitURL // it has no special characters
+	}
+	if e.verdict == rollout.Blamed {
+		a.Labels[incidentLabel] += plain("/" + name + "/" + change.Revision)
+		a.Annotations["rollout"] = plainLines("Changed in "+change.Version+": "+change.Summary, advice, undo)
+	}
+	if n.logLines {
+		a.Annotations["log"] = logLine(n.StoredLine(ctx, e.CrashGroup))
+	}
 	for _, key := range n.labels {
 		value := e.Labels[key]
 		if w != nil {
@@ -86,32 +111,66 @@ func (n *notifier) alertOf(ctx context.Context, e event, w *rollout.Workload) al
 	return a
 }
 
-// extent returns a text such as "2 of 3 new pods", or the number of crashes if that is unknown.
-func (n *notifier) extent(ctx context.Context, e event, c *v1alpha1.VersionChange) string {
-	crashes, _ := n.crashesOf(ctx, e.CrashGroup, c.Revision) // the message is useful without them
-	pods := map[string]bool{}
-	for i := range crashes {
-		pods[crashes[i].Spec.PodName] = true
+// changeOf returns the change that a message shows, or nil. If a loop is the only news, the rollout
+// before an earlier crash of its group does not matter.
+func changeOf(e event) *v1alpha1.VersionChange {
+	oldGroup := e.onlyLoop && e.verdict == rollout.Unrelated
+	if oldGroup || e.period == daily {
+		return nil
 	}
-	if len(pods) == 0 || len(pods) > int(c.Pods) {
-		return words.Count(e.Status.Count, "crash")
-	}
-	return fmt.Sprintf("%d of %s", len(pods), words.Count(c.Pods, "new pod"))
+	return crashgroup.ChangeOf(e.CrashGroup)
 }
 
-// summaries returns an alert for each period with events above the limit. It lasts until the last
-// of them ends.
+// rolledOut returns the line about a change, or "" if it is nil.
+func (n *notifier) rolledOut(e event, c *v1alpha1.VersionChange, w *rollout.Workload) string {
+	if c == nil || w == nil {
+		return ""
+	}
+	started := c.Time.Time
+	if w.Current != nil && w.Current.Revision == c.Revision {
+		started = duration.Later(started, w.Current.Started)
+	}
+	extent := words.Count(e.Status.Count, "crash")
+	if 0 < e.failedPods && e.failedPods <= int(c.Pods) {
+		extent = fmt.Sprintf("%d of %s", e.failedPods, words.Count(c.Pods, "new pod"))
+	} else if e.onlyLoop { // the group counts older crashes too
+		extent = words.Count(e.failedPods, "pod")
+	}
+	return fmt.Sprintf("%s, since %s, rolled out %s ago.%s", extent, c.Version,
+		duration.Words(n.App.Now().Sub(started)), cli.Enclose(" Changed: ", c.Summary, ""))
+}
+
+// urlPassword matches the password in a URL. A line of a log can contain other secrets.
+var urlPassword = regexp.MustCompile(`(://[^\s:/]*:)\S*@`)
+
+// logLine returns a line of a log for a chat, with at most maxLogLine characters.
+func logLine(line string) string {
+	const maxLogLine = 200
+	text := []rune(markup.Replace(crashlog.Printable(urlPassword.ReplaceAllString(line, "${1}***@"))))
+	if len(text) > maxLogLine {
+		text = append(text[:maxLogLine-1], '…')
+	}
+	return string(text)
+}
+
+// summaries returns an alert for each period with events above the limit, and for each incident
+// with such loops. It lasts until the last of these events ends.
 func (n *notifier) summaries(events []event, now time.Time) map[string]alert {
 	alerts := map[string]alert{}
 	for _, e := range events {
-		key := string(e.period)
+		var incident string
+		if !e.loopBegan.IsZero() {
+			incident = e.incident()
+		}
+		key := fmt.Sprint(e.period, " ", incident, " ", e.plain)
 		if e.end().After(duration.Later(now, alerts[key].EndsAt)) {
 			alerts[key] = n.newAlert("CoredumpManyCrashes", e,
 				fmt.Sprintf("Many crashes in %s: more than %d groups are new, worse or back in one %s",
 					e.Namespace, maxEvents, e.period),
 				"Further groups get no message of their own, such as "+e.Spec.Workload+": "+explain.ShortTitle(e.CrashGroup),
-				"kubectl coredump list --group -n "+e.Namespace)
-			alerts[key].Labels["period"] = key
+				"kubectl coredump info -n "+e.Namespace)
+			alerts[key].Labels["period"] = string(e.period)
+			alerts[key].Labels[incidentLabel] = incident
 		}
 	}
 	return alerts

@@ -4,7 +4,9 @@
 package notify
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -12,8 +14,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashloop"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -22,6 +23,9 @@ const (
 	readTimeout = time.Minute
 	// maxWorkloadList limits the bytes of a list of workloads or revisions, which tenants control.
 	maxWorkloadList = 16 << 20
+	// maxHistories limits the workloads of a namespace whose records are read at once. It exceeds
+	// maxEvents, so that a larger outage gets a summary.
+	maxHistories = 30
 )
 
 // readDue reads the namespaces that are due: those that have failed before, or else the others.
@@ -57,8 +61,8 @@ func (n *notifier) takeDue(failed bool) (string, map[string]alert) {
 	return "", nil
 }
 
-// read adds the alerts of a namespace. On a retry, it continues if it cannot read the workloads,
-// because a message without the change is better than none.
+// read adds the alerts of a namespace. On a retry, it continues if it cannot read the workloads or
+// the records, because a message without the change is better than none.
 func (n *notifier) read(ctx context.Context, name string, sent map[string]alert, retry bool) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -66,63 +70,76 @@ func (n *notifier) read(ctx context.Context, name string, sent map[string]alert,
 	if err != nil {
 		return err
 	}
-	all, err := n.UpdateClaims(ctx, name, groups)
+	versions, err := n.UpdateClaims(ctx, name, groups)
 	if err != nil {
 		if !retry {
 			return err
 		}
 		klog.FromContext(ctx).Error(err, "Failed to read workloads; alerts lack their changes", "namespace", name)
 	}
-	workloads := map[string]*rollout.Workload{}
-	for _, w := range all {
-		workloads[w.Name] = w
-	}
 	now := n.App.Now()
+	workloads := workloadsOf(groups, versions, now)
+	if err = n.readHistories(ctx, workloads); err != nil && !retry {
+		return err
+	}
 	var events []event
-	for i := range groups {
-		g := &groups[i]
-		w := workloads[g.Spec.Workload]
-		if w != nil && retried(g, w) {
-			if err := n.correctStart(ctx, g, w.Current); err != nil && !retry {
-				return err
-			}
-		}
-		if e, ok := eventOf(g, groups, w, now); ok {
-			events = append(events, e)
-		}
+	for _, w := range workloads {
+		events = append(events, w.events(groups, sent)...)
 	}
 	single, summarized := limit(events, sent)
 	added := n.summaries(summarized, now)
 	for _, e := range single {
-		if _, known := sent[e.Name]; !known && e.end().After(now) {
-			added[e.Name] = n.alertOf(ctx, e, workloads[e.Spec.Workload])
+		_, known := sent[e.key()]
+		current := e.end().After(now) && now.Sub(e.Status.LastTime.Time) < window
+		if current && !known {
+			added[e.key()] = n.alertOf(ctx, e, workloads[e.Spec.Workload].versions)
 			klog.FromContext(ctx).Info("Created alert", "namespace", name, "group", e.Name, "reason", e.reason)
 		}
 	}
 	n.update(name, func(ns *namespace) { maps.Copy(ns.alerts, added) })
-	return nil
-}
-
-// correctStart moves the start of a rollout back to that of its pods that crash in a group. Without
-// pods, it is the last progress, which advances whenever a crashed pod becomes ready again.
-func (n *notifier) correctStart(ctx context.Context, g *v1alpha1.CrashGroup, v *timeline.Version) error {
-	crashes, err := n.crashesOf(ctx, g, v.Revision)
-	progress := v.Started
-	for i := range crashes {
-		if c := &crashes[i]; c.Spec.PodStartTime != nil && !c.LastTime().Before(progress) {
-			v.Started = duration.Earlier(v.Started, c.Spec.PodStartTime.Time)
-		}
-	}
 	return err
 }
 
-// crashesOf returns the newest crashes of a group that have a revision, without their stacks.
-func (n *notifier) crashesOf(
-	ctx context.Context, g *v1alpha1.CrashGroup, revision string,
-) ([]v1alpha1.PodCrash, error) {
-	small := *n.Session
-	small.WithoutStacks = true
-	crashes, err := small.GroupCrashes(ctx, g)
-	other := func(c v1alpha1.PodCrash) bool { return crashgroup.Revision(c.Labels) != revision }
-	return slices.DeleteFunc(crashes, other), err
+// workloadsOf returns the workloads of groups by their names, without their histories.
+func workloadsOf(groups []v1alpha1.CrashGroup, versions []*rollout.Workload, now time.Time) map[string]*workload {
+	all := map[string]*workload{}
+	for i := range groups {
+		name := groups[i].Spec.Workload
+		if all[name] == nil {
+			all[name] = &workload{history: &crashloop.History{}, now: now}
+		}
+		all[name].groups = append(all[name].groups, &groups[i])
+	}
+	for _, v := range versions {
+		if w := all[v.Name]; w != nil {
+			w.versions = v
+		}
+	}
+	return all
+}
+
+// readHistories reads the records of the workloads in which a loop can have begun. If they are more
+// than maxHistories, it prefers those that have crashed last.
+func (n *notifier) readHistories(ctx context.Context, all map[string]*workload) error {
+	last := map[*workload]time.Time{}
+	for _, w := range all {
+		for _, g := range w.groups {
+			if canBeginLoop(g, w.now) {
+				last[w] = duration.Later(last[w], g.Status.LastTime.Time)
+			}
+		}
+	}
+	wanted := slices.SortedFunc(maps.Keys(last), func(a, b *workload) int { return last[b].Compare(last[a]) })
+	ctx, cancel := context.WithTimeout(ctx, readTimeout/2) // the alerts can need requests too
+	defer cancel()
+	var failed error
+	for _, w := range wanted[:min(len(wanted), maxHistories)] {
+		g := w.groups[0]
+		if history, err := n.History(ctx, g.Namespace, g.Spec.Workload, w.groups); err != nil {
+			failed = cmp.Or(failed, fmt.Errorf("list the crashes of %s: %w", g.Spec.Workload, err))
+		} else {
+			w.history = history
+		}
+	}
+	return failed
 }

@@ -6,7 +6,6 @@ package notify
 import (
 	"context"
 	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/util/duration"
 )
 
 // readers is the number of namespaces that are read at the same time. One more reader repeats those
@@ -34,13 +34,13 @@ type notifier struct {
 
 // namespace is what notify remembers of a namespace with recent crashes.
 type namespace struct {
-	// seen contains the states of groups that the watch has reported, with their last crashes.
-	seen map[state]time.Time
+	// seen contains what the watch has reported last about each group with a recent crash.
+	seen map[string]sighting
 	// due is the time from which the namespace must be read, or the zero time.
 	due time.Time
 	// failed is true if the last read failed, and skipped if the watch omits the namespace.
 	reading, failed, skipped bool
-	// alerts contains the alerts by the name of their group, and summaries by their period.
+	// alerts contains the alerts by the keys of their events, and the summaries.
 	alerts map[string]alert
 }
 
@@ -78,7 +78,7 @@ func (n *notifier) update(name string, f func(*namespace)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.namespaces[name] == nil {
-		n.namespaces[name] = &namespace{seen: map[state]time.Time{}, alerts: map[string]alert{}}
+		n.namespaces[name] = &namespace{seen: map[string]sighting{}, alerts: map[string]alert{}}
 	}
 	f(n.namespaces[name])
 }
@@ -95,16 +95,22 @@ func (n *notifier) expire() {
 	now := n.App.Now()
 	for name, ns := range n.all {
 		maps.DeleteFunc(ns.alerts, func(_ string, a alert) bool { return !a.EndsAt.After(now) })
-		maps.DeleteFunc(ns.seen, func(_ state, last time.Time) bool { return now.Sub(last) > window })
+		maps.DeleteFunc(ns.seen, func(_ string, s sighting) bool { return now.Sub(s.last) > window })
 		if len(ns.alerts)+len(ns.seen) == 0 && !ns.reading && !ns.skipped {
 			delete(n.namespaces, name)
 		}
 	}
 }
 
+// alerts returns the current alerts. They start now, because Alertmanager would not wait for the
+// other alerts of an incident if the first one had started long ago. It keeps the earliest start.
 func (n *notifier) alerts() (all []alert) {
+	now := n.App.Now()
 	for _, ns := range n.all {
-		all = slices.AppendSeq(all, maps.Values(ns.alerts))
+		for _, a := range ns.alerts {
+			a.StartsAt = duration.Earlier(now, a.EndsAt)
+			all = append(all, a)
+		}
 	}
 	return all
 }

@@ -4,9 +4,10 @@
 // Package notify contains the command notify, which reports crash groups to Alertmanager.
 //
 // A watch notices the namespaces that can have news (watch.go). Each of them is then read as a
-// whole (namespace.go). Its groups yield events (event.go), which are limited (limits.go), worded
-// (message.go) and posted (alertmanager.go). The labels and times of an alert follow from the
-// groups, so all replicas send the same one, also after a restart. Alertmanager delivers it once.
+// whole (namespace.go). Its groups (event.go) and its crash loops (loops.go) yield events, which
+// are limited (limits.go), worded (message.go) and posted (alertmanager.go). The labels and the end
+// of an alert follow from the groups and the records, so all replicas send the same one, also after
+// a restart. Alertmanager delivers it once.
 package notify
 
 import (
@@ -26,9 +27,10 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 )
 
-const long = `notify sends an alert to Alertmanager for each crash group that is new, gets worse, or comes back after
-it had ended. The alert names the cause, and what the rollout has changed. It contains no text of a log, and no values
-of variables or arguments.
+const long = `notify sends an alert to Alertmanager when a crash loop begins, and for each crash group that is new, gets
+worse, or comes back after it had ended. The alert names the cause, and what a rollout has changed. It advises a
+rollback only if the failures began with the new pods. It contains no values of variables or arguments, and no text of
+a log without --log-lines.
 
 notify runs until it is interrupted, and stores nothing. Several replicas send the same alerts, which Alertmanager
 delivers once. It needs the ClusterRole coredump-viewer, and permission to list workloads and their revisions.
@@ -42,6 +44,7 @@ type options struct {
 	credentials   string
 	allNamespaces bool
 	labels        []string
+	logLines      bool
 	clusterName   string
 	listen        string
 	interval      time.Duration
@@ -68,6 +71,9 @@ func Command(a *cli.App) *cobra.Command {
 	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "report the crashes of all namespaces")
 	f.StringSliceVar(&o.labels, "label", nil,
 		"label of the pod or else of its workload that alerts get, with _ for each punctuation mark in its name")
+	f.BoolVar(&o.logLines, "log-lines", false,
+		"add the line of the stored log that explains an exit, where notify has the role coredump-log-reader; "+
+			"the line can contain secrets")
 	f.StringVar(&o.clusterName, "cluster-name", "", "value for the label cluster of the alerts")
 	f.StringVar(&o.listen, "listen", "", "address for /metrics, such as :8080")
 	f.DurationVar(&o.interval, "interval", 10*time.Second,

@@ -13,6 +13,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -70,9 +71,8 @@ func (n *notifier) watch(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// state contains what must change in a group before it can have another event.
+// state contains what must change in a group before it can have another event, except for a loop.
 type state struct {
-	group string
 	// proof counts the first crashes, which can prove that the group is new.
 	proof, incidents int64
 	versions         int
@@ -80,13 +80,21 @@ type state struct {
 	worse            bool
 }
 
-// notice schedules a read of the namespace if a group can have an event. A steady crash loop causes
-// none.
+// sighting is what the watch has reported about a group.
+type sighting struct {
+	state
+	count int64
+	last  time.Time
+}
+
+// notice schedules a read of the namespace if a group can have an event. An old crash loop causes
+// none, and neither does a single crash after a pause.
 func (n *notifier) notice(g *v1alpha1.CrashGroup) {
 	s := &g.Status
 	now := n.App.Now()
-	current := state{
-		g.Name, min(s.Count, 3), s.Incidents, len(s.Versions), crashgroup.WorseVersion(s), crashgroup.BecameWorse(s),
+	current := sighting{
+		state{min(s.Count, 3), s.Incidents, len(s.Versions), crashgroup.WorseVersion(s), crashgroup.BecameWorse(s)},
+		s.Count, s.LastTime.Time,
 	}
 	began := g.CreationTimestamp.Time
 	for _, v := range s.Versions {
@@ -95,14 +103,18 @@ func (n *notifier) notice(g *v1alpha1.CrashGroup) {
 	mayBeNews := now.Sub(began) < window || s.Incidents > 1 || current.worse
 	n.update(g.Namespace, func(ns *namespace) {
 		ns.skipped = false
-		if !mayBeNews || now.Sub(s.LastTime.Time) > window {
+		if now.Sub(current.last) > window {
 			return
 		}
-		if ns.seen[current].IsZero() && ns.due.IsZero() {
+		before := ns.seen[g.Name]
+		single := current.count == before.count+1 && current.last.Sub(before.last) >= crash.LoopEndsAfter
+		mayLoop := canBeginLoop(g, now) && current.count != before.count && !single
+		changed := mayBeNews && current.state != before.state
+		if (changed || mayLoop) && ns.due.IsZero() {
 			ns.due = time.Now().Add(n.interval) // other pods can still crash, and other records arrive
 		}
-		if len(ns.seen) < crashgroup.MaxGroups {
-			ns.seen[current] = s.LastTime.Time
+		if len(ns.seen) < crashgroup.MaxGroups || before.count > 0 {
+			ns.seen[g.Name] = current
 		}
 	})
 }

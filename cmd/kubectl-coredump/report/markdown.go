@@ -67,7 +67,7 @@ func (t ticket) group(g *v1alpha1.CrashGroup) {
 		t.field("Changed", c.Summary)
 		fmt.Fprint(t, cli.Enclose("- Commit: <", c.CommitURL, ">\n"))
 	}
-	t.field("To roll back", crashgroup.UndoCommand(g))
+	t.field("To roll back", crashgroup.UndoCommand(g, ""))
 	t.end(cluster.GroupPrefix + g.Name)
 }
 

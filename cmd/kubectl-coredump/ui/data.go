@@ -129,9 +129,7 @@ func (d *data) Group(ctx context.Context, namespace, name string) (*v1alpha1.Cra
 
 // Rollback implements pages.Cluster.
 func (d *data) Rollback(ctx context.Context, g *v1alpha1.CrashGroup) *pages.Rollback {
-	return &pages.Rollback{
-		Cause: d.ChangeCause(ctx, g), Command: cli.Enclose("", crashgroup.UndoCommand(g), d.App.ClusterFlags()),
-	}
+	return &pages.Rollback{Cause: d.ChangeCause(ctx, g), Command: crashgroup.UndoCommand(g, d.App.ClusterFlags())}
 }
 
 // Crashes implements pages.Cluster.

@@ -165,11 +165,12 @@ func TestLocalPageHasChangeCauseAndUndo(t *testing.T) {
 	sets := c.Apps["replicasets"].([]appsv1.ReplicaSet)
 	for i := range sets {
 		number := strings.TrimPrefix(sets[i].Name, "checkout-v")
+		sets[i].Status.AvailableReplicas = 1
 		sets[i].Annotations = map[string]string{
 			"deployment.kubernetes.io/revision": number, "kubernetes.io/change-cause": "<b>release " + number,
 		}
 	}
-	c.CrashVersion("checkout-v2-a", "v2", time.Minute)
+	c.CrashVersion("checkout-v2-a", "v2", 9*time.Minute)
 	d := dataOf(c, "shop")
 	g, err := d.Group(t.Context(), "shop", crashgroup.Name(&c.Crashes[0]))
 	required.NoError(t, err)

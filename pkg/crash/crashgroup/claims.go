@@ -72,7 +72,7 @@ func updateClaims(t *timeline.Timeline, g *v1alpha1.CrashGroup, all []*v1alpha1.
 		return
 	}
 	unnamed := func(o *v1alpha1.CrashGroup) bool { return CouldBe(g, o) && t.Precedes(o, g) }
-	canBeNew := func() bool { return !s.PastUncertain && !slices.ContainsFunc(all, unnamed) }
+	canBeNew := func() bool { return !s.PastUncertain && !slices.ContainsFunc(all, unnamed) && !CanBeOutage(g) }
 	t.SetClaims(g, canBeNew, RepeatsWait(s.RepeatsDueTime, now))
 	if continues(g, all) { // an upgrade of the nodes repairs no bug
 		s.EndedWith = ""

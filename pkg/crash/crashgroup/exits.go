@@ -6,12 +6,15 @@ package crashgroup
 import (
 	"cmp"
 	"path"
+	"strconv"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/timeline"
 )
 
@@ -21,6 +24,25 @@ import (
 func isExit(g *v1alpha1.CrashGroup) bool { return crash.GroupExitKind(g) != "" }
 
 func isUncaught(g *v1alpha1.CrashGroup) bool { return crash.GroupExitKind(g) == v1alpha1.ErrorUncaught }
+
+// IsPlainExit reports whether the containers of a group ended without a stack, a signal or an OOM
+// kill. Such an exit alone does not suggest a bug.
+func IsPlainExit(g *v1alpha1.CrashGroup) bool {
+	const bySignal, signals = 128, 31
+	code, _ := strconv.Atoi(strings.TrimSpace(strings.TrimPrefix(g.Status.Reason, cause.ExitCode)))
+	signaled := bySignal < code && code <= bySignal+signals && g.Status.Ending == ""
+	hasStack := len(g.Status.Frames) > 0 && !crash.LacksStack(g.Status.Frames)
+	return crash.GroupExitKind(g) == v1alpha1.ErrorExit && !signaled && !hasStack
+}
+
+// CanBeOutage reports whether a group looks like the outage of something else: a few incidents of
+// plain exits, which began after their version had started well. The group must have a version.
+func CanBeOutage(g *v1alpha1.CrashGroup) bool {
+	const fewIncidents = 3
+	first := &g.Status.Versions[0]
+	late := first.FirstTime.Sub(timeline.Began(first)) > timeline.StartPeriod
+	return late && g.Status.Incidents <= fewIncidents && IsPlainExit(g)
+}
 
 // isRefined reports whether a group depends on a fact that release 5eb836a2 did not record.
 func isRefined(g *v1alpha1.CrashGroup) bool {

@@ -88,7 +88,7 @@ func runningVersions(s *v1alpha1.CrashGroupStatus) (names []string) {
 		return nil
 	}
 	for _, v := range s.Workload.Versions {
-		if v.Running {
+		if v.Running && !slices.Contains(names, v.DisplayName) {
 			names = append(names, v.DisplayName)
 		}
 	}

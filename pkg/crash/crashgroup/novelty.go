@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -55,12 +56,24 @@ func ChangeOf(g *v1alpha1.CrashGroup) *v1alpha1.VersionChange {
 	return g.Status.Workload.Change
 }
 
-// UndoCommand returns the command that returns to the version before the bug, or "" if there is
-// none.
-func UndoCommand(g *v1alpha1.CrashGroup) string {
+// AdviceOf returns status.workload.advice, or "".
+func AdviceOf(g *v1alpha1.CrashGroup) string {
+	if g.Status.Workload == nil {
+		return ""
+	}
+	return g.Status.Workload.Advice
+}
+
+// UndoCommand returns the command line that returns to the version before the bug, or "" if there
+// is none. flags follows each call of kubectl.
+func UndoCommand(g *v1alpha1.CrashGroup, flags string) string {
 	c := ChangeOf(g)
 	if c == nil || c.UndoRevision == 0 {
 		return ""
 	}
-	return fmt.Sprintf("kubectl rollout undo %s -n %s --to-revision=%d", g.Spec.Workload, g.Namespace, c.UndoRevision)
+	line := fmt.Sprintf("kubectl rollout undo %s -n %s --to-revision=%d%s", g.Spec.Workload, g.Namespace, c.UndoRevision, flags)
+	if len(c.UndoPods) > 0 {
+		line += fmt.Sprintf(" && kubectl delete pod %s -n %s%s", strings.Join(c.UndoPods, " "), g.Namespace, flags)
+	}
+	return line
 }

@@ -33,8 +33,8 @@ func (t *Timeline) Name(v *Version, g *v1alpha1.CrashGroup) string {
 
 // name returns the display name of version i, for the container that has had an image.
 func (t *Timeline) name(i int, image string) string {
-	r := t.runs[i]
-	name := r.baseName(Repository(image))
+	r := t.original(t.runs[i], Repository(image))
+	name := t.baseName(r, Repository(image))
 	mark := cmp.Or(r.Revision, Digest(r.id.imageID), tag(r.id.image))
 	if r.Listed > 0 {
 		mark = fmt.Sprint("revision ", r.Listed)
@@ -45,16 +45,40 @@ func (t *Timeline) name(i int, image string) string {
 	return name + " (" + mark + ")"
 }
 
-// baseName returns the label, tag or digest of the container with a repository. The first container
-// stands in for one that the template lacks, such as an injected sidecar.
-func (r *run) baseName(container string) string {
+// original returns the version that r has only restarted, or else r. A restart is a version of its
+// own if it has pulled another image for the tag latest.
+func (t *Timeline) original(r *run, container string) *run {
+	i, known := t.index[ID{revision: r.Restarts}]
+	if r.Restarts != "" && known && t.baseName(t.runs[i], container) == t.baseName(r, container) {
+		return t.runs[i]
+	}
+	return r
+}
+
+// baseName returns the label, tag or digest of the container with a repository. It skips a label
+// that another tag has too: "helm create" sets the label to a constant.
+func (t *Timeline) baseName(r *run, container string) string {
+	image := r.image(container)
+	own := tag(image)
+	sharesLabel := func(o *run) bool {
+		return o.label == r.label && !slices.Contains([]string{"", own}, tag(o.image(container)))
+	}
+	if own != "" && r.label != "" && slices.ContainsFunc(t.runs, sharesLabel) {
+		return own
+	}
+	return cmp.Or(r.label, own, Digest(image), Digest(r.images[Repository(image)].ImageID))
+}
+
+// image returns the image of the container with a repository. The first container stands in for
+// one that the template lacks, such as an injected sidecar.
+func (r *run) image(container string) string {
 	image := cmp.Or(r.Image, r.images[container].Image)
 	for _, other := range r.OtherImages {
 		if Repository(image) != container && Repository(other) == container {
 			image = other
 		}
 	}
-	return cmp.Or(r.label, tag(image), Digest(image), Digest(r.images[Repository(image)].ImageID))
+	return image
 }
 
 // countNames sets namesakes.
@@ -63,7 +87,9 @@ func (t *Timeline) countNames() {
 	for _, r := range t.runs {
 		names := map[string]bool{}
 		for _, image := range slices.AppendSeq(slices.Clone(r.OtherImages), maps.Keys(r.images)) {
-			names[r.baseName(Repository(image))] = true
+			if container := Repository(image); t.original(r, container) == r {
+				names[t.baseName(r, container)] = true
+			}
 		}
 		for name := range names {
 			t.namesakes[name]++

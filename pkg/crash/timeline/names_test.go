@@ -16,7 +16,9 @@ func TestDisplayNameIsLabelTagOrDigestAndANumberIfNeeded(t *testing.T) {
 		old, crashed       Version
 	}{
 		{"2.0", "web:b", Version{Image: "web:a", Label: "1.0"}, Version{Image: "web:b", Label: "2.0", Listed: 5}},
-		{"1.0 (revision 5)", "web:b", Version{Image: "web:a", Label: "1.0"}, Version{Image: "web:b", Label: "1.0", Listed: 5}},
+		{"b", "web:b", Version{Image: "web:a", Label: "1.16.0"}, Version{Image: "web:b", Label: "1.16.0", Listed: 5}},
+		{"1.0 (revision 5)", "web:a", Version{Image: "web:a", Label: "1.0"}, Version{Image: "web:a", Label: "1.0", Listed: 5}},
+		{"a", "web:a", Version{Image: "web:a", Listed: 4}, Version{Image: "web:a", Listed: 5, Restarts: "old"}},
 		{"b", "web:b", Version{Image: "web:a"}, Version{Image: "web:b", Listed: 5}},
 		{"a (revision 5)", "web:a", Version{Image: "web:a"}, Version{Image: "web:a", Listed: 5}},
 		{"a (7d9f6c)", "web:a", Version{Image: "web:a"}, Version{Image: "web:a"}},

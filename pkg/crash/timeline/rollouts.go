@@ -6,6 +6,7 @@ package timeline
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -69,7 +70,51 @@ func (w *Workload) Before(v *Version) (before *Version) {
 			before = o
 		}
 	}
-	return before
+	return w.serving(before, v, v.Created)
+}
+
+// Replaced is like Before, for the last rollout of v, which began at a time.
+func (w *Workload) Replaced(v *Version, start time.Time) *Version {
+	i := slices.IndexFunc(w.Versions, func(o Version) bool { return o.Number == v.Number-1 })
+	if v.First == v.Number || i < 0 {
+		return w.Before(v)
+	}
+	return w.serving(&w.Versions[i], v, start)
+}
+
+// serving returns the version that had the pods when the rollout of v followed the rollout of
+// previous, at a time. It differs from previous if that rollout was stuck, for example because its
+// image does not exist. previous can be nil.
+func (w *Workload) serving(previous, v *Version, start time.Time) *Version {
+	if previous == nil {
+		return nil
+	}
+	found := previous
+	for i := range w.Versions {
+		o := &w.Versions[i]
+		stable := o.Revision == w.Stable && previous.Number < v.Number
+		hadPods := o.Available || o.Stopped.After(start) || stable
+		if hadPods && o != v && o.Number < found.Number {
+			found = o
+		}
+	}
+	return found
+}
+
+// HasRun reports whether the pods of a version became ready before another one replaced it at a
+// time. Controllers do not record that. But they keep the older pods until then, and nobody leaves
+// the first version, or one that fails for a whole trial, as it is.
+func (w *Workload) HasRun(v *Version, replaced time.Time) bool {
+	if v.Available || v.Revision == w.Stable {
+		return true
+	}
+	if v.serves() {
+		return false
+	}
+	handedOver := func(o Version) bool {
+		return o.Number < v.Number && o.Stopped.After(v.Created) && !o.Stopped.After(replaced)
+	}
+	return v.First == 1 || replaced.Sub(v.Created) >= Trial || slices.ContainsFunc(w.Versions, handedOver)
 }
 
 // Status returns the versions that the cluster knows, or nil if it knows none or does not know

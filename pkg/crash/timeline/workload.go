@@ -22,8 +22,8 @@ type Workload struct {
 	// Manual reports whether a version can wait for days with no pods or a few: with OnDelete, a
 	// partition, or the steps of Argo. Otherwise, only pods that are not ready stop a rollout.
 	Manual bool
-	// Argo reports whether it is a Rollout of Argo, and Stable is the revision that was promoted
-	// last.
+	// Argo reports whether it is a Rollout of Argo. Stable is the revision that Argo has promoted
+	// last, or the last one that a StatefulSet has completed.
 	Argo   bool
 	Stable string
 }
@@ -48,6 +48,13 @@ type Version struct {
 	// Running reports whether pods of the version exist. If Uncertain is true, they may have
 	// another version.
 	Running, Uncertain bool
+	// Available is true if some of its pods are known to be available.
+	Available bool
+	// Stopped is the time at which its ReplicaSet was scaled to zero, or the zero time.
+	Stopped time.Time
+	// Restarts is the revision of an older version from which it differs only by "kubectl rollout
+	// restart", or "".
+	Restarts string
 	// Desired is the number of replicas of the workload when the controller last scaled the
 	// version. It is nil if unknown.
 	Desired *int

@@ -3335,9 +3335,28 @@ func schema_pkg_apis_coredump_v1alpha1_VersionChange(ref common.ReferenceCallbac
 					},
 					"undoRevision": {
 						SchemaProps: spec.SchemaProps{
-							Description: "undoRevision is the number with which \"kubectl rollout undo --to-revision\" returns to previousVersion. It is 0 unless the version has provably introduced the crashes, the current version still has them, and kubectl can undo the rollout.",
+							Description: "undoRevision is the number with which \"kubectl rollout undo --to-revision\" returns to previousVersion. It is 0 unless the present crashes began with the new pods, the current version still has them, and that command can end them.",
 							Type:        []string{"integer"},
 							Format:      "int64",
+						},
+					},
+					"undoPods": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "undoPods contains the failing pods of a StatefulSet, which must be deleted after that command. The controller does not replace a pod that is not ready.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Type:   []string{"string"},
+										Format: "",
+									},
+								},
+							},
 						},
 					},
 				},
@@ -3379,8 +3398,15 @@ func schema_pkg_apis_coredump_v1alpha1_WorkloadStatus(ref common.ReferenceCallba
 					},
 					"change": {
 						SchemaProps: spec.SchemaProps{
-							Description: "change describes the rollout with which the crashes began. It is missing if they began long after a rollout, or if the cluster has deleted that version.",
+							Description: "change describes the rollout with which the crashes began: the present ones, or else the first ones. It is missing if they began long after a rollout, or if the cluster has deleted that version. It does not prove that the rollout has caused them.",
 							Ref:         ref(v1alpha1.VersionChange{}.OpenAPIModelName()),
+						},
+					},
+					"advice": {
+						SchemaProps: spec.SchemaProps{
+							Description: "advice is a sentence about the crashes of the last three hours, if change has no undoRevision. It says how long their version had run before them, or how else to return from it.",
+							Type:        []string{"string"},
+							Format:      "",
 						},
 					},
 					"versions": {

@@ -27,21 +27,13 @@ const maxDeleted = 20
 func (s *Session) UpdateClaims(
 	ctx context.Context, namespace string, groups []v1alpha1.CrashGroup,
 ) ([]*rollout.Workload, error) {
-	type workload struct{ namespace, name string }
-	byWorkload := map[workload][]*v1alpha1.CrashGroup{}
-	for i := range groups {
-		g := &groups[i]
-		if _, err := ParseWorkload(g.Spec.Workload); err == nil {
-			key := workload{g.Namespace, g.Spec.Workload}
-			byWorkload[key] = append(byWorkload[key], g)
-		}
-	}
+	byWorkload := groupsByWorkload(groups)
 	if len(byWorkload) == 0 {
 		return nil, nil
 	}
 	workloads, err := rollout.Read(ctx, s.Core, namespace)
 	for _, w := range workloads {
-		key := workload{w.Namespace, w.Name}
+		key := workloadKey{w.Namespace, w.Name}
 		err = cmp.Or(err, s.inheritPrimary(ctx, w, byWorkload[key]))
 		w.UpdateClaims(byWorkload[key], s.App.Now())
 		delete(byWorkload, key)
@@ -50,6 +42,21 @@ func (s *Session) UpdateClaims(
 		s.markDeleted(ctx, slices.Collect(maps.Values(byWorkload)))
 	}
 	return workloads, err
+}
+
+type workloadKey struct{ namespace, name string }
+
+// groupsByWorkload returns the groups of the workloads that have versions.
+func groupsByWorkload(groups []v1alpha1.CrashGroup) map[workloadKey][]*v1alpha1.CrashGroup {
+	found := map[workloadKey][]*v1alpha1.CrashGroup{}
+	for i := range groups {
+		g := &groups[i]
+		if _, err := ParseWorkload(g.Spec.Workload); err == nil {
+			key := workloadKey{g.Namespace, g.Spec.Workload}
+			found[key] = append(found[key], g)
+		}
+	}
+	return found
 }
 
 // ChangeCause returns rollout.Workload.ChangeCause for the change with which a group began. It

@@ -133,3 +133,18 @@ func (l *lineReader) log(ctx context.Context, r Record) (log crashlog.Log) {
 	}
 	return log
 }
+
+// StoredLine is like LogLines, for one group of exits. It reads only stored logs, and never the log
+// of a pod or a part of a dump. It returns "" after any error.
+func (s *Session) StoredLine(ctx context.Context, g *v1alpha1.CrashGroup) string {
+	c, err := s.Crash(ctx, g.Namespace, g.Status.NewestCrash)
+	if err != nil || c.Spec.Process.Exit == nil {
+		return ""
+	}
+	read := s.storedLog
+	if c.Status.Log == v1alpha1.LogSkipped {
+		read = s.nearestLog
+	}
+	log, _ := read(ctx, RecordOfCrash(c))
+	return log.Brief()
+}

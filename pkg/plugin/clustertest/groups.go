@@ -40,6 +40,11 @@ func (c *Cluster) GroupOf(crash *v1alpha1.PodCrash) *v1alpha1.CrashGroup {
 	return g
 }
 
+// ScaledAt returns the managed fields of a ReplicaSet that the controller has scaled at a time.
+func ScaledAt(t time.Time) []metav1.ManagedFieldsEntry {
+	return []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: t}, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{}}}`)}}
+}
+
 // RollOut creates deployment/checkout, in which v2 has replaced v1 ten minutes ago.
 func (c *Cluster) RollOut(pods int32) *appsv1.Deployment {
 	labels := func(hash string) map[string]string {

@@ -50,8 +50,10 @@ type Explanation struct {
 	Memory *memory.Explanation
 	// Stacks are the stacks that matter, the most important one first.
 	Stacks []Stack
-	// Change is the rollout with which the crashes of a group began.
+	// Change is the rollout with which the crashes of a group began, and Undo the command line that
+	// returns from it. Package inquiry sets Undo.
 	Change *v1alpha1.VersionChange
+	Undo   string
 	// Next is the command that a user should run next.
 	Next Command
 
@@ -128,6 +130,7 @@ func OfGroup(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time)
 		e.Notes = nonEmpty(workerNote(&crashes[0].Spec.Process))
 		e.Advice = advice(&crashes[0])
 	}
+	e.Advice = append(e.Advice, nonEmpty(crashgroup.AdviceOf(g))...)
 	if HasStack(s.Frames) {
 		e.Stacks = []Stack{{Title: "Stack of a typical crash", Frames: s.Frames}}
 	}

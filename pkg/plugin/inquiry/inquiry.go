@@ -18,6 +18,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -66,6 +67,7 @@ func (r Reader) Crash(ctx context.Context, c cluster.Record) explain.Explanation
 // Group explains a crash group. crashes are the result of Session.GroupCrashes.
 func (r Reader) Group(ctx context.Context, g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash) explain.Explanation {
 	e := explain.OfGroup(g, crashes, r.App.Now())
+	e.Undo = crashgroup.UndoCommand(g, r.App.ClusterFlags())
 	if r.Private {
 		e.SetLog(r.GroupLog(ctx, crashes), g.Namespace, g.Status.NewestCrash)
 		e.ChangeCause = r.ChangeCause(ctx, g)

@@ -14,7 +14,7 @@ import (
 func versionChange(g *v1alpha1.CrashGroup, back *Rollback) node {
 	c := crashgroup.ChangeOf(g)
 	if c == nil {
-		return nil
+		return lead(crashgroup.AdviceOf(g))
 	}
 	var parts []node
 	if c.Summary != "" {
@@ -31,5 +31,5 @@ func versionChange(g *v1alpha1.CrashGroup, back *Rollback) node {
 		advice := text("To return to version " + c.PreviousVersion + ":")
 		parts = append(parts, class("div", "rollback", advice, command(back.Command, "", "")))
 	}
-	return all(parts...)
+	return all(append(parts, lead(crashgroup.AdviceOf(g)))...)
 }

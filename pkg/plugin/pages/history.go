@@ -42,7 +42,13 @@ func versions(g *v1alpha1.CrashGroup, groups []v1alpha1.CrashGroup) []version {
 	byName := map[string]version{}
 	if g.Status.Workload != nil {
 		for _, w := range g.Status.Workload.Versions {
-			byName[w.DisplayName] = version{name: w.DisplayName, start: w.StartTime.Time, rollback: rollbackMark(&w), running: w.Running}
+			v, restarted := byName[w.DisplayName]
+			if !restarted {
+				v = version{name: w.DisplayName, start: w.StartTime.Time}
+			}
+			v.rollback = cmp.Or(rollbackMark(&w), v.rollback)
+			v.running = v.running || w.Running
+			byName[w.DisplayName] = v
 		}
 	}
 	for i := range all {

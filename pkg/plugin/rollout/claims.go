@@ -40,34 +40,35 @@ func (w *Workload) UpdateClaims(groups []*v1alpha1.CrashGroup, now time.Time) {
 	}
 }
 
-// Origin returns the change with which the crashes of a group began, or nil. blamed says whether a
-// version has provably introduced them. Otherwise, they must have begun on its first day.
-func (w *Workload) Origin(t *timeline.Timeline, g *v1alpha1.CrashGroup, blamed bool) *v1alpha1.VersionChange {
+// Origin returns the change with which the first crashes of a group began, or nil. isNew says
+// whether they are new in that version. Otherwise, they must have begun on its first day. Origin
+// advises no rollback; see Judge.
+func (w *Workload) Origin(t *timeline.Timeline, g *v1alpha1.CrashGroup, isNew bool) *v1alpha1.VersionChange {
 	s := &g.Status
-	crashed := func(v timeline.Version) bool {
-		return slices.ContainsFunc(s.Versions, func(c v1alpha1.CrashVersion) bool { return c.Revision == v.Revision })
-	}
-	i := slices.IndexFunc(w.Versions, crashed)
-	if i < 0 {
+	i := slices.IndexFunc(w.Versions, func(v timeline.Version) bool { return crashedIn(g, &v) })
+	if i < 0 || crashgroup.CanBeOutage(g) {
 		return nil
 	}
 	bad := &w.Versions[i]
-	good := w.Before(bad)
-	blamed = blamed && good != nil
+	isNew = isNew && w.Before(bad) != nil
 	beganWithIt := s.Versions[0].Revision == bad.Revision && s.FirstTime.Sub(bad.Created).Abs() < timeline.Trial
-	if !blamed && !beganWithIt {
+	if !isNew && !beganWithIt {
 		return nil
 	}
-	c := w.Change(t, bad, g)
-	canUndo := w.Current != nil && !w.Paused && !w.Argo && w.Primary == nil && !w.isPrimary
-	if blamed && canUndo && crashed(*w.Current) && s.EndedWith == "" {
-		c.UndoRevision = good.Number
-	}
-	return c
+	return w.Change(t, bad, g)
+}
+
+func crashedIn(g *v1alpha1.CrashGroup, v *timeline.Version) bool {
+	return slices.ContainsFunc(g.Status.Versions, func(c v1alpha1.CrashVersion) bool { return c.Revision == v.Revision })
 }
 
 // Change compares an element of Versions with the version before it. For g, see Timeline.Name.
 func (w *Workload) Change(t *timeline.Timeline, v *timeline.Version, g *v1alpha1.CrashGroup) *v1alpha1.VersionChange {
+	return w.changeFrom(t, w.Before(v), v, g)
+}
+
+// changeFrom is like Change. before can be nil.
+func (w *Workload) changeFrom(t *timeline.Timeline, before, v *timeline.Version, g *v1alpha1.CrashGroup) *v1alpha1.VersionChange {
 	template := w.sources[v.Revision].template
 	c := &v1alpha1.VersionChange{
 		Version: t.Name(v, g), Revision: v.Revision, Time: metav1.NewTime(v.Created),
@@ -76,7 +77,7 @@ func (w *Workload) Change(t *timeline.Timeline, v *timeline.Version, g *v1alpha1
 	if v == w.Current {
 		c.Pods = int32(w.Pods)
 	}
-	if before := w.Before(v); before != nil {
+	if before != nil {
 		c.PreviousVersion = t.Name(before, g)
 		c.Summary = compare(w.sources[before.Revision].template, template)
 	}

@@ -5,48 +5,181 @@ package rollout
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/crashloop"
 	"example.io/coredump/pkg/crash/timeline"
 )
 
-func TestUndoReturnsToTheLastGoodVersion(t *testing.T) {
-	// v2 was rolled back to v1, and v4 is the current version.
-	sets := []appsv1.ReplicaSet{
-		*replicaSet("v1", 0, 3, 0), *replicaSet("v2", 10, 2, 0), *replicaSet("v3", 20, 4, 0), *replicaSet("v4", 30, 5, 1),
+// minute returns a time after the beginning.
+func minute(n int) time.Time { return begin.Add(time.Duration(n) * time.Minute) }
+
+// rollouts describes a Deployment whose versions v1, v2 and so on follow each other after ten
+// minutes. The last one loops from its start.
+type rollouts struct {
+	*appsv1.Deployment
+	sets  []appsv1.ReplicaSet
+	onset crashloop.Onset
+	group v1alpha1.CrashGroup
+}
+
+// newRollouts returns rollouts in which each version was replaced a minute after the next began.
+func newRollouts(n int) *rollouts {
+	r := &rollouts{Deployment: &appsv1.Deployment{ObjectMeta: meta("", "checkout", 0, nil)}}
+	for i := 1; i <= n; i++ {
+		r.sets = append(r.sets, *replicaSet(fmt.Sprint("v", i), 0, i, 0))
+		r.sets[i-1].CreationTimestamp.Time = minute(10 * i)
+		r.stop(i, 10*i+11)
 	}
-	w := ofDeployment(&appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: template("v4", nil)}}, sets)
-	for crashed, want := range map[string]int64{"v4": 4, "v2 v4": 3, "v3 v4": 3, "v3": 0, "v1 v4": 0, "": 0} {
-		g := &v1alpha1.CrashGroup{}
-		for revision := range strings.FieldsSeq(crashed) {
-			g.Status.Versions = append(g.Status.Versions, v1alpha1.CrashVersion{Revision: revision})
-		}
-		change := w.Origin(timeline.New(&w.Workload, []*v1alpha1.CrashGroup{g}, begin), g, true)
-		if got := cmp.Or(change, &v1alpha1.VersionChange{}).UndoRevision; got != want {
-			t.Errorf("after crashes in %q, the revision for undo is %d, want %d", crashed, got, want)
+	r.sets[n-1].Spec.Replicas = new(int32(1))
+	r.sets[n-1].Status.Replicas = 1
+	last := fmt.Sprint("v", n)
+	r.Spec.Template = template(last, nil)
+	r.onset = crashloop.Onset{
+		Time: minute(10*n + 1), Revision: last, PodStart: minute(10 * n), FromStart: true, IsLoop: true, Until: minute(1000),
+		Pods: map[string][]string{last: {"checkout-0"}},
+	}
+	r.group.Namespace = "shop"
+	r.group.Status.Versions = []v1alpha1.CrashVersion{{Revision: last}}
+	return r
+}
+
+// stop says at which minute a version was scaled to zero.
+func (r *rollouts) stop(version, at int) {
+	s := &r.sets[version-1]
+	s.Spec.Replicas = new(int32(0))
+	s.ManagedFields = []metav1.ManagedFieldsEntry{
+		{Time: &metav1.Time{Time: minute(900)}, Subresource: "status", FieldsV1: metav1.NewFieldsV1(`{"f:status":{"f:replicas":{}}}`)},
+		{Time: &metav1.Time{Time: minute(at)}, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{}}}`)},
+	}
+}
+
+// advice returns the previous version, the sentence and the command for the onset in a workload.
+func (r *rollouts) advice(w *Workload) string {
+	g := &r.group
+	g.Spec.Workload = w.Name
+	w.Judge(timeline.New(&w.Workload, []*v1alpha1.CrashGroup{g}, minute(100)), g, &r.onset, minute(100))
+	change := cmp.Or(crashgroup.ChangeOf(g), &v1alpha1.VersionChange{})
+	return change.PreviousVersion + "|" + crashgroup.AdviceOf(g) + "|" + crashgroup.UndoCommand(g, "")
+}
+
+func TestOnlyACommandThatEndsTheLoopIsAdvised(t *testing.T) {
+	const undo = "||kubectl rollout undo deployment/checkout -n shop --to-revision="
+	const noCommand = "v2|The version before these crashes was v2.|"
+	annotate := func(key, value string) func(*rollouts) {
+		return func(r *rollouts) { r.Annotations = map[string]string{key: value} }
+	}
+	for name, c := range map[string]struct {
+		change func(*rollouts)
+		want   string
+	}{
+		"plain":                {func(*rollouts) {}, "v2" + undo + "2"},
+		"typo, old pods gone":  {func(r *rollouts) { r.stop(1, 31) }, "v1" + undo + "1"},
+		"typo, old pods ready": {func(r *rollouts) { r.sets[0].Status = appsv1.ReplicaSetStatus{Replicas: 1, AvailableReplicas: 1} }, "v1" + undo + "1"},
+		"after a rollback": {func(r *rollouts) {
+			r.sets[0].Annotations = map[string]string{deploymentNumber: "3", deploymentNumber + "-history": "1"}
+			r.sets[2].Annotations[deploymentNumber] = "4"
+			r.stop(2, 25)
+			r.stop(1, 31)
+		}, "v1" + undo + "3"},
+		"Recreate": {func(r *rollouts) { r.stop(1, 19) }, "v2|Nothing shows that the version before, v2, has ever run.|"},
+		"old pods unready": {func(r *rollouts) { r.sets[1].Status.Replicas = 1 },
+			"v2|Nothing shows that the version before, v2, has ever run.|"},
+		"old version in a loop": {func(r *rollouts) { r.onset.Looped = map[string]bool{"v2": true} },
+			"v2|The version before, v2, was in a crash loop too.|"},
+		"Helm": {annotate("meta.helm.sh/release-name", "mail"),
+			"v2|Helm manages this workload. To find the release to return to, run helm history mail -n shop|"},
+		"Helm with a command as its name": {annotate("meta.helm.sh/release-name", "x; rm"), noCommand},
+		"Argo CD": {annotate("argocd.argoproj.io/tracking-id", "shop:apps/Deployment:shop/checkout"),
+			"v2|To roll back, revert the change in Git, from which Argo CD applies shop.|"},
+		"Flux with Helm": {func(r *rollouts) {
+			annotate("meta.helm.sh/release-name", "mail")(r)
+			r.Labels["helm.toolkit.fluxcd.io/name"] = "mail"
+		}, "v2|To roll back, revert the change in Git, from which Flux applies mail.|"},
+		"Argo CD 2": {func(r *rollouts) { r.Labels["app.kubernetes.io/instance"] = "shop" }, noCommand},
+		"operator":  {func(r *rollouts) { r.OwnerReferences = []metav1.OwnerReference{{Kind: "Shop"}} }, noCommand},
+		"paused":    {func(r *rollouts) { r.Spec.Paused = true }, noCommand},
+		"ended":     {func(r *rollouts) { r.group.Status.EndedWith = "v3" }, "v2||"},
+		"recovered": {func(r *rollouts) { r.onset.Until = minute(50) }, "v2||"},
+		"restart": {func(r *rollouts) {
+			r.sets[1].Spec.Template.Spec = r.Spec.Template.Spec
+			r.sets[1].Spec.Template.Annotations = map[string]string{restartedAt: "before"}
+		}, "v3 (revision 2)|The pods were only restarted, so a changed Secret, ConfigMap or dependency can be the cause.|"},
+		"checksum": {func(r *rollouts) {
+			r.sets[1].Spec.Template.Spec = r.Spec.Template.Spec
+			r.sets[1].Spec.Template.Annotations = map[string]string{"checksum/config": "1"}
+		}, "v3 (revision 2)|Only labels or annotations have changed, so a changed Secret or ConfigMap can be the cause.|"},
+		"later pod": {func(r *rollouts) {
+			r.onset.PodStart = minute(90)
+			r.onset.Time = minute(90)
+		}, "|v3 was rolled out 60 minutes before these crashes began.|"},
+		"single crash of a known bug": {func(r *rollouts) { r.onset.IsLoop = false }, "||"},
+	} {
+		r := newRollouts(3)
+		c.change(r)
+		if got := r.advice(ofDeployment(r.Deployment, r.sets)); got != c.want {
+			t.Errorf("%s: the advice is %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestEndedGroupHasNoUndoCommand(t *testing.T) {
-	sets := []appsv1.ReplicaSet{*replicaSet("v1", 0, 1, 0), *replicaSet("v2", 10, 2, 1)}
-	w := ofDeployment(&appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: template("v2", nil)}}, sets)
-	const undo = "kubectl rollout undo deployment/checkout -n shop --to-revision=1"
-	for endedWith, want := range map[string]string{"": undo, "v2": ""} {
-		g := &v1alpha1.CrashGroup{}
-		g.Namespace = "shop"
-		g.Spec.Workload = "deployment/checkout"
-		g.Status.Versions = []v1alpha1.CrashVersion{{Revision: "v2"}}
-		g.Status.EndedWith = endedWith
-		change := w.Origin(timeline.New(&w.Workload, []*v1alpha1.CrashGroup{g}, begin), g, true)
-		g.Status.Workload = &v1alpha1.WorkloadStatus{Change: change}
-		if got := crashgroup.UndoCommand(g); got != want {
-			t.Errorf("with endedWith %q, UndoCommand = %q, want %q", endedWith, got, want)
+func TestUndoReturnsToTheVersionBeforeTheFirstBadOne(t *testing.T) {
+	r := newRollouts(3)
+	r.onset.Revision = "v2"
+	r.onset.PodStart = minute(20)
+	if got := r.advice(ofDeployment(r.Deployment, r.sets)); !strings.HasSuffix(got, "--to-revision=1") {
+		t.Errorf("after a loop in v2 and v3, the advice is %q, want a return to v1", got)
+	}
+}
+
+func TestStatefulSetsAndDaemonSetsNeedMoreThanUndo(t *testing.T) {
+	revisions := func(n int) (all []appsv1.ControllerRevision) {
+		for i := 1; i <= n; i++ {
+			name := fmt.Sprint("v", i)
+			m := meta("", name, 0, map[string]string{appsv1.ControllerRevisionHashLabelKey: name})
+			m.CreationTimestamp.Time = minute(10 * i)
+			patch := `{"spec":{"template":{"spec":{"containers":[{"image":"checkout:` + name + `"}]}}}}`
+			all = append(all, appsv1.ControllerRevision{ObjectMeta: m, Revision: int64(i), Data: runtime.RawExtension{Raw: []byte(patch)}})
+		}
+		return all
+	}
+	m := meta("", "checkout", 0, nil)
+	stateful := func(n int, current string) *Workload {
+		status := appsv1.StatefulSetStatus{
+			ObservedGeneration: 2, Replicas: 1, UpdatedReplicas: 1, CurrentRevision: current, UpdateRevision: fmt.Sprint("v", n),
+		}
+		return ofStatefulSet(&appsv1.StatefulSet{ObjectMeta: m, Status: status}, revisions(n))
+	}
+	daemon := func(updated, available int32) *Workload {
+		status := appsv1.DaemonSetStatus{
+			ObservedGeneration: 2, CurrentNumberScheduled: 3, UpdatedNumberScheduled: updated, NumberAvailable: available, NumberUnavailable: 3 - available,
+		}
+		return ofDaemonSet(&appsv1.DaemonSet{ObjectMeta: m, Status: status}, revisions(2))
+	}
+	const both = "v1||kubectl rollout undo statefulset/checkout -n shop --to-revision=1 && kubectl delete pod checkout-0 -n shop"
+	for name, c := range map[string]struct {
+		workload *Workload
+		want     string
+	}{
+		"StatefulSet":                  {stateful(2, "v1"), both},
+		"StatefulSet, briefly ready":   {stateful(2, "v2"), both},
+		"StatefulSet, typo":            {stateful(3, "v1"), both},
+		"StatefulSet, possibly a typo": {stateful(3, "v3"), "v2|Nothing shows that the version before, v2, has ever run.|"},
+		"DaemonSet":                    {daemon(1, 2), "v1||kubectl rollout undo daemonset/checkout -n shop --to-revision=1"},
+		"DaemonSet, old pods unready":  {daemon(1, 1), "v1|The version before these crashes was v1.|"},
+		"DaemonSet, old pods gone":     {daemon(3, 1), "v1|The version before these crashes was v1.|"},
+	} {
+		if got := newRollouts(len(c.workload.Versions)).advice(c.workload); got != c.want {
+			t.Errorf("%s: the advice is %q, want %q", name, got, c.want)
 		}
 	}
 }

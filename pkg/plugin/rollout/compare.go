@@ -20,6 +20,9 @@ import (
 // maxChanges limits the number of differences in a summary, and maxText the length of each name.
 const maxChanges, maxText = 6, 120
 
+// onlyRestarted is the summary of "kubectl rollout restart".
+const onlyRestarted = "only restarted"
+
 // compare says how two pod templates differ, the images first. Except for its arrows, the result is
 // printable ASCII. It is empty if a template is unknown.
 func compare(from, to *corev1.PodTemplateSpec) string {
@@ -50,7 +53,7 @@ func compare(from, to *corev1.PodTemplateSpec) string {
 	all := slices.Concat(images, others,
 		differences(ofPod(from.Spec), ofPod(to.Spec), ""), differences(ofMetadata(from), ofMetadata(to), ""))
 	if len(all) == 0 && from.Annotations[restartedAt] != to.Annotations[restartedAt] {
-		return "only restarted"
+		return onlyRestarted
 	}
 	if more := len(all) - maxChanges; more > 0 {
 		all = append(all[:maxChanges], fmt.Sprintf("and %d more", more))

@@ -4,8 +4,10 @@
 package rollout
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -55,6 +57,8 @@ func (w *Workload) setReplicaSets(sets []appsv1.ReplicaSet, number, current stri
 			v.First, _ = strconv.ParseInt(first, 10, 64)
 		}
 		v.Running = s.Status.Replicas > 0
+		v.Available = s.Status.AvailableReplicas > 0
+		v.Stopped = scaledToZero(s)
 		if desired, err := strconv.Atoi(s.Annotations[desiredReplicas]); err == nil {
 			v.Desired = &desired
 		}
@@ -64,4 +68,19 @@ func (w *Workload) setReplicaSets(sets []appsv1.ReplicaSet, number, current stri
 		versions = append(versions, v)
 	}
 	w.setVersions(versions, current)
+}
+
+// scaledToZero returns the time at which the controller scaled a ReplicaSet to zero, or the zero
+// time. The controller does not change such a ReplicaSet again, so that is its last write.
+func scaledToZero(s *appsv1.ReplicaSet) time.Time {
+	if s.Spec.Replicas == nil || *s.Spec.Replicas > 0 {
+		return time.Time{}
+	}
+	for _, write := range s.ManagedFields {
+		ofSpec := write.Subresource == "" && write.Time != nil && write.FieldsV1 != nil
+		if ofSpec && bytes.Contains(write.FieldsV1.GetRawBytes(), []byte(`"f:replicas"`)) {
+			return write.Time.Time
+		}
+	}
+	return time.Time{}
 }

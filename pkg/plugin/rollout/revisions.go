@@ -19,6 +19,8 @@ func ofStatefulSet(s *appsv1.StatefulSet, revisions []appsv1.ControllerRevision)
 	w := newWorkload("statefulset", &s.ObjectMeta, appsv1.ControllerRevisionHashLabelKey)
 	w.Pods = int(s.Status.UpdatedReplicas)
 	w.Manual = true
+	w.Stable = s.Status.CurrentRevision
+	w.noUndo = w.noUndo || s.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType
 	versions := w.ofRevisions(revisions, func(r *appsv1.ControllerRevision) string { return r.Name })
 	for i := range versions {
 		v := &versions[i]
@@ -48,6 +50,7 @@ func ofDaemonSet(d *appsv1.DaemonSet, revisions []appsv1.ControllerRevision) *Wo
 	w := newWorkload("daemonset", &d.ObjectMeta, appsv1.ControllerRevisionHashLabelKey)
 	w.Pods = int(d.Status.UpdatedNumberScheduled)
 	w.Manual = d.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType
+	w.noUndo = w.noUndo || w.Manual || !hasReadyOldPods(&d.Status)
 	versions := w.ofRevisions(revisions, func(r *appsv1.ControllerRevision) string { return r.Labels[w.RevisionLabel] })
 	newest := &timeline.Version{}
 	for i := range versions {
@@ -66,6 +69,13 @@ func ofDaemonSet(d *appsv1.DaemonSet, revisions []appsv1.ControllerRevision) *Wo
 	}
 	w.setVersions(versions, current)
 	return w
+}
+
+// hasReadyOldPods reports whether a DaemonSet still has pods of older versions, and no more
+// unavailable pods than new ones.
+func hasReadyOldPods(s *appsv1.DaemonSetStatus) bool {
+	return s.CurrentNumberScheduled > s.UpdatedNumberScheduled && s.NumberAvailable > 0 &&
+		s.NumberUnavailable <= s.UpdatedNumberScheduled
 }
 
 // ofRevisions returns the versions. label returns the label of their pods.

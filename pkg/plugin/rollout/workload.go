@@ -13,6 +13,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/crash/timeline"
@@ -39,6 +40,10 @@ type Workload struct {
 	progressed time.Time
 	sources    map[string]source // by revision
 	isPrimary  bool              // Flagger has created the workload
+	// noUndo is true if "kubectl rollout undo" may not restore the pods. managerAdvice is the result
+	// of that function.
+	noUndo        bool
+	managerAdvice string
 }
 
 // source is the object that defines a version. It can contain passwords.
@@ -52,7 +57,7 @@ func newWorkload(kind string, m *metav1.ObjectMeta, revisionLabel string) *Workl
 		Workload:  timeline.Workload{Created: m.CreationTimestamp.Time},
 		Labels:    m.Labels,
 		Namespace: m.Namespace, Name: kind + "/" + m.Name, RevisionLabel: revisionLabel, sources: map[string]source{},
-		isPrimary: ownedByFlagger(m),
+		isPrimary: ownedByFlagger(m), noUndo: hasOtherManager(m), managerAdvice: managerAdvice(m),
 	}
 }
 
@@ -88,12 +93,29 @@ func (w *Workload) setVersions(all []timeline.Version, current string) {
 		if v := &all[i]; v.First == v.Number {
 			v.Started = v.Created
 		}
+		all[i].Restarts = w.restarted(&all[i], all[:i])
 	}
 	w.Versions = all
 	if current != "" {
 		w.Current = w.Version(current)
 	}
 	w.SetPods(nil, nil)
+}
+
+// restarted returns timeline.Version.Restarts. older is sorted by the creation.
+func (w *Workload) restarted(v *timeline.Version, older []timeline.Version) string {
+	template := w.sources[v.Revision].template
+	if template.Annotations[restartedAt] == "" {
+		return ""
+	}
+	for _, o := range older {
+		other := w.sources[o.Revision].template
+		sameName := o.Restarts == "" && o.Image == v.Image && o.Label == v.Label
+		if sameName && equality.Semantic.DeepEqual(other.Spec, template.Spec) && compare(other, template) == onlyRestarted {
+			return o.Revision
+		}
+	}
+	return ""
 }
 
 // progressed returns the time of the last progress of a rollout in the conditions of a Deployment.

@@ -41,6 +41,9 @@ spec:
         - --credentials=/etc/coredump/alertmanager
         - --cluster-name=$(CLUSTER_NAME)
         - --listen=:8080
+        {{- if $values.logLines }}
+        - --log-lines
+        {{- end }}
         {{- range $values.labels }}
         - {{ print "--label=" . | quote }}
         {{- end }}

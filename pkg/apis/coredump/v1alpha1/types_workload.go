@@ -20,10 +20,15 @@ type WorkloadStatus struct {
 	// or has kept its pods.
 	// +optional
 	RolledBack bool `json:"rolledBack,omitempty"`
-	// change describes the rollout with which the crashes began. It is missing if they began long
-	// after a rollout, or if the cluster has deleted that version.
+	// change describes the rollout with which the crashes began: the present ones, or else the
+	// first ones. It is missing if they began long after a rollout, or if the cluster has deleted
+	// that version. It does not prove that the rollout has caused them.
 	// +optional
 	Change *VersionChange `json:"change,omitempty"`
+	// advice is a sentence about the crashes of the last three hours, if change has no undoRevision.
+	// It says how long their version had run before them, or how else to return from it.
+	// +optional
+	Advice string `json:"advice,omitempty"`
 	// versions contains the versions that the cluster knows, sorted by their first rollout.
 	// +optional
 	// +listType=atomic
@@ -78,8 +83,13 @@ type VersionChange struct {
 	// +optional
 	CommitURL string `json:"commitURL,omitempty"`
 	// undoRevision is the number with which "kubectl rollout undo --to-revision" returns to
-	// previousVersion. It is 0 unless the version has provably introduced the crashes, the current
-	// version still has them, and kubectl can undo the rollout.
+	// previousVersion. It is 0 unless the present crashes began with the new pods, the current
+	// version still has them, and that command can end them.
 	// +optional
 	UndoRevision int64 `json:"undoRevision,omitempty"`
+	// undoPods contains the failing pods of a StatefulSet, which must be deleted after that command.
+	// The controller does not replace a pod that is not ready.
+	// +optional
+	// +listType=atomic
+	UndoPods []string `json:"undoPods,omitempty"`
 }

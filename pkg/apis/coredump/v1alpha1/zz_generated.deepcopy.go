@@ -1167,6 +1167,11 @@ func (in *ThreadStack) DeepCopy() *ThreadStack {
 func (in *VersionChange) DeepCopyInto(out *VersionChange) {
 	*out = *in
 	in.Time.DeepCopyInto(&out.Time)
+	if in.UndoPods != nil {
+		in, out := &in.UndoPods, &out.UndoPods
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	return
 }
 

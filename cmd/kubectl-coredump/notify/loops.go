@@ -1,0 +1,194 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package notify
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/crashloop"
+	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/plugin/rollout"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// sudden is the time in which usual crashes must become a loop to be news.
+const sudden = time.Minute
+
+// workload is what notify has read about a workload.
+type workload struct {
+	groups []*v1alpha1.CrashGroup
+	// versions is nil if the cluster knows none. history is empty if no loop can have begun.
+	versions *rollout.Workload
+	history  *crashloop.History
+	now      time.Time
+}
+
+func isJob(g *v1alpha1.CrashGroup) bool {
+	return strings.HasPrefix(g.Spec.Workload, "job/") || strings.HasPrefix(g.Spec.Workload, "cronjob/")
+}
+
+// hasOldLoop reports whether a group is in a loop that is older than an hour, and whether it has
+// had no new version in that time. Nodes set repeatsDueTime only in such a loop.
+func hasOldLoop(g *v1alpha1.CrashGroup, now time.Time) bool {
+	s := &g.Status
+	isNew := func(v v1alpha1.CrashVersion) bool { return now.Sub(v.FirstTime.Time) < window }
+	return s.LastTime.Before(s.RepeatsDueTime) && !slices.ContainsFunc(s.Versions, isNew)
+}
+
+// canBeginLoop reports whether a loop can have begun in a group within the window.
+func canBeginLoop(g *v1alpha1.CrashGroup, now time.Time) bool {
+	recent := now.Sub(g.Status.LastTime.Time) < window
+	return recent && !isJob(g) && !crashgroup.IsShared(g.Spec.Workload) && !hasOldLoop(g, now)
+}
+
+// events returns the events of the groups and of the loops, with their verdicts. A loop and the news
+// of its group are one event. all contains at least the groups of the workload.
+func (w *workload) events(all []v1alpha1.CrashGroup, sent map[string]alert) (events []event) {
+	loops := w.loopEvents(sent)
+	for _, g := range w.groups {
+		if w.versions != nil && retried(g, w.versions) {
+			w.correctStart(g)
+		}
+		e, ok := eventOf(g, all, w.versions, w.now)
+		if !ok {
+			continue
+		}
+		// Other news appear only when a loop has had many crashes, after its own message.
+		immediate := e.period == hourly && e.reason != worse
+		plainExit := crashgroup.IsPlainExit(g) && !isJob(g)
+		looping := w.isLooping(g)
+		i := slices.IndexFunc(loops, func(l event) bool {
+			return l.Name == g.Name && (!immediate || l.loopBegan.Sub(e.start).Abs() < crash.LoopEndsAfter)
+		})
+		switch {
+		case i >= 0 && immediate && !plainExit:
+			e.loopBegan = loops[i].loopBegan
+			loops = slices.Delete(loops, i, i+1)
+		case i >= 0:
+			loops[i].reason = e.reason
+			continue
+		case looping && !immediate && !crashloop.IsUsual(g, w.now):
+			continue
+		}
+		e.plain = plainExit && !looping
+		events = append(events, w.judge(e, e.start.Add(crash.LoopEndsAfter)))
+	}
+	return append(events, loops...)
+}
+
+func (w *workload) isLooping(g *v1alpha1.CrashGroup) bool {
+	loops := func(s *crashloop.Series) bool { return s.Loops(g.Name) }
+	return hasOldLoop(g, w.now) || slices.ContainsFunc(w.history.Series, loops)
+}
+
+// loopEvents returns an event for each loop that has begun in a container of a version, after a
+// time without one.
+func (w *workload) loopEvents(sent map[string]alert) (events []event) {
+	type kind struct {
+		version, container string
+		usual              bool
+	}
+	kindOf := func(s *crashloop.Series) kind {
+		return kind{w.version(s.First().Revision()), s.First().Record.Spec.ContainerName, s.Usual}
+	}
+	done := map[kind]bool{}
+	for _, s := range w.history.Series {
+		k := kindOf(s)
+		if done[k] {
+			continue
+		}
+		done[k] = true
+		quarters := map[int64]int{}
+		for _, episode := range w.history.Episodes(func(s *crashloop.Series) bool { return s.IsLoop() && kindOf(s) == k }) {
+			if e, ok := w.loopEvent(episode, sent); ok {
+				q := e.start.Truncate(quarter).Unix()
+				e.earlier = quarters[q]
+				quarters[q]++
+				events = append(events, e)
+			}
+		}
+	}
+	return events
+}
+
+// version returns the revision, or the older one that it has only restarted.
+func (w *workload) version(revision string) string {
+	if w.versions == nil || w.versions.Version(revision) == nil {
+		return revision
+	}
+	return cmp.Or(w.versions.Version(revision).Restarts, revision)
+}
+
+// loopEvent returns the event for an episode of loops, if it is news.
+func (w *workload) loopEvent(episode *crashloop.Episode, sent map[string]alert) (event, bool) {
+	s := slices.MinFunc(episode.Series, func(a, b *crashloop.Series) int { return a.Proof().Time.Compare(b.Proof().Time) })
+	proof := s.Proof()
+	i := slices.IndexFunc(w.groups, func(g *v1alpha1.CrashGroup) bool { return g.Name == proof.Group })
+	if i < 0 || predatesRecords(episode.Series[0], w.groups[i]) {
+		return event{}, false
+	}
+	g := w.groups[i]
+	if episode.Cut && (hasOldLoop(g, w.now) || hasAlert(sent, g)) { // many pods can fill a history within minutes
+		return event{}, false
+	}
+	e := newEvent(g, returned, proof.Time, hourly, "")
+	e.loopBegan = episode.First().Time
+	e.onlyLoop = true
+	e = w.judge(e, proof.Time)
+	return e, !s.Usual || proof.Time.Sub(s.First().Time) <= sudden || e.verdict == rollout.Blamed
+}
+
+// predatesRecords reports whether a loop can be older than the records of its group.
+func predatesRecords(s *crashloop.Series, g *v1alpha1.CrashGroup) bool {
+	since := cmp.Or(g.Status.ExitsRecordedSince, g.Status.ObservedTime)
+	if since == nil || s.Worked {
+		return false
+	}
+	first := s.First()
+	return since.Sub(first.PodStart()) > crash.LoopEndsAfter && first.Time.Sub(since.Time) < crash.LoopEndsAfter
+}
+
+func hasAlert(sent map[string]alert, g *v1alpha1.CrashGroup) bool {
+	for _, a := range sent {
+		if a.Labels["group"] == g.Name && a.Labels[plainLabel] == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// judge returns an event with its verdict, for the crashes that had begun by a time.
+func (w *workload) judge(e event, by time.Time) event {
+	if w.versions == nil || e.period == daily {
+		return e
+	}
+	e.CrashGroup = new(*e.CrashGroup) // a group can have several events
+	onset := w.history.Onset(e.CrashGroup, by)
+	e.verdict = w.versions.Judge(timeline.New(&w.versions.Workload, w.groups, w.now), e.CrashGroup, onset, w.now)
+	if c := crashgroup.ChangeOf(e.CrashGroup); c != nil && onset != nil {
+		e.failedPods = len(onset.Pods[c.Revision])
+	}
+	return e
+}
+
+// correctStart moves the start of the current rollout back to the start of its pods that crash in a
+// group. Without pods, it is the last progress, which advances whenever a crashed pod becomes ready
+// again.
+func (w *workload) correctStart(g *v1alpha1.CrashGroup) {
+	v := w.versions.Current
+	progress := v.Started
+	for _, s := range w.history.Series {
+		for _, f := range s.Failures {
+			if f.Group == g.Name && f.Revision() == v.Revision && !f.Time.Before(progress) {
+				v.Started = duration.Earlier(v.Started, f.PodStart())
+			}
+		}
+	}
+}

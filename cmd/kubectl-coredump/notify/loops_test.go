@@ -1,0 +1,236 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package notify
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/test/chat"
+)
+
+var services = []string{"cart", "checkout", "mail", "pay", "stock"}
+
+// expectNoBlame is like expect for one message, which must not name a change or a rollback.
+func (s *shop) expectNoBlame(text string) {
+	s.Helper()
+	s.notify()
+	if got := fmt.Sprint(s.messages); strings.Contains(got, "undo") || strings.Contains(got, "Changed") {
+		s.Errorf("a message blames the rollout: %s", got)
+	}
+	s.expect(text)
+}
+
+func TestOutageIsNotBlamedOnARollout(t *testing.T) {
+	for healthy, want := range map[time.Duration]string{
+		2 * time.Minute: "2 minutes", 10 * time.Minute: "10 minutes", 6 * time.Hour: "6 hours", 23 * time.Hour: "23 hours", 5 * day: "5 days",
+	} {
+		s := newShop(t)
+		s.rollOut("1.1.0")
+		s.loop(healthy, 8, "checkout")
+		s.expectNoBlame("Crash loop in shop/checkout: exit code 3|1.1.0 had run for " + want + " before")
+	}
+}
+
+func TestLateBugWithAStackShowsTheChangeAndNoRollback(t *testing.T) {
+	s := newShop(t)
+	s.rollOut("1.1.0")
+	s.wait(6 * time.Hour)
+	s.crash("connect", 6, 10*time.Second)
+	if s.notify(); strings.Contains(fmt.Sprint(s.messages), "undo") {
+		t.Errorf("a message advises a rollback: %q", s.messages)
+	}
+	s.expect("New crash|Changed: image 1.0.0 → 1.1.0|1.1.0 had run for 6 hours before")
+}
+
+func TestEachOutageIsReportedOnce(t *testing.T) {
+	for _, quiet := range []time.Duration{20 * time.Minute, 3 * time.Hour, day, 3 * day, 9 * day} {
+		s := newShop(t)
+		s.loop(time.Hour, 14, "checkout")
+		s.expectNoBlame("Crash loop")
+		s.loop(quiet, 30, "checkout")
+		s.expectNoBlame("Crash loop")
+	}
+}
+
+func TestSecondOutageInTheSameQuarterIsReported(t *testing.T) {
+	s := newShop(t)
+	s.wait(s.now().Truncate(time.Hour).Add(time.Hour).Sub(s.now().Time))
+	for range 2 {
+		s.loop(2*time.Minute, 3, "checkout")
+		s.expectNoBlame("Crash loop")
+	}
+}
+
+func TestSingleExitIsMarkedAndDoesNotExcuseTheNextVersion(t *testing.T) {
+	s := newShop(t)
+	s.rollOut("1.1.0")
+	s.exit(0, time.Second, "checkout")
+	s.expect()
+	if got := s.notifier.alerts(); len(got) != 1 || got[0].Labels[plainLabel] != "true" || strings.Contains(fmt.Sprint(got), "undo") {
+		t.Errorf("the alerts are %v, want one for a plain exit, without a rollback", got)
+	}
+	s.wait(time.Minute)
+	s.rollOut("1.2.0")
+	s.loop(time.Second, 3, "checkout")
+	s.expect("Crash loop|since 1.2.0|image 1.1.0 → 1.2.0|--to-revision=2")
+}
+
+func TestExitAtTheStartDoesNotBeginALaterOutage(t *testing.T) {
+	s := newShop(t)
+	s.rollOut("1.1.0")
+	s.exit(0, time.Second, "checkout")
+	s.loop(3*time.Minute, 3, "checkout")
+	s.expectNoBlame("1.1.0 had run for 3 minutes before")
+}
+
+func TestRolloutDuringAnOutageIsNotBlamed(t *testing.T) {
+	s := newShop(t)
+	s.loop(time.Hour, 8, "checkout")
+	s.expectNoBlame("Crash loop")
+	s.rollOut("1.1.0")
+	s.loop(time.Second, 3, "checkout")
+	s.expectNoBlame("Crash loop|1.0.0 had run for 40 days before")
+}
+
+func TestUsualCrashesAreSilentUnlessTheyLoopSuddenly(t *testing.T) {
+	s := newShop(t)
+	s.crash("total", 10*24, time.Hour)
+	s.crash("total", 12, 2*time.Minute)
+	s.expect()
+	s.wait(time.Hour)
+	s.crash("total", 6, 5*time.Second)
+	s.expect("Crash loop")
+}
+
+func TestLoopThatIsOlderThanTheRecordsIsNoLoopEvent(t *testing.T) {
+	s := newShop(t)
+	s.observed = 0
+	s.exit(0, time.Second, "checkout")
+	for range 6 {
+		s.exit(5*time.Minute, time.Second, "checkout")
+	}
+	s.expect("Possibly new crash")
+}
+
+func TestOutageWithMoreRecordsThanAHistoryIsReportedOnce(t *testing.T) {
+	s := newShop(t)
+	s.crash("total", 3, day)
+	s.crash("total", 600, 100*time.Millisecond)
+	s.expect("Crash loop")
+	s.crash("total", 600, 2*time.Second)
+	if s.notify(); len(s.messages) > 0 {
+		t.Errorf("the same outage has the further messages %q, want none", s.messages)
+	}
+}
+
+func TestSecondOutageAboveTheLimitGetsASummary(t *testing.T) {
+	s := newShop(t)
+	var many []string
+	for i := range 12 {
+		many = append(many, fmt.Sprint("web", i))
+	}
+	s.loop(time.Hour, 2, many...)
+	s.expect(append(slices.Repeat([]string{"Crash loop"}, 10), "Many crashes")...)
+	s.loop(20*time.Minute, 2, many...)
+	s.expect("Many crashes")
+}
+
+func TestLogLineNeedsTheFlagAndTheRole(t *testing.T) {
+	for _, c := range []struct{ flag, role bool }{{true, true}, {true, false}, {false, true}} {
+		s := newShop(t)
+		s.logLine = "postgres://shop:hunter2@db: <!channel> \x1b[31m" + strings.Repeat("é", 300)
+		s.notifier.logLines = c.flag
+		s.Denied["get podcrashes/log"] = !c.role
+		s.exit(0, time.Second, "checkout")
+		s.notify()
+		got := s.notifier.alerts()[0].Annotations["log"]
+		safe := strings.HasPrefix(got, "postgres: //shop:***＠db: ‹!channel› é") && utf8.RuneCountInString(got) <= 200
+		if want := c.flag && c.role; want != safe || want == (got == "") {
+			t.Errorf("with %+v, the line is %q, want 200 escaped characters only with both", c, got)
+		}
+		if requests := fmt.Sprint(s.Requests); strings.Contains(requests, "/pods/") || strings.Contains(requests, "/coredumps") {
+			t.Errorf("notify has sent the requests %s, want none for pods or dumps", requests)
+		}
+	}
+}
+
+func TestOnlyExitsWithoutStackSignalAndOOMKillArePlain(t *testing.T) {
+	for name, c := range map[string]struct {
+		death clustertest.Death
+		owner string
+		want  string
+	}{
+		"exit code": {clustertest.ExitCode, "StatefulSet", "true"},
+		"Job":       {clustertest.ExitCode, "Job", ""},
+		"stack":     {clustertest.KeyError, "StatefulSet", ""},
+		"OOM kill":  {clustertest.OOMKill, "StatefulSet", ""},
+		"signal":    {clustertest.Death{Code: 139, Reason: "Error"}, "StatefulSet", ""},
+	} {
+		s := newShop(t)
+		s.Locked(func() {
+			crash := s.record("pay", 0)
+			crash.Spec.Owner = &v1alpha1.OwnerReference{Kind: c.owner, Name: "pay"}
+			s.Crashes = append(s.Crashes, *c.death.Record(&crash))
+			s.count()
+		})
+		s.notify()
+		if got := s.notifier.alerts(); len(got) != 1 || got[0].Labels[plainLabel] != c.want {
+			t.Errorf("%s: the alerts are %v, want one with %s=%q", name, got, plainLabel, c.want)
+		}
+	}
+}
+
+// Alertmanager ends alerts by its own clock, so the clock of notify begins at its next midnight.
+func TestChatGetsOneMessageForEachOutageAndBadRollout(t *testing.T) {
+	c := chat.Start(t, "../../../artifacts/examples/alertmanager.yaml", "group_wait: 30s", "group_wait: 1s")
+	s := newShop(t)
+	s.ClockError = time.Now().Truncate(day).Add(day).Sub(clustertest.Now)
+	s.notifier.logLines = true
+	s.notifier.labels = nil
+	s.logLine = "cannot connect to database"
+	send := func() { s.notifier.sender(c.Alertmanager + "/notify")(t.Context()) }
+	await := func(n int) string {
+		send()
+		c.AwaitMessages(t, n)
+		return c.With("")[n-1]
+	}
+
+	s.rollOut("1.1.0")
+	s.exit(0, time.Second, "checkout")
+	s.notify()
+	send()
+	s.loop(10*time.Minute, 3, services...)
+	want := "#shop Crashes in shop\n```"
+	for _, name := range services {
+		want += "Crash loop in shop/" + name + ": exit code 3\n  log: cannot connect to database\n"
+	}
+	want += "kubectl coredump info -n shop``` "
+	sorted := func(text string) []string {
+		return slices.Sorted(strings.Lines(strings.ReplaceAll(text, "```", "\n")))
+	}
+	if got := await(1); !slices.Equal(sorted(got), sorted(want)) {
+		t.Errorf("the message for the outage is\n%s\nwant\n%s", got, want)
+	}
+	s.loop(20*time.Minute, 3, services...)
+	if got := await(2); !slices.Equal(sorted(got), sorted(want)) {
+		t.Errorf("the message for the second outage is\n%s\nwant\n%s", got, want)
+	}
+
+	s.wait(time.Hour)
+	s.rollOut("1.2.0")
+	s.loop(time.Second, 3, "checkout")
+	got := await(3)
+	for _, want := range []string{"Crash loop in shop/checkout", "log: cannot", "image 1.1.0 → 1.2.0", "--to-revision=2```"} {
+		if !strings.Contains(got, want) || len(c.With("")) != 3 {
+			t.Errorf("the messages are %q, want three, the last one with %q", c.With(""), want)
+		}
+	}
+}

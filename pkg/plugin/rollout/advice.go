@@ -1,0 +1,86 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashloop"
+	"example.io/coredump/pkg/crash/timeline"
+)
+
+// maxUndoPods limits the pods that a command deletes.
+const maxUndoPods = 10
+
+// advise sets the revision for "kubectl rollout undo" if that command ends the crashes, or else a
+// sentence. The rollout of bad replaced good at start, and s.Change compares them.
+func (w *Workload) advise(s *v1alpha1.WorkloadStatus, good, bad *timeline.Version, start time.Time, o *crashloop.Onset) {
+	previous := s.Change.PreviousVersion
+	var pods []string
+	if strings.HasPrefix(w.Name, "statefulset/") {
+		pods = o.Pods[w.Current.Revision]
+	}
+	clearPods := len(pods) <= maxUndoPods && !slices.ContainsFunc(pods, isNoName)
+	ownControl := w.Paused || w.Argo || w.Primary != nil || w.isPrimary
+	switch {
+	case o.Looped[good.Revision]:
+		s.Advice = "The version before, " + previous + ", was in a crash loop too."
+	case w.managerAdvice != "":
+		s.Advice = w.managerAdvice
+	case !w.HasRun(good, start):
+		s.Advice = "Nothing shows that the version before, " + previous + ", has ever run."
+	case equality.Semantic.DeepEqual(w.sources[good.Revision].template.Spec, w.sources[bad.Revision].template.Spec):
+		s.Advice = "Only labels or annotations have changed, so a changed Secret or ConfigMap can be the cause."
+	case w.noUndo || ownControl || !clearPods:
+		s.Advice = "The version before these crashes was " + previous + "."
+	default:
+		s.Change.UndoRevision = good.Number
+		s.Change.UndoPods = pods
+	}
+}
+
+// managerAdvice returns the way back if Argo CD, Flux or Helm manages a workload, or else "". The
+// first two would apply the bad version again. "kubectl rollout undo" does not restore the other
+// objects of a Helm release, and the workload does not know the number of that release.
+func managerAdvice(m *metav1.ObjectMeta) string {
+	revert := func(tool, application string) string {
+		if isNoName(application) {
+			return "To roll back, revert the change in Git, from which " + tool + " applies this workload."
+		}
+		return fmt.Sprintf("To roll back, revert the change in Git, from which %s applies %s.", tool, application)
+	}
+	release := m.Annotations["meta.helm.sh/release-name"]
+	namespace := cmp.Or(m.Annotations["meta.helm.sh/release-namespace"], m.Namespace)
+	argo, _, _ := strings.Cut(m.Annotations["argocd.argoproj.io/tracking-id"], ":")
+	flux := cmp.Or(m.Labels["helm.toolkit.fluxcd.io/name"], m.Labels["kustomize.toolkit.fluxcd.io/name"])
+	switch {
+	case argo != "":
+		return revert("Argo CD", argo)
+	case flux != "":
+		return revert("Flux", flux)
+	case !isNoName(release) && !isNoName(namespace):
+		return fmt.Sprintf("Helm manages this workload. To find the release to return to, run helm history %s -n %s", release, namespace)
+	}
+	return ""
+}
+
+// hasOtherManager reports whether a controller or a tool can overwrite a rollback. Argo CD 2 marks
+// its objects only with the label instance.
+func hasOtherManager(m *metav1.ObjectMeta) bool {
+	marks := m.Labels["app.kubernetes.io/managed-by"] + m.Labels["app.kubernetes.io/instance"] + m.Annotations["meta.helm.sh/release-name"]
+	return marks != "" || len(m.OwnerReferences) > 0
+}
+
+// isNoName reports whether a text of a tenant is not the name of an object, and so not safe for a
+// shell.
+func isNoName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) > 0 }
