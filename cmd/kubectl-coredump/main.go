@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command kubectl-coredump is the kubectl plugin that lists, downloads and opens core dumps.
+// Command kubectl-coredump is the kubectl plugin that explains crashes and opens core dumps.
 package main
 
 import (

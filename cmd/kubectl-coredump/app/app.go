@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package app puts the commands of kubectl coredump together, the kubectl plugin for core dumps.
+// Package app puts the commands of kubectl coredump together, the plugin that explains crashes.
 // Each command has a package next to this one, with its flags (options), its description (Command),
 // what it does (run), and its tests. The tests of this package concern several commands.
 package app
@@ -29,20 +29,21 @@ import (
 	build "example.io/coredump/pkg/util/version"
 )
 
-const long = `kubectl coredump shows why your pods crashed, downloads their core dumps and opens them in a debugger.
+const long = `kubectl coredump shows what fails in a namespace, and why a pod has crashed: by an error that it has logged, an
+exception, an OOM kill, a failed probe or a signal. It also downloads core dumps and opens them in a debugger.
 
-It needs no access to nodes, and also works after the pod has been deleted. To list crashes, you need the
-ClusterRole coredump-viewer, which is part of view. To download them, you need coredump-downloader.
+Begin with info. For what fails now, it needs only the role view, and nothing installed in the cluster. Once coredump is
+installed there, you can also read the crashes of deleted pods. To download or debug a core, you need the ClusterRole
+coredump-downloader. You never need access to a node.
 
-Most commands take a NAME: a pod, a crash, a crash group (group/NAME) or a workload (deployment/NAME). The
-kind is optional; a name that is a pod means the pod. --selector selects pods by their labels instead.
+` + cluster.NameForms + `
 
 Exit codes:
   0    success
   1    another error; see the message
   2    invalid command line
   3    a permission is missing or your login has expired; see the message
-  4    the dump or log does not exist, or is not uploaded yet; for gate: there is no pod of the new version
+  4    the crash, dump or log does not exist, or is not uploaded yet; for gate: there is no pod of the new version
   5    the server is unreachable or the connection failed; run the same command to resume
   6    the dump in the object store is damaged or has changed; the download is deleted
   7    the disk is full; free some space and run the same command to resume
@@ -51,13 +52,22 @@ Exit codes:
 
 debug returns the exit code of the debugger.`
 
+const example = `  # Show what fails now, each cause before its consequences
+  kubectl coredump info -n shop
+
+  # Explain the newest crash of a workload
+  kubectl coredump info deployment/checkout -n shop
+
+  # Open its core dump in gdb
+  kubectl coredump debug deployment/checkout -n shop`
+
 // Command returns the command line of the program.
 func Command(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:           "coredump",
-		Short:         "List crashes, download and debug core dumps",
+		Short:         "Show why pods fail, and debug their core dumps",
 		Long:          long,
-		Example:       "  kubectl coredump list -n shop\n  kubectl coredump debug checkout -n shop --executable=./checkout",
+		Example:       example,
 		Version:       build.Get(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -72,12 +82,19 @@ func Command(a *cli.App) *cobra.Command {
 	}
 	a.Config.AddFlags(cmd.PersistentFlags())
 	cluster.CompleteFlags(a, cmd)
-	for _, command := range []func(*cli.App) *cobra.Command{
-		list.Command, info.Command, logs.Command, ui.Command, report.Command, download.Command,
-		debug.Command, snapshot.Command, compare.Command, gate.Command, notify.Command, version.Command,
-	} {
-		cmd.AddCommand(command(a))
-	}
+	addGroup(cmd, "Basic Commands:", info.Command(a), list.Command(a), logs.Command(a), report.Command(a), ui.Command(a))
+	addGroup(cmd, "Debugging Commands:", compare.Command(a), debug.Command(a), download.Command(a), snapshot.Command(a))
+	addGroup(cmd, "Rollout and Alerting Commands:", gate.Command(a), notify.Command(a))
+	addGroup(cmd, "Other Commands:", help.Options(), version.Command(a))
 	help.AddFlags(cmd, cliflag.NamedFlagSets{})
 	return cmd
+}
+
+// addGroup adds commands that the help lists below a title, in alphabetical order.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title})
+	for _, command := range commands {
+		command.GroupID = title
+		root.AddCommand(command)
+	}
 }

@@ -19,6 +19,31 @@ import (
 	"example.io/coredump/pkg/plugin/symbols"
 )
 
+const long = `info shows the workloads of a namespace that fail now, each cause before its consequences. With a NAME or
+--selector, it explains one crash: its cause, how often it happens, and its stack, its memory or the end of its log.
+
+The overview of a namespace needs only the role view, and also works if coredump is not installed in the cluster. Its
+exit code is 0 if the pods can be listed, whatever fails. With --facts, it is 1 if the server has skipped the records
+of a namespace.
+
+For a pod, a workload or a selector, info explains the newest crash. It skips launchers such as npm that only repeat
+the signal of their child. For a crash group, it shows when, how often and where these crashes happened. If the
+workload now fails for another reason, info begins with that.
+
+The explanation has at most 30 lines. The first ones name the error, and quote the line of the log that says why.
+"kubectl coredump logs" prints more of that log. The stack is available seconds after the crash, before the upload of
+the core. --all adds the pod, up to 17 stacks, the executable and up to 32 libraries with their build IDs, and the
+stored files of the dump. Those files contain the other stacks and libraries.
+
+If a crash was not recorded, info explains the last end of a container from the status, the Events and the log of its
+pod. The exit code is then 4, or 5 if the server is down, or 1 if coredump is not installed in the cluster.
+
+With --output, info prints only dumps that can be downloaded. ` + facts.Help + `
+
+If functions or lines are missing because the program was stripped, --symbols finds them in debug information: in
+/usr/lib/debug, in --symbol-path, and on the servers in $DEBUGINFOD_URLS. A group gets the symbols of its newest crash,
+as long as that is stored.`
+
 // options are the flags of the command info.
 type options struct {
 	filter  cluster.Filter
@@ -36,26 +61,12 @@ func Command(a *cli.App) *cobra.Command {
 		Use:     "info [NAME]",
 		Aliases: []string{"describe", "show"},
 		Short:   "Show what fails now, or explain why a pod has crashed",
-		Long: overviewHelp + "\n\n" +
-			"With a name, info explains a crash in at most 30 lines: its cause, how often it happens, and its stack, its memory or the end of its log. " +
-			"--all adds the pod, all threads, the executable and libraries with their build IDs, and the stored files of the core dump. " +
-			"For a pod, a workload or a selector, it shows the newest crash that is not an echo. For a group of `kubectl coredump list --group`, it shows when, how often " +
-			"and where these crashes happened. If the workload now fails for another reason, info begins with that.\n\n" + cluster.NamesHelp + "\n\n" +
-			"The first lines name the error, and quote the line of the log that says why. " +
-			"`kubectl coredump logs` prints more of that log.\n\n" +
-			"Without a record, info explains the last end of a container from the status, the Events and the log of its pod. " +
-			"The exit code is then 4, or 5 if the server is down, or 1 if coredump is not installed in the cluster.\n\n" +
-			"--all shows up to 17 stacks and 32 libraries; the crash context contains the others. " +
-			"The stack is available seconds after the crash, before the upload of the core. With --output, info " +
-			"prints only dumps that can be downloaded. " + facts.Help + "\n\n" +
-			"If functions or lines are missing because the program was stripped, --symbols finds them in debug " +
-			"information: in /usr/lib/debug, in --symbol-path, and on the servers in $DEBUGINFOD_URLS. " +
-			"A group gets the symbols of its newest crash, as long as that is stored.",
+		Long:    long + "\n\n" + cluster.NamesHelp,
 		Example: "  kubectl coredump info -n shop\n" +
-			"  kubectl coredump info checkout.app.20261121t041500z-0123456789 -n shop\n" +
 			"  kubectl coredump info checkout -n shop\n" +
 			"  kubectl coredump info deployment/checkout -n shop --facts\n" +
 			"  kubectl coredump info -l app=checkout -n shop\n" +
+			"  kubectl coredump info checkout.app.20261121t041500z-0123456789 -n shop\n" +
 			"  kubectl coredump info group/checkout-0123456789 -n shop\n" +
 			"  kubectl coredump info checkout -n shop --symbol-path=./server",
 		Args:              o.arguments,

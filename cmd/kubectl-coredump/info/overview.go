@@ -18,10 +18,6 @@ import (
 )
 
 // overviewHelp describes info without a name.
-const overviewHelp = "Without NAME and --selector, info shows the workloads of the namespace that fail now, each cause before its consequences. " +
-	"That needs only the role view, also if coredump is not installed. The exit code is 0 if the pods can be listed, whatever fails. " +
-	"With --facts, it is 1 if the server has skipped the records of a namespace."
-
 // arguments allows one name, or none. An empty selector is an error like an empty name, because it
 // is usually a variable that a script has not set.
 func (o *options) arguments(cmd *cobra.Command, args []string) error {

@@ -58,10 +58,11 @@ func Command(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list [NAME]",
 		Aliases: []string{"ls", "get"},
-		Short:   "List crashes and their core dumps",
-		Long: "list prints all core dumps, and the crashes of the last 7 days that have none. The column CORE " +
-			"contains the size of the core, \"pending\" before its upload, or the reason why there is no core. " +
-			"The newest is last. Crashes of a workload with the same stack and no core share a line, and AGE ends with their number, as in 5s (x21). " +
+		Short:   "List crashes with their causes, or groups of similar crashes",
+		Long: "list prints the crashes of the last 7 days with their causes, and older ones that have a core dump. The newest is last. " +
+			"With --group, it prints one line for all crashes of a workload that probably have the same cause.\n\n" +
+			"The column CORE contains the size of the core, \"pending\" before its upload, or the reason why there is no core. " +
+			"Crashes of a workload with the same stack and no core share a line, and AGE ends with their number, as in 5s (x21). " +
 			"That number counts only the stored records, of which gc can remove most; --group has the total. " +
 			"--watch prints a crash again when its core is uploaded.\n\n" +
 			fmt.Sprintf("In a terminal, a table that is sorted by time shows only the newest %d records, and says if there may be more. ", cluster.Newest) +
@@ -71,15 +72,13 @@ func Command(a *cli.App) *cobra.Command {
 			fmt.Sprintf("In a terminal, up to %d rows without a crash location show a line of the log instead, if you may read it. ", cluster.MaxLogLines) +
 			"Pipes, --output, --facts and --watch never show logs. " +
 			"A narrow terminal omits columns, and can show the pod instead of the name of the crash.\n\n" +
-			cluster.NamesHelp + "\n\n" +
 			"With --output, except wide, list prints only dumps that can be downloaded. " + facts.Help + "\n\n" +
-			"With --group, list prints one line for all crashes of a workload that probably have the same cause. " +
-			"`kubectl coredump info group/NAME` shows one of these groups. " +
-			"--since selects groups, but their numbers cover the whole history. " +
+			"`kubectl coredump info group/NAME` explains a line of --group. " +
+			"With --group, --since selects groups, but their numbers cover the whole history. " +
 			"With a pod or a field of crashes, list counts only the matching crashes that still exist. " +
-			"FIRST and HISTORY still describe the whole group.",
-		Example: "  kubectl coredump list checkout -n shop\n" +
-			"  kubectl coredump list -n shop --since=24h\n" +
+			"FIRST and HISTORY still describe the whole group.\n\n" + cluster.NamesHelp,
+		Example: "  kubectl coredump list -n shop --since=24h\n" +
+			"  kubectl coredump list checkout -n shop\n" +
 			"  kubectl coredump list deployment/checkout -n shop --group -w\n" +
 			"  kubectl coredump list -n shop --facts \\\n" +
 			"    -o custom-columns=NAME:.metadata.name,GROUP:.status.group\n" +

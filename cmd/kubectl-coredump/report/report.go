@@ -51,7 +51,7 @@ func Command(a *cli.App) *cobra.Command {
 	o := &options{filter: cluster.Filter{Latest: 1}}
 	cmd := &cobra.Command{
 		Use:   "report NAME",
-		Short: "Write a crash to a file for others",
+		Short: "Write a crash as HTML or Markdown for a ticket, or as a profile",
 		Long:  long + "\n\n" + cluster.NamesHelp,
 		Example: "  kubectl coredump report checkout -n shop > crash.html\n" +
 			"  kubectl coredump report group/checkout-0123456789 -n shop > crash.html\n" +

@@ -35,14 +35,15 @@ func Command(a *cli.App) *cobra.Command {
 	o := &options{}
 	cmd := &cobra.Command{
 		Use:   "ui [NAME]",
-		Short: "Show crashes in the browser",
+		Short: "Show what fails now, and all crashes, in the browser",
 		Long: "ui serves pages about the crashes of a namespace until you press Ctrl-C, and opens them in your browser. " +
-			"The pages show what is new or gets worse, the stacks, and what the crashes have in common. " +
-			"The argument selects the first page: a crash, the newest crash of a pod, or a crash group. " +
-			"A workload or a selector limits the list of crashes.\n\n" + cluster.NamesHelp + "\n\n" +
-			"Only your browser can read them: ui listens on 127.0.0.1, and the address contains a secret. " +
+			"The pages show what fails now, what is new or gets worse, the stacks, and what the crashes have in common.\n\n" +
+			"NAME selects the first page: a crash, the newest crash of a pod, or a crash group. " +
+			"A workload or a selector limits the list of crashes.\n\n" +
+			"Only your browser can read the pages: ui listens on 127.0.0.1, and the address contains a secret. " +
 			"It reads the cluster with your kubeconfig and changes nothing. " +
-			"You need the ClusterRole view. For logs, you also need coredump-downloader.",
+			"You need the role view, which can also read the logs of exits. " +
+			"The log that is stored with a core dump needs coredump-downloader.\n\n" + cluster.NamesHelp,
 		Example: "  kubectl coredump ui -n shop\n" +
 			"  kubectl coredump ui deployment/checkout -n shop\n" +
 			"  kubectl coredump ui -A --no-browser",

@@ -16,10 +16,18 @@ import (
 // GroupPrefix is the beginning of the argument that names a crash group.
 const GroupPrefix = "group/"
 
-// NamesHelp describes the names that Resolve accepts.
-const NamesHelp = "NAME is a pod, a crash, a crash group (group/NAME) or a workload (deployment/NAME, sts/NAME, cronjob/NAME and others). " +
-	"The kind is optional, and can have the format of kubectl get -o name. A name that is a pod means the pod. --selector selects pods by their labels. " +
-	"Pods and workloads need not exist any more."
+// NameForms describes the names that Resolve accepts, for the help of the plugin.
+const NameForms = `Most commands take a NAME. Its pod or workload does not have to exist any more:
+  pod/checkout-0       a pod
+  deployment/checkout  a workload; also sts/, ds/, rollout/, cronjob/, job/ and rs/
+  podcrash/NAME        a crash and its dump, with a name that "list" prints
+  group/NAME           crashes that probably have the same cause, from "list --group"
+
+You can omit the kind, or write it as kubectl get -o name does. If a pod has the name, it means the pod. Instead of a
+NAME, --selector selects pods by their labels.`
+
+// NamesHelp refers to NameForms, for the help of a command.
+const NamesHelp = `"kubectl coredump --help" explains NAME.`
 
 // kinds maps the names of resources in kubectl to kinds. A dump and its crash have the same name.
 var kinds = map[string]string{

@@ -21,7 +21,7 @@ import (
 var ownerKinds = map[string]string{"job": "Job", "replicaset": "ReplicaSet"}
 
 // Resolve returns what the first argument of a command, if any, and its flags select in a
-// namespace, or in all if it is empty. See NamesHelp. A name that matches nothing is that of a pod.
+// namespace, or in all if it is empty. See NameForms. A name that matches nothing is that of a pod.
 // The target does not have to exist.
 func (s *Session) Resolve(ctx context.Context, namespace string, filter Filter, args ...string) (Target, error) {
 	t := Target{Filter: filter}

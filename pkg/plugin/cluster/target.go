@@ -33,8 +33,8 @@ type Filter struct {
 // or a container.
 func (filter *Filter) AddFlags(f *pflag.FlagSet) {
 	filter.AddSelector(f)
-	f.StringVarP(&filter.Container, "container", "c", "", "only dumps of this container of the pod")
-	f.StringVar(&filter.UID, "uid", "", "only dumps of the pod with this UID, if several pods had the same name")
+	f.StringVarP(&filter.Container, "container", "c", "", "only crashes of this container")
+	f.StringVar(&filter.UID, "uid", "", "only crashes of the pod with this UID, if several pods had the same name")
 }
 
 // AddSelector adds the flag that selects pods by their labels.

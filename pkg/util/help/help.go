@@ -7,6 +7,7 @@
 // description, the usage and the examples. The rest of the description and the flags follow.
 //
 // [AddFlags] applies this to a command and its subcommands. [Wrap] describes the format of texts.
+// With the subcommand [Options], only that command prints the global flags.
 package help
 
 import (
@@ -14,6 +15,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -60,7 +62,11 @@ func AddFlags(cmd *cobra.Command, groups cliflag.NamedFlagSets) {
 		if c == cmd && len(groups.Order) > 0 {
 			return groups
 		}
-		return cliflag.NamedFlagSets{Order: []string{""}, FlagSets: map[string]*pflag.FlagSet{"": c.LocalFlags()}}
+		own := c.LocalFlags()
+		if hasOptions(c) {
+			own = c.LocalNonPersistentFlags()
+		}
+		return cliflag.NamedFlagSets{Order: []string{""}, FlagSets: map[string]*pflag.FlagSet{"": own}}
 	}
 	cmd.SetHelpFunc(func(c *cobra.Command, _ []string) {
 		p := newPage(c.OutOrStdout())
@@ -79,6 +85,24 @@ func AddFlags(cmd *cobra.Command, groups cliflag.NamedFlagSets) {
 		return p.err
 	})
 }
+
+const optionsName = "options"
+
+// Options returns the subcommand that prints the persistent flags of its program, as in kubectl.
+func Options() *cobra.Command {
+	return &cobra.Command{
+		Use:               optionsName,
+		Short:             "Print the flags that all commands accept, such as --namespace",
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+}
+
+func isOptions(c *cobra.Command) bool { return c.Name() == optionsName }
+
+// hasOptions reports whether the program of c has the subcommand of Options.
+func hasOptions(c *cobra.Command) bool { return slices.ContainsFunc(c.Root().Commands(), isOptions) }
 
 // page writes sections to w, with an empty line between them.
 type page struct {
@@ -125,25 +149,39 @@ func (p *page) usage(c *cobra.Command) {
 	if c.HasExample() {
 		p.section("Examples:\n" + c.Example)
 	}
-	if c.HasAvailableSubCommands() {
-		rows := "Available Commands:"
-		for _, sub := range c.Commands() {
-			if sub.IsAvailableCommand() {
-				rows += fmt.Sprintf("\n  %-*s  %s", sub.NamePadding(), sub.Name(), sub.Short)
-			}
+	for _, group := range c.Groups() {
+		p.commands(c, group)
+	}
+	p.commands(c, &cobra.Group{Title: "Available Commands:"})
+}
+
+// commands writes the subcommands in a group, if there are any.
+func (p *page) commands(c *cobra.Command, group *cobra.Group) {
+	rows := ""
+	for _, sub := range c.Commands() {
+		if sub.IsAvailableCommand() && sub.GroupID == group.ID {
+			rows += fmt.Sprintf("\n  %-*s  %s", sub.NamePadding(), sub.Name(), sub.Short)
 		}
-		p.text(rows)
+	}
+	if rows != "" {
+		p.text(group.Title + rows)
 	}
 }
 
-// flags writes the flags of a command.
+// flags writes the flags of a command, and says where the global ones are described.
 func (p *page) flags(c *cobra.Command, groups cliflag.NamedFlagSets) {
 	for _, name := range groups.Order {
 		if fs := groups.FlagSets[name]; fs.HasAvailableFlags() {
 			p.section(p.group(name, fs))
 		}
 	}
-	if c.HasAvailableInheritedFlags() {
+	switch {
+	case isOptions(c):
+		p.section(p.group("global", c.InheritedFlags()))
+	case hasOptions(c):
+		p.text(fmt.Sprintf("Use %q for the flags that all commands accept, such as --namespace.",
+			c.Root().CommandPath()+" "+optionsName))
+	case c.HasAvailableInheritedFlags():
 		names := ""
 		c.InheritedFlags().VisitAll(func(f *pflag.Flag) { names += " --" + f.Name })
 		p.text("Global flags, described by " + c.Root().CommandPath() + " --help:" + names)
