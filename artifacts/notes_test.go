@@ -96,3 +96,17 @@ func TestNotesWarnThatRecommendedRecordsNoExitsInFileMode(t *testing.T) {
 		t.Errorf("with the advice %s, want no warning, but logs and %q in the notes: %s", advice[1], check, text)
 	}
 }
+
+func TestNotesSuggestACrashThatIsRecorded(t *testing.T) {
+	t.Parallel()
+	const loggedError, signal = "'echo DATABASE_URL is not set >&2; exit 1'", "kill -SEGV"
+	for values, want := range map[string]string{
+		"recommended=true":  loggedError,
+		"capture.mode=none": loggedError,
+		"recommended=false": signal, // exits get no record
+	} {
+		if text := notes(t, values); !strings.Contains(text, want) || strings.Count(text, "kubectl run") != 1 {
+			t.Errorf("with %s, want one kubectl run, with %s, in the notes: %s", values, want, text)
+		}
+	}
+}

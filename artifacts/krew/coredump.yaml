@@ -7,14 +7,18 @@ metadata:
   name: coredump
 spec:
   version: v0.0.0
-  shortDescription: List, download and debug core dumps of pods
+  shortDescription: Show why pods fail, and debug their core dumps
   description: |
-    Lists the core dumps of your pods, downloads them, and opens them in a debugger, on your machine or in a pod with
-    the crashed image. It resumes interrupted downloads. It needs no access to nodes, and also works after the pod has
-    been deleted.
+    Shows what fails in a namespace, each cause before its consequences. That needs only the role view, and nothing
+    installed in the cluster:
+      kubectl coredump info -n NAMESPACE
+    Once coredump is installed in the cluster, it also explains the exits, OOM kills and segmentation faults of deleted
+    pods, checks rollouts for new crashes, and opens core dumps in a debugger. It needs no access to nodes.
   caveats: |
-    The cluster needs the API coredump.example.io. To list dumps, you need the ClusterRole coredump-viewer; to download
-    them, coredump-downloader.
+    Try it now, with nothing installed in the cluster:
+      kubectl coredump info -n NAMESPACE
+    Stored crashes and core dumps need the API coredump.example.io in the cluster. To download a core, you need the
+    ClusterRole coredump-downloader.
     To complete the names of dumps (not on Windows), copy a second program to your PATH:
       cp "${KREW_ROOT:-$HOME/.krew}"/store/coredump/*/kubectl_complete-coredump "${KREW_ROOT:-$HOME/.krew}"/bin/
   platforms:
