@@ -50,6 +50,7 @@ systemd-socket-activate systemd bench starts systemd-coredump
 ip          iproute2        node    configures the network namespace
 openssl     openssl         node    artifacts/make-certs.sh
 prometheus-alertmanager prometheus-alertmanager node delivers the alerts of notify
+rclone      rclone          node    lists the bucket in the README
 gcc         libseccomp-dev  node    required by runc
 ip          iproute2        nested  connects the nodes
 openssl     openssl         nested  creates the certificates of the cluster

@@ -23,7 +23,7 @@ import (
 	"example.io/coredump/test/transcript"
 )
 
-// The users' documents describe this pod. No other test uses its namespace.
+// The users' documents describe this pod. No other test uses its namespace at the same time.
 const (
 	shop      = "shop"
 	shopPod   = "checkout"

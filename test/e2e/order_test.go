@@ -22,10 +22,12 @@ import (
 //  1. Those that call deploy run alone. They need their own installation, disturb the node handler
 //     or the store, or count the crashes of the whole node.
 //  2. Those that call sideBySide run at the same time, on one installation.
-//  3. lastTests remove the installation.
+//  3. lastTests run gc on the shared store, or remove the installation.
 
 // lastTests run in this order, after all other tests.
-var lastTests = []string{"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore"}
+var lastTests = []string{
+	"TestWayOfACoreInTheREADME", "TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore",
+}
 
 // sideBySide pauses a test until those that run alone have ended. It then returns the fixture with
 // the installation recommended. The test must change nothing but its own namespaces.
