@@ -18,4 +18,9 @@
 //
 // Package apiserver starts the resources of registry, and generated contains the clients of the
 // API. hack/imports/rules.go checks the imports.
+//
+// For the servers and gc, cmd reads the flags and connects these packages. For the plugin, it also
+// has the logic and the output of each command. Package storage does not depend on its drivers, and
+// the packages of corepipe do not import Kubernetes. Parsers and policies have no side effects, so
+// that tests can run them with random input.
 package pkg

@@ -65,6 +65,17 @@
 // tests, which must use onNode for the files and processes of the node. Package snapshots also
 // boots two small machines, one with ARM64 and SVE, and one without XSAVE.
 //
+// That machine has Linux 6.1, cgroup v2, containerd 1.6, AppArmor and systemd-coredump. It covers
+// mode pipe with the Helm chart: crashes, pod identity, memory limits, OOM kills, snapshots,
+// crashes of the host, systemd-sysctl, a reboot and the uninstallation. "make e2e-vm VM=NAME"
+// selects another machine, which CI does not run:
+//
+//   - linux-5.10 has passed all these tests.
+//   - selinux has Debian 13, Linux 6.12, containerd 1.7, and SELinux enforcing for all but
+//     containerd. It has passed all, except for AppArmor and a process in its own user namespace.
+//   - arm64 has Linux 6.1 and kubelet 1.37. It has passed crashes, pod identity, snapshots and
+//     crashes of the host. The others have not run.
+//
 // "make soak" checks that no crash is lost or counted twice, that dumps have the right bytes, and
 // that nothing leaks. It runs for an hour, or as long as SOAK says, and prints its SEED. Its
 // package comment lists the conditions, and what it needs. "make test-all" runs a minute of it.

@@ -87,7 +87,7 @@ var kubernetes = []string{"k8s.io/...", "sigs.k8s.io/..."}
 // standalone matches Kubernetes, the client libraries of the stores and this project.
 var standalone = withSDKs(append([]string{"./..."}, kubernetes...)...)
 
-// rules are explained in docs/design.md.
+// rules are explained in pkg/doc.go.
 var rules = slices.Concat(driverRules(), folderRules(), []rule{
 	{
 		packages:  []string{"pkg/...", "cmd/kubectl-coredump/..."},

@@ -18,4 +18,12 @@
 // timeline relates them to versions, table defines the columns of lists, and memory explains the
 // memory usage before an OOM kill. Package lastwords chooses the lines of a log that say why, and
 // the class of their error. Package podexit explains an exit from what Kubernetes knows about it.
+//
+// Growth alone proves no leak. Memory grows in the same way while a program loads data, or has not
+// yet collected its garbage. The explanation names all causes that the evidence allows, and the
+// step that separates them.
+//
+// Memory in Python is assigned to a variable, not to a type, because counts of types include
+// garbage. corestack follows references from modules and running functions. Its limits count work,
+// not time, so a busy node gets the same answer later.
 package crash

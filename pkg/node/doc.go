@@ -28,4 +28,27 @@
 //	metrics  declares metrics
 //
 // cmd/nodehandler/app/run.go connects the packages.
+//
+// Tenants share the simultaneous captures. A node copies only a few cores at a time, and one
+// namespace can use half of that number. Only the node handler knows the namespaces, so corepipe
+// asks it first, and limits the captures itself only if it gets no answer. Otherwise a burst of
+// crashes in one pod would cost other tenants their cores.
+//
+// A dump is a repeat only if the whole stack is equal. Different bugs often crash in the same
+// instruction, for example in strlen. The first dumps in an hour are kept, because later ones add
+// little.
+//
+// The spool survives interruptions. An entry moves from incoming to ready with a rename, and a lock
+// shows whether its writer is alive. Each entry passes through a fixed list of steps. After a
+// restart, the node handler scans the spool and runs the steps that are missing. A dump that may
+// lack data is always marked as truncated.
+//
+// The node handler keeps running. If it cannot change the kernel settings or open a socket, it
+// tries again while uploads continue. The kernel setting core_pattern, which names corepipe, stays
+// in place when the node handler stops, so that updates lose no dumps.
+//
+// The node learns of ends from the container runtime, because the status of a pod is late. The
+// kubelet can remove a run within a second, so a log that is closed makes the node look at once.
+// The node saves the end of the log and the memory usage in the spool while the verdict waits. It
+// does not subscribe to the events of the runtime, because a stuck subscriber blocks containerd.
 package node

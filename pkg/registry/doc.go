@@ -17,4 +17,11 @@
 //	httprange                    HTTP ranges and conditions
 //
 // The packages do not depend on the type of the object store.
+//
+// Stores list the oldest key first, but users want the newest crash. The server therefore lists the
+// most recent period first, and then earlier ones. For groups, it reads the history and only the
+// records that are newer. The history also shows which pods belong to which workload, so a request
+// for one workload skips the records of the others.
+//
+// All watches together can reserve two thirds of the memory budget of the server (package budget).
 package registry

@@ -15,4 +15,6 @@
 //
 // The package does not trust the server: it never writes more bytes than the Dump announces, and
 // the server does not choose file names. It depends on HTTP, zstd and files, but not on Kubernetes.
+//
+// Downloads consist of many short requests, so that they stay below the timeout of kube-apiserver.
 package fetch
