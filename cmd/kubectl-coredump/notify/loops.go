@@ -48,8 +48,8 @@ func canBeginLoop(g *v1alpha1.CrashGroup, now time.Time) bool {
 	return recent && !isJob(g) && !crashgroup.IsShared(g.Spec.Workload) && !hasOldLoop(g, now)
 }
 
-// events returns the events of the groups and of the loops, with their verdicts. A loop and the news
-// of its group are one event. all contains at least the groups of the workload.
+// events returns the events of the groups and of the loops, with their verdicts. A loop and the
+// news of its group are one event. all contains at least the groups of the workload.
 func (w *workload) events(all []v1alpha1.CrashGroup, sent map[string]alert) (events []event) {
 	loops := w.loopEvents(sent)
 	for _, g := range w.groups {

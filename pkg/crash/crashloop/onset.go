@@ -24,8 +24,8 @@ type Onset struct {
 	Until  time.Time
 	// Pods contains the sorted names of the pods that have failed in the episode, by revision.
 	Pods map[string][]string
-	// Looped contains the revisions in which the container had a loop of any group, from just before
-	// the episode on.
+	// Looped contains the revisions in which the container had a loop of any group, from just
+	// before the episode on.
 	Looped map[string]bool
 }
 

@@ -40,8 +40,8 @@ type Workload struct {
 	progressed time.Time
 	sources    map[string]source // by revision
 	isPrimary  bool              // Flagger has created the workload
-	// noUndo is true if "kubectl rollout undo" may not restore the pods. managerAdvice is the result
-	// of that function.
+	// noUndo is true if "kubectl rollout undo" may not restore the pods. managerAdvice is the
+	// result of that function.
 	noUndo        bool
 	managerAdvice string
 }

@@ -25,8 +25,9 @@ type WorkloadStatus struct {
 	// that version. It does not prove that the rollout has caused them.
 	// +optional
 	Change *VersionChange `json:"change,omitempty"`
-	// advice is a sentence about the crashes of the last three hours, if change has no undoRevision.
-	// It says how long their version had run before them, or how else to return from it.
+	// advice is a sentence about the crashes of the last three hours, if change has no
+	// undoRevision. It says how long their version had run before them, or how else to return from
+	// it.
 	// +optional
 	Advice string `json:"advice,omitempty"`
 	// versions contains the versions that the cluster knows, sorted by their first rollout.
@@ -87,8 +88,8 @@ type VersionChange struct {
 	// version still has them, and that command can end them.
 	// +optional
 	UndoRevision int64 `json:"undoRevision,omitempty"`
-	// undoPods contains the failing pods of a StatefulSet, which must be deleted after that command.
-	// The controller does not replace a pod that is not ready.
+	// undoPods contains the failing pods of a StatefulSet, which must be deleted after that
+	// command. The controller does not replace a pod that is not ready.
 	// +optional
 	// +listType=atomic
 	UndoPods []string `json:"undoPods,omitempty"`
