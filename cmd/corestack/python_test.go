@@ -112,7 +112,7 @@ report()`)
 				names += f.Function + " "
 			}
 		}
-		if !regexp.MustCompile(`^(step )*(report (<module> )?)?$`).MatchString(names) || names == "" {
+		if !regexp.MustCompile(`^(step )*(report (<module> )?)?$`).MatchString(names) || names == "" || len(heap.Stacks) != 1 {
 			t.Errorf("the threads run %q, want only report and what it calls: %+v", names, heap.Stacks)
 		}
 	})

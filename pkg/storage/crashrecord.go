@@ -89,6 +89,7 @@ func identifyCrash(k CrashKey, c *v1alpha1.PodCrash) {
 	if r := c.Status.Repeats; r != nil {
 		r.Times = r.Times[:min(len(r.Times), v1alpha1.MaxRepeatTimes)]
 	}
+	dropInvalidMemory(&c.Spec.Process)
 	safetext.Fields(&c.Spec, maxText)
 	safetext.Fields(&c.Status, maxText)
 }
@@ -118,13 +119,9 @@ func checkCrash(k CrashKey, c *v1alpha1.PodCrash) error {
 }
 
 // checkExit returns an error if the record of a container that ended without a core contradicts
-// itself, or if the memory of any record is invalid.
+// itself.
 func checkExit(c *v1alpha1.PodCrash) error {
 	switch p := &c.Spec.Process; {
-	case p.Memory != nil && (p.Exit != nil || !validSize(p.Memory.Limit)):
-		return fmt.Errorf("%w memory of the process: must have a valid limit, and must not belong to an exit", ErrInvalid)
-	case p.Memory != nil:
-		return checkMemory(&v1alpha1.MemoryUsage{Samples: p.Memory.Samples})
 	case p.Exit == nil:
 	case c.Status.Core.State != v1alpha1.CoreMissing:
 		return fmt.Errorf("%w state %s of an exit: must be %s", ErrInvalid, c.Status.Core.State, v1alpha1.CoreMissing)

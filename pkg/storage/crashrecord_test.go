@@ -154,7 +154,6 @@ func TestRecordOfAnExitMustNotContradictItself(t *testing.T) {
 		{`"memoryLimit":512`, `"memory":{"otherHeap":{"python":{"variables":[{},{},{},{}]}}}`},
 		{`"memoryLimit":512`, `"memory":{"earlierHeap":{"goroutines":[{},{},{},{},{},{}]}}`},
 		{`"memoryLimit":512`, `"memory":{"otherHeap":{"threads":[{"frames":[{},{},{},{}]}]}}`},
-		{`"exit":`, `"memory":{"samples":[{}]},"exit":`},
 	} {
 		if _, err := DecodeCrash(aCrashKey, []byte(strings.Replace(string(good), change[0], change[1], 1)), written); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("the error for %s is %v, want ErrCorrupt", change[1], err)

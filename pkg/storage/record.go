@@ -92,6 +92,7 @@ func identify(k Key, d *v1alpha1.CoreDump) {
 		d.Spec.Process.Time = d.CreationTimestamp
 	}
 	limitLists(d.Status.Summary)
+	dropInvalidMemory(&d.Spec.Process)
 	safetext.Fields(&d.Spec, maxText)
 	safetext.Fields(&d.Status, maxText)
 }

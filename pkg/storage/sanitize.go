@@ -42,6 +42,13 @@ func limitLists(s *v1alpha1.CrashSummary) {
 	s.Problems = s.Problems[:min(len(s.Problems), v1alpha1.MaxProblems)]
 }
 
+// dropInvalidMemory removes the samples of a crash by a signal if they are impossible.
+func dropInvalidMemory(p *v1alpha1.Process) {
+	if m := p.Memory; m != nil && (!validSize(m.Limit) || checkMemory(&v1alpha1.MemoryUsage{Samples: m.Samples}) != nil) {
+		p.Memory = nil
+	}
+}
+
 // cleanLabels returns the labels that are valid in Kubernetes, at most maxLabels.
 func cleanLabels(labels map[string]string) map[string]string {
 	var clean map[string]string

@@ -86,6 +86,9 @@ func TestStringsOfRecordAreSanitized(t *testing.T) {
 				t.Errorf("%s, a summary with %d frames, %d other threads, %d modules", how, len(s.Frames),
 					len(s.Others), len(s.Modules))
 			}
+			if m := got.Spec.Process.Memory; m != nil {
+				t.Errorf("%s, the record has %d memory samples, want none of a list that is too long", how, len(m.Samples))
+			}
 			for path, text := range allTexts(reflect.ValueOf(got.Spec), ".Spec",
 				allTexts(reflect.ValueOf(got.Status), ".Status", map[string]string{})) {
 				if !safetext.IsPrintable(text) || len(text) > maxText {

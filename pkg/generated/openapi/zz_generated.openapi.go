@@ -2911,7 +2911,7 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 					},
 					"memory": {
 						SchemaProps: spec.SchemaProps{
-							Description: "memory is set in a PodCrash if a full heap of Java or JavaScript has ended the process with a signal. It is absent without samples.",
+							Description: "memory is set if a full heap of Java or JavaScript has ended the process with a signal. It is absent without samples.",
 							Ref:         ref(v1alpha1.CrashMemory{}.OpenAPIModelName()),
 						},
 					},

@@ -138,7 +138,7 @@ func TestOnlyACoreWithAFullHeapHasSamples(t *testing.T) {
 			must(t, w.WriteFile(spool.TraceFile, bytes.ReplaceAll(runtimeReport(t), []byte("Throw"), []byte(function))))
 			c, err := publish.Load(f.end(t, w, crash, outcomeOf(f.Traced(t.Context(), crash))))
 			must(t, err)
-			if got := c.PodCrash().Spec.Process.Memory; (got != nil) != want {
+			if got := c.CoreDump().Spec.Process.Memory; (got != nil) != want || c.PodCrash().Spec.Process.Memory != got {
 				t.Errorf("the crash in %s has the memory %+v, want samples: %t", function, got, want)
 			}
 		})

@@ -71,6 +71,7 @@ func (c *Crash) process() v1alpha1.Process {
 		p.UID = nil
 	}
 	p.Echo = c.Echo
+	p.Memory = c.Memory
 	p.Stopped = c.stopped()
 	p.Manual = c.IsManual(c.Container.Exec)
 	return p
@@ -122,7 +123,6 @@ func (c *Crash) PodCrash() *v1alpha1.PodCrash {
 		p.Status.Summary = crash.Summary(info, c.Trace)
 	}
 	FillProcess(&p.Spec.Process, info)
-	p.Spec.Process.Memory = c.Memory
 	crash.SetTracedGroup(p, c.Trace)
 	crash.AddLogTrace(p, c.Trace, c.LogTrace)
 	p.Status.Core.Size = min(cmp.Or(p.Status.Core.Size, info.PromisedSize), storage.MaxSize) // the header may be forged

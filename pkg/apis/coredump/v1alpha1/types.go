@@ -153,8 +153,8 @@ type Process struct {
 	// lastSnapshot is the name of the last snapshot of this run of the container, if it has one.
 	// The summary of the crash repeats its hang. +optional
 	LastSnapshot string `json:"lastSnapshot,omitempty"`
-	// memory is set in a PodCrash if a full heap of Java or JavaScript has ended the process with a
-	// signal. It is absent without samples.
+	// memory is set if a full heap of Java or JavaScript has ended the process with a signal. It is
+	// absent without samples.
 	// +optional
 	Memory *CrashMemory `json:"memory,omitempty"`
 }

@@ -6,6 +6,7 @@ package python
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/util/safetext"
@@ -75,8 +76,9 @@ func (g *graph) stableStack(state uint64) (stack []stacktrace.Frame) {
 
 // waitsForWork reports whether a function is a wait of the standard library.
 func waitsForWork(f stacktrace.Frame) bool {
+	method := f.Function[strings.LastIndexByte(f.Function, '.')+1:] // since Python 3.11, it follows its class
 	return slices.Contains([]string{
 		"threading.py wait", "threading.py join", "threading.py _wait_for_tstate_lock", "threading.py _shutdown",
 		"selectors.py select", "socket.py accept", "thread.py _worker",
-	}, path.Base(f.File)+" "+f.Function)
+	}, path.Base(f.File)+" "+method)
 }
