@@ -6,4 +6,7 @@
 // idle machine:
 //
 //	E2E_UPDATE=1 make e2e E2E=TestOutOfMemoryIsExplained
+//
+// testdata/cases has the records of programs whose largest holder or heap limit is easy to misread.
+// That command does not record them.
 package oomshapes

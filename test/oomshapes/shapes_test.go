@@ -49,17 +49,50 @@ func TestRecordedCurvesAreExplainedByTheirShape(t *testing.T) {
 		t.Errorf("testdata has %d recordings, want one for each of the %d explanations", len(files), len(explanations))
 	}
 	for name, want := range explanations {
+		t.Run(name, func(t *testing.T) { check(t, "testdata/"+name+".json", want) })
+	}
+}
+
+// cases contains a pattern for each file in testdata/cases, and one that would mislead.
+var cases = map[string][2]string{
+	"jvm-native":            {`^out of memory: 251 of 256 MiB, mostly outside of the heap of Java\n`, "-Xmx"},
+	"jvm-direct-buffers":    {`^out of memory: 253 of 256 MiB, mostly outside of the heap of Java\n`, "-Xmx"},
+	"jvm-bounded":           {`^out of memory: a heap of up to 190 MiB .* with -Xmx164m,`, "leak"},
+	"jvm-garbage":           {`^out of memory: a heap of up to 206 MiB .* with -Xmx80m,`, "leak"},
+	"node-buffers":          {`or the memory outside of it has.* with --max-old-space-size=128\.`, "do not fit"},
+	"node-buffers-advised":  {`^out of memory: 253 of 256 MiB, mostly outside of the heap of Node.js\n`, "--max-old"},
+	"model-batch":           {`^[^\n]*while score_batch > .*leave 311 MiB .*MODEL did not grow`, "free it"},
+	"python-table-and-leak": {`^out of memory: 121 of 233 MiB in __main__.RESULTS.*GEO did not grow`, "GEO holds"},
+	"pandas-late":           {`^out of memory: rose from 42 to 381 MiB in 11 seconds, while report ran\n.*used 381 of`, "leak"},
+	"go-goroutines":         {`^out of memory: about 23,592 goroutines wait in main.lookup\n`, "garbage"},
+	"go-proto":              {`^out of memory: 122 of 128 MiB in main.remember, inside protobuf\n`, "GOMEMLIMIT"},
+	"tmpfs-first":           {`^out of memory: 122 of 128 MiB in tmpfs or shared memory\n.*replace the pod`, "variable"},
+	"tmpfs-restart":         {`^[^\n]* in tmpfs or shared memory\n.*limit of the pod.*replace the pod`, "killed within"},
+	"tmpfs-start":           {`^[^\n]* in tmpfs or shared memory\n.*limit of the pod.*replace the pod`, "To let the program start"},
+}
+
+func TestRecordedKillsDoNotMislead(t *testing.T) {
+	for name, patterns := range cases {
 		t.Run(name, func(t *testing.T) {
-			data, err := os.ReadFile("testdata/" + name + ".json")
-			required.NoError(t, err)
-			c := &v1alpha1.PodCrash{}
-			required.NoError(t, json.Unmarshal(data, &c.Spec.Process))
-			crash.SetExit(c, nil)
-			memory.Set(c, nil)
-			got := c.Status.Summary.Text + "\n" + strings.Join(memory.Explain(c).Lines(), "\n")
-			if !regexp.MustCompile("(?s)" + want).MatchString(got) {
-				t.Errorf("the explanation is\n%s\nwant a match of %s", got, want)
+			if got := check(t, "testdata/cases/"+name+".json", patterns[0]); strings.Contains(got, patterns[1]) {
+				t.Errorf("the explanation is\n%s\nwant none with %q", got, patterns[1])
 			}
 		})
 	}
+}
+
+// check compares the explanation of a recording with a pattern, and returns it.
+func check(t *testing.T, file, want string) string {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	required.NoError(t, err)
+	c := &v1alpha1.PodCrash{}
+	required.NoError(t, json.Unmarshal(data, &c.Spec.Process))
+	crash.SetExit(c, nil)
+	memory.Set(c, nil)
+	got := c.Status.Summary.Text + "\n" + strings.Join(memory.Explain(c).Lines(), "\n")
+	if !regexp.MustCompile("(?s)" + want).MatchString(got) {
+		t.Errorf("the explanation is\n%s\nwant a match of %s", got, want)
+	}
+	return got
 }

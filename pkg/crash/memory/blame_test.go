@@ -109,7 +109,7 @@ func TestFilesOfEarlierRunsExplainKillsAndFailedStarts(t *testing.T) {
 		test.exit.RunMilliseconds = 300
 		crash.SetExit(c, nil)
 		Set(c, nil)
-		inTitle := strings.HasSuffix(c.Status.Summary.Text, "of 128 MiB in tmpfs or shared memory of earlier runs")
+		inTitle := strings.HasSuffix(c.Status.Summary.Text, "of 128 MiB in tmpfs or shared memory")
 		group := strings.Join(ExplainGroup([]v1alpha1.PodCrash{*c, *c}).Lines(), "\n")
 		if inTitle != test.blamed || strings.Contains(group, "or replace the pod") != test.blamed {
 			t.Errorf("%s: want that the files are blamed: %t; got:\n%s\n%s", name, test.blamed, c.Status.Summary.Text, group)

@@ -116,10 +116,13 @@ func measured(curve Curve, limit int64, end string) *Explanation {
 func (k *kill) explain() *Explanation {
 	e := measured(k.curve, k.limit, "the kill")
 	if k.leftover > k.limit/10 {
-		e.add("Files in %s from earlier runs still used %s, which counts toward the limit of the pod.", Shared, MiB(k.leftover))
+		e.add("Ended runs have left %s in %s, which counts toward the limit of the pod.", MiB(k.leftover), Shared)
+	}
+	e.Next = k.next()
+	if k.cause() == inShared && k.limit > 0 { // the processes do not matter
+		return e
 	}
 	switch {
-	case k.cause() == inLeftover:
 	case k.short():
 		e.add("The container was %s of its start.", killedWithin(k.ran))
 	case k.shape == steady:
@@ -140,7 +143,6 @@ func (k *kill) explain() *Explanation {
 	if cause, holder := k.blame(); cause != inHolder || k.stayed(holder) {
 		e.describeThreads(k.heap, when)
 	}
-	e.Next = k.next()
 	return e
 }
 

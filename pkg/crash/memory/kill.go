@@ -31,7 +31,6 @@ const (
 	inHolder            // a function or a variable holds much of the memory, or has grown
 	inGoroutines        // the stacks of goroutines hold much of it
 	inShared            // tmpfs or shared memory does
-	inLeftover          // that of ended runs does
 )
 
 // kill contains the evidence in the record of an OOM kill.
@@ -43,7 +42,7 @@ type kill struct {
 	ran time.Duration
 	// worker is true if the container has survived the kill of one of its processes.
 	worker bool
-	// leftover is the part of limit that the files of ended runs take.
+	// leftover is the part of limit that files take which the samples do not show.
 	leftover int64
 	// curve is nil without samples. The remaining fields are then empty.
 	curve      Curve
@@ -89,8 +88,6 @@ func (k *kill) cause() cause {
 	files := k.last.Shared + k.leftover
 	mostlyFiles := files > k.last.Anonymous && files >= max(k.top, k.limit)/3
 	switch blamed, _ := k.blame(); {
-	case mostlyFiles && k.leftover > k.last.Shared:
-		return inLeftover
 	case mostlyFiles:
 		return inShared
 	case blamed != unknown:
@@ -123,10 +120,8 @@ func (k *kill) details() string {
 	switch cause := k.cause(); {
 	case cause == unknown:
 		return ""
-	case cause == inLeftover:
-		return share(k.leftover, k.limit) + " in " + Shared + " of earlier runs"
 	case cause == inShared:
-		return share(k.last.Shared, k.limit) + " in " + Shared
+		return share(k.last.Shared+k.leftover, k.limit) + " in " + Shared
 	case cause == inGoroutines:
 		return "about " + words.Count(holder.goroutines, "goroutine") + " wait in " + holder.Name
 	case cause == inHolder && k.heap.Python != nil:

@@ -21,7 +21,7 @@ func (k *kill) next() string {
 	switch cause := k.cause(); {
 	case k.limit == 0:
 		return "Set a memory request that covers what the container needs, and a limit."
-	case cause == inShared, cause == inLeftover:
+	case cause == inShared:
 		return "Remove the files in /dev/shm and in emptyDir volumes with the medium Memory, or replace the pod, " +
 			"because they survive restarts of the container. If the program needs them, move them to a disk, or " + raised + "."
 	case cause == inGoroutines:

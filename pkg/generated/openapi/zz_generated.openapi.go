@@ -293,7 +293,7 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 					},
 					"leftoverBytes": {
 						SchemaProps: spec.SchemaProps{
-							Description: "leftoverBytes is the part of memoryLimit that this run could not use, because files in tmpfs or shared memory from ended runs still count toward the limit of the pod.",
+							Description: "leftoverBytes is the part of memoryLimit that files in tmpfs or shared memory take through the limit of the pod, besides those in the last sample. Earlier runs have written them, or this one just before its end.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},

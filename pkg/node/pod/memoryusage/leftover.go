@@ -10,9 +10,9 @@ import (
 	"example.io/coredump/pkg/node/linux/cgroup"
 )
 
-// Leftover returns the part of the limit of a container that its run could not use, because tmpfs
-// or shared memory of other ended runs fills the limit of its pod. Call it soon after the end. It
-// needs no samples, and returns 0 if the cgroup of the pod is gone. s may be nil.
+// Leftover returns the part of the limit of a container that tmpfs or shared memory of ended runs
+// takes through the limit of its pod, without that in its last sample. Call it soon after the end.
+// It needs no samples, and returns 0 if the cgroup of the pod is gone. s may be nil.
 func (s *Sampler) Leftover(id cgroup.ID, limit int64) int64 {
 	if s == nil {
 		return 0
