@@ -122,6 +122,13 @@ func TestOnlyACommandThatEndsTheLoopIsAdvised(t *testing.T) {
 			r.onset.PodStart = minute(90)
 			r.onset.Time = minute(90)
 		}, "|v3 was rolled out 60 minutes before these crashes began.|"},
+		"replaced pod": {func(r *rollouts) {
+			r.Status.Conditions = []appsv1.DeploymentCondition{{
+				Type: appsv1.DeploymentProgressing, Reason: "NewReplicaSetAvailable", LastUpdateTime: metav1.NewTime(minute(31)),
+			}}
+			r.onset.PodStart = minute(33)
+			r.onset.Time = minute(33)
+		}, "|v3 was rolled out 3 minutes before these crashes began.|"},
 		"single crash of a known bug": {func(r *rollouts) { r.onset.IsLoop = false }, "||"},
 	} {
 		r := newRollouts(3)

@@ -38,7 +38,7 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 	g.Status.Workload = &status
 	v := w.Version(o.Revision)
 	start := duration.Later(v.Created, v.Started)
-	if !o.FromStart || o.PodStart.Sub(start) > timeline.StartPeriod {
+	if !o.FromStart || !w.isFirstPod(v, start, o.PodStart) {
 		status.Advice = timeBefore(t.Name(v, g), start, o)
 		if crashgroup.IsPlainExit(g) {
 			status.Change = nil
@@ -65,6 +65,14 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 		w.advise(&status, before, v, start, o)
 	}
 	return Blamed
+}
+
+// isFirstPod reports whether a pod belongs to the rollout of a version that began at a time. A pod
+// that starts after its completion replaces or joins pods that had become available.
+func (w *Workload) isFirstPod(v *timeline.Version, start, podStart time.Time) bool {
+	const clockError = 30 * time.Second // between the node and the controller
+	afterwards := v == w.Current && w.completed && podStart.Sub(w.progressed) > clockError
+	return !afterwards && podStart.Sub(start) <= timeline.StartPeriod
 }
 
 // timeBefore says how long before an onset its version had started. It returns "" if that time is

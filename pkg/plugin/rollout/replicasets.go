@@ -5,6 +5,7 @@ package rollout
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +27,9 @@ const desiredReplicas = "deployment.kubernetes.io/desired-replicas"
 func ofDeployment(d *appsv1.Deployment, sets []appsv1.ReplicaSet) *Workload {
 	w := newWorkload("deployment", &d.ObjectMeta, appsv1.DefaultDeploymentUniqueLabelKey)
 	w.progressed = progressed(d.Status.Conditions)
+	w.completed = slices.ContainsFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
+		return c.Type == appsv1.DeploymentProgressing && c.Reason == "NewReplicaSetAvailable"
+	})
 	w.Paused = d.Spec.Paused
 	current := ""
 	for i := range sets {
