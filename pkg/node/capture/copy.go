@@ -75,6 +75,7 @@ func (t *transfer) append(b []byte) error {
 	if _, err := t.core.Write(b); err != nil {
 		return &writeError{err}
 	}
+	t.behind.Advance(t.core.Size, t.core.Written)
 	if t.core.Written-t.written > min(spaceInterval, t.free) {
 		if err := t.checkSpace(); err != nil {
 			return err

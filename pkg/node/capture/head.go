@@ -68,7 +68,12 @@ func (t *transfer) endHead() error {
 			return err
 		}
 	}
-	return t.chooseLayout()
+	if err := t.chooseLayout(); err != nil {
+		return err
+	}
+	// The head stays in the cache, because corestack reads it while the process is held.
+	t.behind = t.Entry.WriteBehind(spool.CoreFile, t.core.Size)
+	return nil
 }
 
 // awaitKeep returns errLimit unless the node handler decides by the stack to keep the dump.

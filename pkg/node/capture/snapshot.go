@@ -90,7 +90,10 @@ func (s *Session) writeSnapshot(ctx context.Context, d Decision, begun *snapshot
 	if options.File, err = s.Entry.Create(spool.HeadFile); err != nil {
 		return r, err
 	}
+	behind := s.Entry.WriteBehind(spool.HeadFile, 0)
+	options.Copied = func(size int64) { behind.Advance(size, size) } // the file has few holes
 	r, err = begun.WriteCore(ctx, options)
+	behind.Stop()
 	if err := errors.Join(err, options.File.Close()); err != nil {
 		return r, err
 	}

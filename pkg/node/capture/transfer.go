@@ -104,6 +104,8 @@ type transfer struct {
 	create func() (coreFile, error)
 	file   coreFile
 	core   *sparse.Writer
+	// behind is nil until the file and the layout of the core are final.
+	behind *spool.WriteBehind
 	// deadline is the time at which the copy ends. It is earlier than that of the session if the
 	// process is held only for its stack traces.
 	deadline time.Time
@@ -168,6 +170,7 @@ func (t *transfer) run(ctx context.Context) {
 		t.trace.start(ctx, copying, coreName(t.decision), func(r spool.Reason) { cancel(droppedError(r)) })
 	}
 	err = t.copy()
+	t.behind.Stop()
 	t.closeMemory()
 	if t.rearrangedSize > 0 {
 		t.trace.wait() // corestack has the headers of the kernel, so it cannot continue in the file

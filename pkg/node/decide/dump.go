@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"sync/atomic"
@@ -18,7 +19,6 @@ import (
 	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/util/sparse"
 )
 
 // dump is what the scans remember about a finished entry. It implements upload.Dump.
@@ -83,7 +83,7 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 		core.Close()
 		return nil, err
 	}
-	f := &file{Reader: sparse.NewReader(core, st.Size()), core: core, opts: d.opts, entry: e, crash: c, unsaved: d.unsaved.Load()}
+	f := &file{Reader: spool.NewCoreReader(core, st.Size()), core: core, opts: d.opts, entry: e, crash: c, unsaved: d.unsaved.Load()}
 	return &upload.Opened{
 		Core: upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: st.Size(), Stacks: c.Trace, LogTrace: c.LogTrace},
 		File: f, Context: f.readContext,
@@ -92,7 +92,7 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 
 // file is the core of an entry, which does not change. It implements upload.File.
 type file struct {
-	*sparse.Reader
+	io.Reader
 	core  *os.File
 	opts  *Options
 	entry *spool.Entry

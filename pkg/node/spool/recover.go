@@ -25,7 +25,8 @@ import (
 //   - With an outcome.json, the entry was complete. It becomes ready.
 //   - With a core of the promised length, the entry becomes ready. The core is complete if it was
 //     written since the last boot. Otherwise parts may be missing on the disk, so it is marked as
-//     truncated (ReasonAbandoned).
+//     truncated (ReasonAbandoned). The same applies if the writer may have received an error of
+//     the disk; see uncheckedFile.
 //   - With a shorter core, the entry becomes ready. The dump is marked as truncated, or as
 //     suppressed if the core is empty.
 //   - Without a core and without a meta.json, the entry is removed.
@@ -142,7 +143,8 @@ func (e *Entry) abandonedOutcome(size int64, sameBoot bool) Outcome {
 		}
 		f.Close()
 	}
-	if o.PromisedSize == 0 || size < o.PromisedSize || !sameBoot {
+	short := o.PromisedSize == 0 || size < o.PromisedSize
+	if short || !sameBoot || e.Has(uncheckedFile) {
 		o.Truncated = ReasonAbandoned
 	}
 	return o

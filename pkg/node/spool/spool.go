@@ -26,6 +26,7 @@
 //	meta.json      Meta, which is written before the core is read
 //	core           the uncompressed core, with holes for pages of zeros
 //	head           the headers and notes of a core that is dropped, until its stack traces are found
+//	unchecked      exists while the writer waits for the disk in the background (WriteBehind)
 //	trace.json     the stack traces as corestack has written them (package corestack)
 //	outcome.json   Outcome, which is written last
 //	identity.json  the identity of the container, if it was known in time (package identity)

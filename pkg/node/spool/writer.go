@@ -16,7 +16,8 @@ import (
 // the process ends. Recover finishes entries that were neither finished nor discarded.
 type Writer struct {
 	*Entry
-	spool *Spool
+	spool  *Spool
+	behind *WriteBehind // nil if there is none
 }
 
 // newPrefix hides the directory of a new entry from Recover until it is locked.
@@ -59,6 +60,9 @@ func (w *Writer) WriteMeta(m *Meta) error { return w.WriteFile(MetaFile, encode(
 // Finish syncs the entry, writes its outcome, moves it to ready, and closes the writer. After an
 // error, the entry can still be finished by Recover.
 func (w *Writer) Finish(o Outcome) error {
+	if cause := w.behind.wait(); cause != nil {
+		return errors.Join(w.spool.finishAfterSyncError(w.Entry, o, cause), w.Close())
+	}
 	err := w.spool.finish(w.Entry, o)
 	return errors.Join(err, w.Close())
 }
@@ -88,7 +92,7 @@ func (s *Spool) finishAfterSyncError(e *Entry, o Outcome, cause error) error {
 	if o.Suppressed == "" {
 		o.Truncated = ReasonWriteError
 	}
-	o.Error = fmt.Sprintf("write the dump to the disk (fsync): %v", cause)
+	o.Error = fmt.Sprintf("write the dump to the disk: %v", cause)
 	if err := e.writeFile(OutcomeFile, encode(&o), false); err != nil {
 		return errors.Join(cause, err)
 	}

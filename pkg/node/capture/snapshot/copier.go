@@ -51,6 +51,9 @@ func (c *copier) copyUnread(ctx context.Context, m *moment) error {
 				if err := c.copyBlock(ctx, r, region.mapping, block, false); err != nil {
 					return err
 				}
+				if c.options.Copied != nil {
+					c.options.Copied(c.image.end)
+				}
 				if c.image.end >= confirmAt {
 					c.confirm()
 					confirmAt = 4 * c.image.end

@@ -31,6 +31,9 @@ type Options struct {
 	// Check is called for every 64 MiB outside of stops. If it returns an error, the core is cut.
 	// It can be nil.
 	Check func() error
+	// Copied is called with the length of File after each block that is copied outside of stops.
+	// It can be nil.
+	Copied func(size int64)
 	// Exact lets the second stop last until the core is exact, within the limit of exactStop.
 	Exact bool
 }

@@ -20,10 +20,11 @@ import (
 
 // Options configure Take.
 type Options struct {
-	// Exact, Limit and Check are those of snapshot.Options. The default of Limit is none.
-	Exact bool
-	Limit int64
-	Check func() error
+	// Exact, Limit, Check and Copied are those of snapshot.Options. The default of Limit is none.
+	Exact  bool
+	Limit  int64
+	Check  func() error
+	Copied func(size int64)
 	// Corestack is the path of the program corestack, or "".
 	Corestack string
 	// AfterBegin is called between the first stop and the copy. It can be nil.
@@ -75,7 +76,7 @@ func Take(ctx context.Context, pid int, core string, o Options) (r Result, err e
 		return r, err
 	}
 	r.Result, err = s.WriteCore(ctx, snapshot.Options{
-		File: file, Scratch: scratch, Limit: cmp.Or(o.Limit, math.MaxInt64), Check: o.Check, Exact: o.Exact,
+		File: file, Scratch: scratch, Limit: cmp.Or(o.Limit, math.MaxInt64), Check: o.Check, Copied: o.Copied, Exact: o.Exact,
 	})
 	return r, err
 }
