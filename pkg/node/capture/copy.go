@@ -30,7 +30,18 @@ func (t *transfer) copy() error {
 // setLength extends a core that ends in a hole, before the process is released. If this program is
 // killed afterwards, spool.Recover finds the promised length, and knows that the dump is complete.
 // After errors and limits, complete sets the length.
+//
+// It prefers to write the last zero, because ftruncate(2) on XFS waits until the whole file is on
+// the disk.
 func (t *transfer) setLength() error {
+	if st, err := t.file.Stat(); err == nil {
+		if st.Size() == t.core.Size {
+			return nil
+		}
+		if _, err := t.file.WriteAt([]byte{0}, t.core.Size-1); err == nil {
+			return nil
+		}
+	}
 	if err := t.core.End(); err != nil {
 		return &writeError{err}
 	}

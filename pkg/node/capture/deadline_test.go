@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
 	"testing"
 	"time"
 
@@ -55,6 +56,7 @@ type hungFile struct{ disk chan struct{} }
 func (f hungFile) WriteAt([]byte, int64) (int, error) { <-f.disk; return 0, unix.EIO }
 func (f hungFile) Truncate(int64) error               { return nil }
 func (f hungFile) Close() error                       { return nil }
+func (f hungFile) Stat() (os.FileInfo, error)         { return nil, unix.EIO }
 
 func TestP6_HangingDiskReleasesTheProcessAtTheDeadline(t *testing.T) {
 	s, w := newSession(t)

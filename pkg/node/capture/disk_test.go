@@ -117,3 +117,39 @@ func TestWriteErrorIsNotReportedAsFullDisk(t *testing.T) {
 		}
 	}
 }
+
+// observedFile calls a function before it is truncated.
+type observedFile struct {
+	coreFile
+	truncating func()
+}
+
+func (f observedFile) Truncate(size int64) error {
+	f.truncating()
+	return f.coreFile.Truncate(size)
+}
+
+// On XFS, the process would be held until its core is on the disk.
+func TestCoreIsNotTruncatedWhileTheProcessIsHeld(t *testing.T) {
+	for _, zeros := range []int{0, 1 << 20} {
+		s, w := newSession(t)
+		b := corefiletest.Core(4<<20, 1)
+		clear(b[len(b)-zeros:])
+		send(w, bytes.NewReader(b))
+		held := true
+		s.Stream = observedStream{s.Stream, func() { held = false }}
+		transfer := newTransfer(s, keep)
+		transfer.create = func() (coreFile, error) {
+			f, err := s.Entry.Create(spool.CoreFile)
+			return observedFile{f, func() {
+				if held {
+					t.Errorf("ftruncate is called for a core that ends in %d zeros before the release, want it afterwards", zeros)
+				}
+			}}, err
+		}
+		transfer.run(t.Context())
+		if !bytes.Equal(core(t, s.Entry), b) {
+			t.Errorf("the core that ends in %d zeros differs from the stream", zeros)
+		}
+	}
+}

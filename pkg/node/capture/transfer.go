@@ -29,6 +29,7 @@ type Stream interface {
 type coreFile interface {
 	sparse.File
 	io.Closer
+	Stat() (os.FileInfo, error)
 }
 
 const (
