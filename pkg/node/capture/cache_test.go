@@ -33,13 +33,13 @@ func cached(t *testing.T, f *os.File, size int) (n int) {
 }
 
 func TestOnlyLargeCoresLeaveThePageCache(t *testing.T) {
-	required.NotQuick(t, "writes 140 MiB to the disk")
+	required.NotQuick(t, "writes 160 MiB to the disk")
 	var fs unix.Statfs_t
 	must(t, unix.Statfs(os.TempDir(), &fs))
 	if fs.Type != unix.EXT4_SUPER_MAGIC && fs.Type != unix.XFS_SUPER_MAGIC {
 		t.Skip("NOT TESTED: the temporary directory is neither on ext4 nor on XFS")
 	}
-	const head, beginning, small, large = 4096, 32 << 20, 60 << 20, 80 << 20
+	const head, beginning, small, large = 4096, 32 << 20, 60 << 20, 100 << 20
 	for _, size := range []int{small, large} {
 		s, w := newSession(t)
 		want := corefiletest.Core(size, 1)

@@ -17,10 +17,10 @@ const (
 	// A piece is the unit that is written to the disk and dropped. It has about pieceSize bytes
 	// without holes. It ends at a multiple of pieceAlignment, because the cache has pages of up to
 	// that size, and keeps those that are only partly in a range.
-	pieceSize, pieceAlignment = 4 << 20, 2 << 20
+	pieceSize, pieceAlignment = 16 << 20, 2 << 20
 	// piecesInFlight limits the pieces that the disk is writing. More of them would delay other
 	// requests, such as those for the journal, which a write to the cache can need.
-	piecesInFlight = 8
+	piecesInFlight = 4
 	// maxWaitingPieces limits the pieces that wait for the disk. Further ones are merged.
 	maxWaitingPieces = 4096
 )

@@ -18,7 +18,7 @@ import (
 )
 
 // largeCore has enough pieces that some are dropped.
-const largeCore = smallCore + 2*pieceSize
+const largeCore = smallCore + pieceSize
 
 // onWait replaces the calls of syncRange that wait for the disk, until the test ends.
 func onWait(t *testing.T, f func(call func() error) error) {
@@ -165,8 +165,8 @@ func TestErrorOfARealDiskIsNotLost(t *testing.T) {
 			s, repair := failingDisk(t)
 			w := writeLarge(t, s)
 			close(w.behind.ends) // unlike Stop, this lets it write all pieces
-			w.behind.ends = nil
 			received := <-w.behind.result
+			w.behind.ends = nil
 			if received == nil {
 				t.Fatal("the disk has accepted the core, want an error")
 			}
