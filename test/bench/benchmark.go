@@ -24,13 +24,16 @@ type benchmark struct {
 	onNode func(context.Context, *node) (values, error)
 }
 
+// errSkipped is wrapped by benchmarks that this machine cannot run. They have no results.
+var errSkipped = errors.New("skipped")
+
 // values contains a measurement for the name of each result.
 type values map[string]float64
 
 var benchmarks = append([]benchmark{
 	uploads, downloads, remoteCores, plantedBugs, watches,
-	holds, untouchedHolds, reserved, tinyCrashes, stacks, cpuTime, twoCrashes, snapshots, largeSnapshots, idleExits, demo,
-	pythonHeaps, overviews,
+	holds, untouchedHolds, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
+	snapshots, largeSnapshots, idleExits, demo, pythonHeaps, overviews,
 	listBenchmark(1_000, "1k", false), listBenchmark(10_000, "10k", false), listBenchmark(100_000, "100k", true),
 	groupBenchmark(spreadCrashes(5_000), "5k", false), groupBenchmark(spreadCrashes(100_000), "100k", false),
 	groupBenchmark(spreadCrashes(1_000_000), "1m", true), groupBenchmark(crashLoop, "loop", false),
@@ -69,6 +72,10 @@ func measure(ctx context.Context, b *bench, chosen []benchmark) (all []result, e
 		start := time.Now()
 		measured, failed := c.run(ctx, b)
 		progress("%s took %s", c.results[0].name, time.Since(start).Round(time.Second))
+		if errors.Is(failed, errSkipped) {
+			progress("%s: %v", c.results[0].name, failed)
+			continue
+		}
 		if failed != nil {
 			failed = fmt.Errorf("%s: %w", c.results[0].name, failed)
 			fmt.Fprintln(os.Stderr, failed)

@@ -20,6 +20,21 @@ type clusterPart struct {
 	measure     func(*model, context.Context) error
 }
 
+// clusterBenchmarks returns the benchmarks with a real kube-apiserver and a model of S3. The API
+// server and gc have the flags of the chart, and a cgroup with its memory limit. Each count in a
+// table of groups is compared with the model.
+//
+// The namespace big has Deployments with ten crash loops each. Other namespaces have two loops, or
+// a crash every six days. The bucket contains what nodes and gc leave just before the next hourly
+// run of gc, and new records arrive during the measurement.
+//
+// The memory of the server is its peak under load; see underLoad. The cost of a month covers the
+// writes of the nodes, 720 runs of gc, and the stored records and logs.
+//
+// Three benchmarks check that an overload does no harm: no program may reach its memory limit, and
+// gc must remove the old dumps. cluster_10l is ten times the supported size. cluster_unthinned has
+// that size without retention.maxRecordsPerGroup, which is 8.6 million records. cluster_recovery
+// adds the setting to that bucket.
 func clusterBenchmarks() []benchmark {
 	thinning := []string{scale.Thinning}
 	l := scale.Sized(1000, 1000, 200)

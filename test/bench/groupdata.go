@@ -40,6 +40,10 @@ type crashSet struct {
 
 // crashLoop is a container that writes 40 records an hour, which is the limit of a node, for as
 // long as a history remembers IDs. 28,800 of them are left.
+//
+// A repeated list of its groups is fast, because the history already counts most records. After a
+// record that arrives hours late, the server lists all records of the namespace for about a day. A
+// damaged record also slows it down. The benchmark has neither.
 var crashLoop = crashSet{namespaces: 1, records: 60 * 24 * 40, groups: 1, period: 60 * day, loop: true}
 
 // spreadCrashes distributes n crashes to namespaces with 500 each, but to at most 200.

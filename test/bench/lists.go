@@ -39,7 +39,8 @@ const (
 )
 
 // listBenchmark compares lists of n dumps through kube-apiserver with lists of as many ConfigMaps
-// of the same size. If it is slow, it runs only if its name is requested.
+// of the same size. If it is slow, it runs only if its name is requested. The API server caches
+// records, so the first list after its start is slower than a repeated one.
 func listBenchmark(n int, suffix string, slow bool) benchmark {
 	name := "list_" + suffix
 	ratio := 2.0

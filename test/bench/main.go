@@ -9,6 +9,7 @@
 //   - the overview of what fails in a namespace with kubectl get;
 //   - the time for which a crashed process is held with a core file of the kernel, the shortest
 //     possible core_pattern, systemd-coredump and pigz;
+//   - that time, and the time until a dump can be downloaded, with an earlier release;
 //   - the CPU time for a dump with that of zstd;
 //   - the time for which a running process stops for a core dump with that of gcore.
 //
@@ -17,20 +18,21 @@
 // of --capture-exits, and what debuggers read of a core that stays on the server.
 //
 // Both sides of a comparison run in turn with the same data on the same machine, so that the ratio
-// does not depend on it. All traffic stays on the loopback interface.
+// depends little on it. The other side is the peer. A limit is the worst result that still passes.
+// All traffic stays on the loopback interface.
 //
 // Run it with "make bench", which sets COREDUMP_BIN, COREDUMP_S3SERVER and COREDUMP_CONTROLPLANE
 // (see hack/test-env.sh) and installs Debian packages (see hack/install-deps.sh). It prints the
 // machine and the results as Markdown.
 //
 // A run takes about 40 minutes and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
-// of up to 8 GiB, need root: hold_, reserved_, crash_, snapshot_, cpu_, corepipe_first_byte_ms and
-// rss_nodehandler_two_crashes_mib. So do exits_ and python_heap_. list_100k, groups_1m and
-// demo_cold_cpu_minutes run only on request. A benchmark fails if its median breaks a limit, or if
-// one run breaks a limit of memory.
+// of up to 8 GiB, need root: hold_, disk_, reserved_, crash_, snapshot_, cpu_,
+// corepipe_first_byte_ms and rss_nodehandler_two_crashes_mib. So do exits_ and python_heap_.
+// list_100k, groups_1m and demo_cold_cpu_minutes run only on request. A benchmark fails if its
+// median breaks a limit, or if one run breaks a limit of memory.
 //
 // The benchmarks cluster_ also run only on request, and need root for their cgroups. They use the
-// model of package scale; see docs/performance.md. With BENCH_HOLD=1, the selected one measures
+// model of package scale; see clusterBenchmarks. With BENCH_HOLD=1, the selected one measures
 // nothing, prints a kubeconfig, and keeps running.
 package main
 

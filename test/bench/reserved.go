@@ -12,7 +12,8 @@ import (
 // usedMiB and reservedGiB are the memory of a process that uses little of what it has mapped.
 const usedMiB, reservedGiB = 64, 100
 
-// reserved measures the time that reserved memory adds to each step of a dump.
+// reserved measures the time that reserved memory adds to each step of a dump. Before Linux 7.3,
+// it can add about 8 s if it is at the lowest addresses of the process.
 var reserved = benchmark{
 	runs: 3,
 	results: []result{

@@ -12,8 +12,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"example.io/coredump/pkg/node/capture/snapshot/snapshottest"
+	"example.io/coredump/pkg/node/spool"
 )
 
 const (
@@ -115,21 +117,37 @@ type stops struct {
 	first, longest float64
 }
 
-// snapshot takes a snapshot with stack traces, and removes its core.
+// snapshot takes a snapshot with stack traces into a spool, and removes it.
 func (p *hungProcess) snapshot(ctx context.Context, exact bool) (stops, error) {
-	core := filepath.Join(p.dir, "snapshot")
-	defer os.Remove(core)
+	dir, err := spool.Open(filepath.Join(p.dir, "snapshots"))
+	if err != nil {
+		return stops{}, err
+	}
+	defer os.RemoveAll(dir.Path())
+	defer dir.Close()
+	entry, err := dir.Create("entry")
+	if err != nil {
+		return stops{}, err
+	}
+	defer entry.Close()
+	behind := entry.WriteBehind(spool.CoreFile, 0)
+	defer behind.Stop()
+	options := snapshottest.Options{
+		Exact: exact, Corestack: filepath.Join(p.bin, "corestack"),
+		Copied: func(size int64) { behind.Advance(size, size) },
+	}
 	syscall.Sync()
 	var result snapshottest.Result
 	s, err := p.measure(func() (err error) {
-		result, err = snapshottest.Take(ctx, p.pid, core, snapshottest.Options{Exact: exact, Corestack: filepath.Join(p.bin, "corestack")})
+		result, err = snapshottest.Take(ctx, p.pid, filepath.Join(dir.Path(), "incoming", entry.Name(), spool.CoreFile), options)
 		return err
 	})
 	if err == nil && len(result.Stacks) == 0 {
 		err = errors.New("the snapshot has no stack traces")
 	}
 	s.first = max(s.first, result.FirstStop.Seconds()*1000) // in case it was the longest
-	progress("stopped for %.1f ms and %.1f ms; exact: %v", s.first, s.longest, !result.Inexact)
+	progress("stopped for %.1f ms and %.1f ms; traced for %v and %v; exact: %v", s.first, s.longest,
+		result.FirstStop.Round(time.Millisecond), result.SecondStop.Round(time.Millisecond), !result.Inexact)
 	return s, err
 }
 

@@ -30,6 +30,12 @@ const (
 // watches measures the watches of all resources in all namespaces on one replica, with 10,000 dumps
 // and 100,000 crash records in 100 namespaces, and a crash each minute. The limit of the cost is
 // half of the promised one, because there are two replicas.
+//
+// Each node lists its new records in a journal, and the server polls the journals. Amazon S3
+// charges $0.005 for 1,000 lists or writes, and $0.0004 for 1,000 reads. The other costs in
+// docs/performance.md are calculated: a replica sends up to 960 lists an hour and about 7 reads for
+// each crash, and a list of all resources needs 630 lists. A list returns 1,000 objects. The result
+// lacks the writes of the nodes: 180 an hour for the journals, which cost $0.65 a month.
 var watches = benchmark{
 	results: []result{
 		{name: "watch_lists_per_hour", Unit: "requests"},

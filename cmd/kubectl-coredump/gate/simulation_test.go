@@ -22,6 +22,8 @@ import (
 	"example.io/coredump/test/required"
 )
 
+// The figures in docs/performance.md are the sums for the seeds 700000, 800000 and 900000, which
+// were not used to develop gate.
 var firstSeed = flag.Uint64("first-seed", 0, "the seed of the first simulated history")
 
 func TestSimulatedHistories(t *testing.T) {

@@ -12,7 +12,7 @@
 // prints its CPU time in microseconds and crashes instead.
 //
 // The variable RESERVED_GIB makes it map further memory, of which it uses one page. TOUCHED_MIB
-// makes it use and free further memory before the crash.
+// makes it use and free further memory before the crash. IDLE_SECONDS delays the crash.
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
@@ -80,6 +80,8 @@ int main(int argc, char **argv)
 		setrlimit(RLIMIT_CORE, &limit);
 		if (getenv("TOUCHED_MIB"))
 			touch((size_t)atol(getenv("TOUCHED_MIB")) << 20);
+		if (getenv("IDLE_SECONDS"))
+			sleep(atoi(getenv("IDLE_SECONDS")));
 		usleep(200000); // until other processes are idle
 		printf("%ld\n", now(CLOCK_PROCESS_CPUTIME_ID));
 		fflush(stdout);
