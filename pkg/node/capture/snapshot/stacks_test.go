@@ -91,3 +91,15 @@ func TestProgramContinuesIfCorestackHangs(t *testing.T) {
 		t.Errorf("got the stacks %s, want a problem that says that they are not from the stop", s.Stacks)
 	}
 }
+
+// The spool would otherwise leave the whole core in the page cache.
+func TestProgressOfTheCopyIsReported(t *testing.T) {
+	p := start(t, compile(t, "kinds.c"), t.TempDir())
+	p.order(t, "fill")
+	p.waitFor(t, "State", "S")
+	var last int64
+	s := p.take(t, snapshottest.Options{Copied: func(size int64) { last = size }})
+	if last < s.Size/2 {
+		t.Errorf("Copied got %d bytes at the end, want most of the %d bytes of the core", last, s.Size)
+	}
+}
