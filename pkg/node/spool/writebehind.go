@@ -39,7 +39,7 @@ const uncheckedFile = "unchecked"
 type WriteBehind struct {
 	entry *Entry
 	name  string
-	// start is the offset of the first piece. written is that of Advance at the end of the last one.
+	// start is the offset of the first piece. written is from the Advance that ended the last one.
 	start, written int64
 	// ends contains the end of each piece. It is nil while the core is small.
 	ends    chan int64
