@@ -89,9 +89,15 @@ func (w *Workload) serving(previous, v *Version, start time.Time) *Version {
 	if previous == nil {
 		return nil
 	}
+	// The controller removes pods that are not ready as soon as the next rollout begins.
+	removedAtOnce := !previous.Stopped.IsZero() && previous.Stopped.Sub(start).Abs() <= time.Second
 	found := previous
 	for i := range w.Versions {
 		o := &w.Versions[i]
+		returnedTo := o.Number == v.Number+1 && o.Created.Before(previous.Created) // which erases Stopped
+		if removedAtOnce && returnedTo {
+			return o
+		}
 		stable := o.Revision == w.Stable && previous.Number < v.Number
 		hadPods := o.Available || o.Stopped.After(start) || stable
 		if hadPods && o != v && o.Number < found.Number {

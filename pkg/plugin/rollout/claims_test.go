@@ -91,6 +91,11 @@ func TestOnlyACommandThatEndsTheLoopIsAdvised(t *testing.T) {
 			r.stop(2, 25)
 			r.stop(1, 31)
 		}, "v1" + undo + "3"},
+		"typo, rolled back": {func(r *rollouts) {
+			r.stop(2, 30)
+			r.sets[0].Annotations = map[string]string{deploymentNumber: "4", deploymentNumber + "-history": "1"}
+			r.Spec.Template = template("v1", nil)
+		}, "v1||"},
 		"Recreate": {func(r *rollouts) { r.stop(1, 19) }, "v2|Nothing shows that the version before, v2, has ever run.|"},
 		"old pods unready": {func(r *rollouts) { r.sets[1].Status.Replicas = 1 },
 			"v2|Nothing shows that the version before, v2, has ever run.|"},
