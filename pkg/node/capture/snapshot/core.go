@@ -32,7 +32,8 @@ type Options struct {
 	// It can be nil.
 	Check func() error
 	// Copied is called with the length of File after each block that is copied outside of stops.
-	// It can be nil.
+	// It is not called if the second stop can change the copy: that stop takes about half as long
+	// again if the file has left the page cache. It can be nil.
 	Copied func(size int64)
 	// Exact lets the second stop last until the core is exact, within the limit of exactStop.
 	Exact bool
@@ -60,6 +61,9 @@ type Result struct {
 //
 // After an error, the file must be removed: it can contain memory that no core may contain.
 func (s *Snapshot) WriteCore(ctx context.Context, o Options) (r Result, err error) {
+	if compared := o.Exact || s.Used() <= maxSmall; compared {
+		o.Copied = nil
+	}
 	im := &image{file: o.File, hashes: o.Scratch, seed: maphash.MakeSeed(), end: s.first.maxHeadSize() + spareHead, limit: o.Limit}
 	c := &copier{Snapshot: s, options: o, image: im, stackLimit: min(maxStackBytes, o.Limit/2)}
 	if s.Used() > o.Limit {

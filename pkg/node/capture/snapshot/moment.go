@@ -27,8 +27,9 @@ type moment struct {
 }
 
 // maxSmall is the used memory in bytes up to which the mappings are read within a stop, which takes
-// up to 25 ms for each GiB. To compare more memory would also take longer than maxStop.
-const maxSmall = 4 << 30
+// up to 25 ms for each GiB. To compare more memory would also take longer than maxStop. Tests
+// lower it.
+var maxSmall int64 = 4 << 30
 
 // observe stops the process for at most limit, reads its state, and calls f. The context of f ends
 // before the process continues, so what f has read before that is from the stop. observe also

@@ -92,14 +92,24 @@ func TestProgramContinuesIfCorestackHangs(t *testing.T) {
 	}
 }
 
-// The spool would otherwise leave the whole core in the page cache.
-func TestProgressOfTheCopyIsReported(t *testing.T) {
+// The spool drops what is reported from the page cache.
+func TestCopyIsReportedOnlyIfTheSecondStopDoesNotChangeIt(t *testing.T) {
 	p := start(t, compile(t, "kinds.c"), t.TempDir())
 	p.order(t, "fill")
 	p.waitFor(t, "State", "S")
-	var last int64
-	s := p.take(t, snapshottest.Options{Copied: func(size int64) { last = size }})
-	if last < s.Size/2 {
-		t.Errorf("Copied got %d bytes at the end, want most of the %d bytes of the core", last, s.Size)
+	reported := func(exact bool) bool {
+		var last int64
+		s := p.take(t, snapshottest.Options{Exact: exact, Copied: func(size int64) { last = size }})
+		return last > s.Size/2
+	}
+	if reported(false) {
+		t.Error("the copy of a small process is reported, want it left in the cache")
+	}
+	snapshot.TreatAllAsLarge(t)
+	if reported(true) {
+		t.Error("the copy for an exact core is reported, want it left in the cache")
+	}
+	if !reported(false) {
+		t.Error("the copy of a large process is not reported, want most of its bytes")
 	}
 }
