@@ -6,6 +6,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"example.io/coredump/hack/images/image"
@@ -79,12 +80,13 @@ func deployShop(ctx context.Context, node *cluster.Node) error {
 	return writeUserDir(c)
 }
 
-// awaitCrashes blocks until three broken services have a crash group, and cart has a dump.
-func awaitCrashes(ctx context.Context) error {
+// awaitCrashes blocks until three broken services have a crash group, and cart has a dump. It
+// returns the name of that dump.
+func awaitCrashes(ctx context.Context) (string, error) {
 	_, err := awaitOutput(ctx, "kubectl coredump list --group -n shop", "applyCoupon", "payments", "search")
 	if err != nil {
-		return err
+		return "", err
 	}
-	_, err = awaitOutput(ctx, "kubectl get coredumps -o name -n shop", "cart")
-	return err
+	names, err := awaitOutput(ctx, "kubectl get coredumps -o name -n shop", "/cart-")
+	return regexp.MustCompile(`cart-\S+`).FindString(names), err
 }

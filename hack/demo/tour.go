@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 
 	"example.io/coredump/test/cluster"
 )
@@ -25,10 +26,17 @@ type step struct {
 	exitCode int
 }
 
+// dumpName stands for the name of a dump of cart in a command.
+const dumpName = "DUMP"
+
 var steps = []step{{
 	sentence: "Several services of a shop are down. One command says why, and which one fails because of another.",
 	command:  "kubectl coredump info -n shop",
 	shows:    "These fail to reach it",
+}, {
+	sentence: "With a name, info explains one crash. This program has logged an error, and info quotes that line.",
+	command:  "kubectl coredump info deployment/payments -n shop",
+	shows:    "log: FATAL open /etc/shop/bank.yaml",
 }, {
 	sentence: "The crashes are counted in groups, which outlive the pods.",
 	command:  "kubectl coredump list --group -n shop",
@@ -36,6 +44,11 @@ var steps = []step{{
 	sentence: "info shows where the segmentation fault happened, and what the program logged before it.",
 	command:  "kubectl coredump info deployment/cart -n shop",
 	shows:    "coupon SUMMER",
+}, {
+	sentence: "The node has uploaded the core to S3. kubectl alone downloads it, if RBAC allows that.",
+	command: "kubectl get --raw /apis/coredump.example.io/v1alpha1/namespaces/shop/coredumps/" + dumpName + "/dump \\\n" +
+		"    | tar -tz | grep -v context/",
+	shows: "app/core-shop-",
 }, {
 	sentence: "debug opens the core dump in gdb, without access to the node or the image.",
 	command:  "kubectl coredump debug deployment/cart -n shop -- -batch -ex 'print *order' 2>&1 | tail -4",
@@ -58,10 +71,12 @@ func tour(ctx context.Context, node *cluster.Node) error {
 	if err := deployShop(ctx, node); err != nil {
 		return err
 	}
-	if err := awaitCrashes(ctx); err != nil {
+	dump, err := awaitCrashes(ctx)
+	if err != nil {
 		return err
 	}
 	for _, s := range steps {
+		s.command = strings.ReplaceAll(s.command, dumpName, dump)
 		if err := s.run(ctx); err != nil {
 			return err
 		}
@@ -93,7 +108,7 @@ const nextSteps = `
 # Try it in another terminal:
 export ` + userEnv + `
 kubectl coredump info deployment/search -n shop
-kubectl coredump info deployment/payments -n shop
+kubectl coredump logs deployment/payments -n shop
 
 # See all crashes in your browser:
 %s

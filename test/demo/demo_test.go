@@ -32,6 +32,8 @@ func TestDemoExplainsCrashesToUserOfSudo(t *testing.T) {
 	defer func() { _ = syscall.Kill(-pid, syscall.SIGKILL) }()
 	contains(t, out, "kernel.core_pattern", "out of memory", "exit code 1: file not found",
 		"These fail to reach it:\n    deployment/orders: exit code 1",
+		"-n shop\ndeployment/payments: exit code 1: file not found", "\nlog: FATAL open /etc/shop/bank.yaml",
+		"kubectl get --raw", "\napp/core-shop-",
 		"null pointer in main.applyCoupon", "log: pricing order 1042", "id = 1042, cents = 5990",
 		"index out of range", "image 1.0.0 → 1.1.0")
 
@@ -44,7 +46,7 @@ func TestDemoExplainsCrashesToUserOfSudo(t *testing.T) {
 	if err != nil {
 		t.Errorf("the printed commands failed without root: %v", err)
 	}
-	contains(t, string(answers), "deployment/search", "deployment/payments")
+	contains(t, string(answers), "deployment/search", "FATAL open /etc/shop/bank.yaml")
 
 	response, err := http.Get(regexp.MustCompile(`http://127\.0\.0\.1:\S+`).FindString(out))
 	required.NoError(t, err)
