@@ -7,6 +7,6 @@
 //
 //	E2E_UPDATE=1 make e2e E2E=TestOutOfMemoryIsExplained
 //
-// testdata/cases has the records of programs whose largest holder or heap limit is easy to misread.
+// testdata/cases has the records of programs with a misleading holder or heap limit.
 // That command does not record them.
 package oomshapes

@@ -20,7 +20,7 @@ import (
 const noProfile = "This Go program records no heap profile. To see which functions hold its memory, " +
 	`add import _ "net/http/pprof" (it needs no port), and keep runtime.MemProfileRate above 0.`
 
-// collector is a runtime whose heap grows with garbage. setting is the format of the option that
+// collector is a runtime that keeps garbage in its heap. setting is the format of the option that
 // limits its heap to a number of MiB, exactly as it must be typed.
 type collector struct{ name, setting string }
 
