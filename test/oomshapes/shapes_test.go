@@ -41,7 +41,7 @@ var explanations = map[string]string{
 	"python-small":   `raise the limit of 64Mi`,
 	"java-leak":      "grew steadily.*garbage alone",
 	"java-spike":     spike,
-	"java-garbage":   `heap of Java may grow to 20\d MiB.*with -Xmx\d+m`,
+	"java-garbage":   `heap of Java may grow to 20\d MiB.*does not fit into 256 MiB.*Lower the heap limit with -Xmx\d+m`,
 }
 
 func TestRecordedCurvesAreExplainedByTheirShape(t *testing.T) {
