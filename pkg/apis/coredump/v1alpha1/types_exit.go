@@ -44,9 +44,9 @@ type ContainerExit struct {
 	// memory describes the memory of the container before its end. It is absent without samples.
 	// +optional
 	Memory *MemoryUsage `json:"memory,omitempty"`
-	// leftoverBytes is the part of memoryLimit that files in tmpfs or shared memory take through the
-	// limit of the pod, besides those in the last sample. Earlier runs have written them, or this
-	// one just before its end.
+	// leftoverBytes is the part of memoryLimit that files in tmpfs or shared memory take through
+	// the limit of the pod, besides those in the last sample. Earlier runs have written them, or
+	// this one just before its end.
 	// +optional
 	LeftoverBytes int64 `json:"leftoverBytes,omitempty"`
 	// recordedSince is the time since which the node has recorded such exits without interruption.
