@@ -27,7 +27,7 @@ func TestClusterWithoutTheAPI(t *testing.T) {
 		c.Denied = map[string]bool{"list coredumps": denied, "get coredumps": denied}
 		for _, args := range [][]string{{"list"}, {"info", "checkout"},
 			{"download", "checkout.app.20261121t031500z-0123456789"}} {
-			c.Expect(1, []string{"error: the cluster does not have the coredump API; check the kubeconfig context\n"},
+			c.Expect(1, []string{"error: the cluster does not have the coredump API; it is not installed, or the kubeconfig context is wrong\n"},
 				args...)
 		}
 	}

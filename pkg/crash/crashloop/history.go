@@ -10,12 +10,13 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/util/duration"
 )
 
 const (
 	// Horizon is the age of the oldest records that matter. gc does not thin them out.
-	Horizon = 3 * time.Hour
+	Horizon = crashgroup.AllStoredFor
 	// usualCrashes on each of the two previous days make a group usual.
 	usualCrashes = 10
 )

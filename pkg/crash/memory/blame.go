@@ -23,7 +23,7 @@ func (k *kill) blame() (cause, Holder) {
 			return k.blameVariable()
 		}
 	default:
-		return k.blameSide(current), Holder{}
+		return k.blameHeapOrRest(current), Holder{}
 	}
 	return unknown, Holder{}
 }
@@ -98,14 +98,14 @@ func (k *kill) stayed(h Holder) bool {
 	return known && !k.grew(h)
 }
 
-// blameSide decides between the heap of Java or Node.js and the memory outside of it.
-func (k *kill) blameSide(current bool) cause {
+// blameHeapOrRest decides between the heap of Java or Node.js and the memory outside of it.
+func (k *kill) blameHeapOrRest(current bool) cause {
 	h := &k.heap
 	switch {
 	case h.Limit == 0 || k.limit == 0:
 		return unknown
 	case h.Limit <= k.limit/2:
-		return smallHeap
+		return outsideHeap
 	case h.Java == nil || !current || k.shape == spike && !k.readInSpike():
 		return unknown
 	}
@@ -116,7 +116,7 @@ func (k *kill) blameSide(current bool) cause {
 	}
 	switch {
 	case outside || k.fittingHeap() < k.limit/16:
-		return smallHeap
+		return outsideHeap
 	case k.fittingHeap() < h.Limit:
 		return largeHeap
 	}

@@ -161,7 +161,7 @@ func (k *kill) describeLimit(e *Explanation, when string) {
 			name, MiB(h.Limit), MiB(k.limit))
 	case h.Limit <= k.limit/2:
 		e.add("The heap of %s may grow to only %s, so much of the memory is outside of it.", name, MiB(h.Limit))
-	case blamed == smallHeap:
+	case blamed == outsideHeap:
 		e.add("The heap of %s may grow to %s, but it was much smaller.", name, MiB(h.Limit))
 	case h.hasHardLimit():
 		e.add("The heap of %s may grow to %s, and its size at the kill is unknown. "+

@@ -27,7 +27,7 @@ const (
 	atStart             // the run was too short for a shape
 	largestHolder       // a variable holds a part of the memory, and may have grown
 	largeHeap           // the heap of Java and the rest do not fit into the limit
-	smallHeap           // most of the memory is outside of the heap of Java or Node.js
+	outsideHeap         // most of the memory is outside of the heap of Java or Node.js
 	inHolder            // a function or a variable holds much of the memory, or has grown
 	inGoroutines        // the stacks of goroutines hold much of it
 	inShared            // tmpfs or shared memory does
@@ -132,7 +132,7 @@ func (k *kill) details() string {
 		return "the largest holder is " + holder.Text + ", with " + share(holder.Bytes, k.heap.ProcessBytes)
 	case cause == largeHeap:
 		return fmt.Sprintf("a heap of up to %s and the rest do not fit into %s", MiB(k.heap.Limit), MiB(k.limit))
-	case cause == smallHeap:
+	case cause == outsideHeap:
 		return share(Used(k.last), k.limit) + ", mostly outside of the heap of " + k.heap.collector.name
 	case cause == atStart:
 		return killedWithin(k.ran) + ", with a limit of " + quantity(k.limit)

@@ -40,7 +40,7 @@ func (k *kill) next() string {
 		return fmt.Sprintf("Lower the heap limit with %s, and -Xms if that is higher. Or %s and keep the size of the heap. "+
 			"If an OutOfMemoryError follows, the objects need more. If the kills continue, look for growth outside of the heap.",
 			h.collector.limitTo(k.fittingHeap()), raised)
-	case cause == smallHeap:
+	case cause == outsideHeap:
 		return "Check buffers, threads, native libraries and other processes. If they need that much, " + raised + "."
 	case cause == atStart:
 		return "To let the program start, " + raised + "."

@@ -17,7 +17,8 @@ const maxChance = 0.1
 // soon is the time after the beginning of a rollout in which a first crash is evidence against it.
 const soon = 15 * time.Minute
 
-// StartPeriod is the time after the start of a rollout or a pod in which failures begin with it.
+// StartPeriod limits the advice to roll back: a failure within this time of the start of a pod
+// counts as beginning with that pod, and so does a pod within this time of its rollout.
 const StartPeriod = 5 * time.Minute
 
 // SetClaims sets the versions that introduced and repaired the bug of a group, if its crashes prove

@@ -89,7 +89,7 @@ func (a *App) PrintError(ctx context.Context, err error) int {
 	case code == ExitUsage:
 		text += "\nSee kubectl coredump --help."
 	case APIMissing(err):
-		text = "error: the cluster does not have the coredump API; check the kubeconfig context"
+		text = "error: the cluster does not have the coredump API; it is not installed, or the kubeconfig context is wrong"
 	case strings.Contains(text, "serializer for text/html"): // client-go has no type for this error
 		text = "error: the server sent a web page instead of an API response; check the kubeconfig context, and whether a proxy requires a login"
 	case errors.Is(err, fetch.ErrLogin) || apierrors.IsUnauthorized(err):

@@ -59,7 +59,7 @@ func (o *Overview) Lines(now time.Time) (lines []Line) {
 func (c Counts) sentence(scope string) string {
 	switch {
 	case c.Workloads == 0:
-		return "Found no workload in " + scope + "."
+		return "Found no workload in " + scope + ". Check the namespace and the context."
 	case c.Failing == 1:
 		return fmt.Sprintf("1 of %s in %s fails now.", words.Count(c.Workloads, "workload"), scope)
 	}

@@ -30,7 +30,7 @@ func (w *Workload) advise(s *v1alpha1.WorkloadStatus, good, bad *timeline.Versio
 	if strings.HasPrefix(w.Name, "statefulset/") {
 		pods = o.Pods[w.Current.Revision]
 	}
-	clearPods := len(pods) <= maxUndoPods && !slices.ContainsFunc(pods, isNoName)
+	clearPods := len(pods) <= maxUndoPods && !slices.ContainsFunc(pods, isInvalidName)
 	ownControl := w.Paused || w.Argo || w.Primary != nil || w.isPrimary
 	switch {
 	case o.Looped[good.Revision]:
@@ -54,7 +54,7 @@ func (w *Workload) advise(s *v1alpha1.WorkloadStatus, good, bad *timeline.Versio
 // objects of a Helm release, and the workload does not know the number of that release.
 func managerAdvice(m *metav1.ObjectMeta) string {
 	revert := func(tool, application string) string {
-		if isNoName(application) {
+		if isInvalidName(application) {
 			return "To roll back, revert the change in Git, from which " + tool + " applies this workload."
 		}
 		return fmt.Sprintf("To roll back, revert the change in Git, from which %s applies %s.", tool, application)
@@ -68,7 +68,7 @@ func managerAdvice(m *metav1.ObjectMeta) string {
 		return revert("Argo CD", argo)
 	case flux != "":
 		return revert("Flux", flux)
-	case !isNoName(release) && !isNoName(namespace):
+	case !isInvalidName(release) && !isInvalidName(namespace):
 		return fmt.Sprintf("Helm manages this workload. To find the release to return to, run helm history %s -n %s", release, namespace)
 	}
 	return ""
@@ -81,6 +81,6 @@ func hasOtherManager(m *metav1.ObjectMeta) bool {
 	return marks != "" || len(m.OwnerReferences) > 0
 }
 
-// isNoName reports whether a text of a tenant is not the name of an object, and so not safe for a
+// isInvalidName reports whether a text of a tenant is not the name of an object, and so not safe for a
 // shell.
-func isNoName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) > 0 }
+func isInvalidName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) > 0 }

@@ -10,9 +10,10 @@ import (
 	"example.io/coredump/pkg/node/linux/cgroup"
 )
 
-// Leftover returns the part of the limit of a container that tmpfs or shared memory of ended runs
-// takes through the limit of its pod, without that in its last sample. Call it soon after the end.
-// It needs no samples, and returns 0 if the cgroup of the pod is gone. s may be nil.
+// Leftover returns how many bytes of the limit of a container the tmpfs files and the shared memory
+// of its ended runs still use. They count toward the limit of the pod. The result omits what the
+// last sample shows. Call it soon after the end. It needs no samples, and returns 0 if the cgroup
+// of the pod is gone. s may be nil.
 func (s *Sampler) Leftover(id cgroup.ID, limit int64) int64 {
 	if s == nil {
 		return 0
