@@ -4,7 +4,6 @@
 package notify
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -54,8 +53,10 @@ type event struct {
 	// onlyLoop is true if that loop is the news, and start is the failure that has proven it.
 	loopBegan time.Time
 	onlyLoop  bool
-	// earlier counts the loops of the same container and version that began in the same quarter.
-	earlier int
+	// version is the result of workload.version for the loop. again is true if the same container
+	// of that version had another loop in the same quarter.
+	version string
+	again   bool
 	// plain is true for an exit outside a Job that has no stack, signal, OOM kill or loop.
 	plain bool
 	// verdict is the result of rollout.Workload.Judge, and failedPods the number of pods of
@@ -68,8 +69,8 @@ type event struct {
 // second outage in that quarter is 2026-12-23T14:15Z+1.
 func (e event) incident() string {
 	name := e.start.UTC().Truncate(quarter).Format("2006-01-02T15:04Z")
-	if e.earlier > 0 {
-		name += fmt.Sprint("+", e.earlier)
+	if e.again {
+		name += "+1"
 	}
 	return name
 }
@@ -78,7 +79,7 @@ func (e event) incident() string {
 func (e event) key() string {
 	switch {
 	case e.onlyLoop:
-		return e.Name + " " + e.incident()
+		return e.Name + " " + e.incident() + " " + e.version
 	case e.plain:
 		return e.Name + " plain"
 	}

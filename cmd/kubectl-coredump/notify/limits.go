@@ -17,7 +17,7 @@ const maxEvents = 10
 // Events that were sent come first, so that a late record cannot exceed the limits.
 func limit(events []event, sent map[string]alert) (single, summarized []event) {
 	unsent := func(e event) int {
-		if _, ok := sent[e.key()]; ok {
+		if hasKey(sent, e) {
 			return 0
 		}
 		return 1

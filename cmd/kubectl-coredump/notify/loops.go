@@ -65,14 +65,17 @@ func (w *workload) events(all []v1alpha1.CrashGroup, sent map[string]alert) (eve
 		plainExit := crashgroup.IsPlainExit(g) && !isJob(g)
 		looping := w.isLooping(g)
 		i := slices.IndexFunc(loops, func(l event) bool {
-			return l.Name == g.Name && (!immediate || l.loopBegan.Sub(e.start).Abs() < crash.LoopEndsAfter)
+			sameNews := l.loopBegan.Sub(e.start).Abs() <= timeline.StartPeriod && l.version == w.version(e.Status.Versions[0].Revision)
+			return l.Name == g.Name && (sameNews || !immediate || plainExit)
 		})
 		switch {
-		case i >= 0 && immediate && !plainExit:
+		case i >= 0 && immediate && !plainExit && !hasKey(sent, loops[i]):
 			e.loopBegan = loops[i].loopBegan
 			loops = slices.Delete(loops, i, i+1)
 		case i >= 0:
-			loops[i].reason = e.reason
+			if !immediate || loops[i].loopBegan.Sub(e.start) < crash.LoopEndsAfter {
+				loops[i].reason = e.reason
+			}
 			continue
 		case looping && !immediate && !crashloop.IsUsual(g, w.now):
 			continue
@@ -105,12 +108,13 @@ func (w *workload) loopEvents(sent map[string]alert) (events []event) {
 			continue
 		}
 		done[k] = true
-		quarters := map[int64]int{}
+		quarters := map[int64]bool{}
 		for _, episode := range w.history.Episodes(func(s *crashloop.Series) bool { return s.IsLoop() && kindOf(s) == k }) {
 			if e, ok := w.loopEvent(episode, sent); ok {
 				q := e.start.Truncate(quarter).Unix()
-				e.earlier = quarters[q]
-				quarters[q]++
+				e.version = k.version
+				e.again = quarters[q]
+				quarters[q] = true
 				events = append(events, e)
 			}
 		}
@@ -153,6 +157,11 @@ func predatesRecords(s *crashloop.Series, g *v1alpha1.CrashGroup) bool {
 	}
 	first := s.First()
 	return since.Sub(first.PodStart()) > crash.LoopEndsAfter && first.Time.Sub(since.Time) < crash.LoopEndsAfter
+}
+
+func hasKey(sent map[string]alert, e event) bool {
+	_, found := sent[e.key()]
+	return found
 }
 
 func hasAlert(sent map[string]alert, g *v1alpha1.CrashGroup) bool {

@@ -100,6 +100,32 @@ func TestRolloutDuringAnOutageIsNotBlamed(t *testing.T) {
 	s.expectNoBlame("Crash loop|1.0.0 had run for 40 days before")
 }
 
+func TestFailedRepairAfterARollbackIsReportedWithItsOwnVersion(t *testing.T) {
+	for _, pause := range []time.Duration{5 * time.Minute, 12 * time.Minute} {
+		s := newShop(t)
+		s.wait(s.now().Truncate(time.Hour).Add(time.Hour).Sub(s.now().Time))
+		s.rollOut("1.1.0")
+		s.loop(time.Second, 3, "checkout")
+		s.expect("since 1.1.0")
+		s.rollOut("1.0.0")
+		s.wait(pause)
+		s.rollOut("1.2.0")
+		s.loop(time.Second, 3, "checkout")
+		if len(s.messages) != 1 || !strings.Contains(s.messages[0], "image 1.0.0 → 1.2.0") || !strings.HasSuffix(s.messages[0], "=3") {
+			t.Errorf("after %s, the messages are %q, want one that returns from 1.2.0 to revision 3", pause, s.messages)
+		}
+	}
+}
+
+func TestLoopIsReportedMinutesAfterTheFirstCrashOfItsGroup(t *testing.T) {
+	s := newShop(t)
+	s.crash("total", 1, time.Minute)
+	s.expect("New crash")
+	s.wait(10 * time.Minute)
+	s.crash("total", 6, 5*time.Second)
+	s.expect("Crash loop")
+}
+
 func TestUsualCrashesAreSilentUnlessTheyLoopSuddenly(t *testing.T) {
 	s := newShop(t)
 	s.crash("total", 10*24, time.Hour)

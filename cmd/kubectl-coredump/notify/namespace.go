@@ -89,9 +89,8 @@ func (n *notifier) read(ctx context.Context, name string, sent map[string]alert,
 	single, summarized := limit(events, sent)
 	added := n.summaries(summarized, now)
 	for _, e := range single {
-		_, known := sent[e.key()]
 		current := e.end().After(now) && now.Sub(e.Status.LastTime.Time) < window
-		if current && !known {
+		if current && !hasKey(sent, e) {
 			added[e.key()] = n.alertOf(ctx, e, workloads[e.Spec.Workload].versions)
 			klog.FromContext(ctx).Info("Created alert", "namespace", name, "group", e.Name, "reason", e.reason)
 		}

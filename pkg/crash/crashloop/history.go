@@ -71,7 +71,7 @@ func IsUsual(g *v1alpha1.CrashGroup, now time.Time) bool {
 // Episode contains series that overlap in time, sorted by their first failures.
 type Episode struct {
 	Series []*Series
-	// Until is the time from which a failure no longer continues the episode.
+	// Until is the time from which a failure no longer continues any of the series.
 	Until time.Time
 	// Cut is true if the episode can have begun before the records.
 	Cut bool
@@ -82,17 +82,19 @@ func (e *Episode) First() Failure { return e.Series[0].First() }
 
 // Episodes joins the series for which a function returns true. It returns the oldest first.
 func (h *History) Episodes(include func(*Series) bool) (all []*Episode) {
-	e := &Episode{}
+	var e *Episode
+	var overdue time.Time // a loop has ended with its pod, or it has recovered
 	for _, s := range h.Series {
 		if !include(s) {
 			continue
 		}
-		if first := s.First(); !first.Time.Before(e.Until) {
+		if first := s.First(); !first.Time.Before(overdue) {
 			e = &Episode{Cut: !s.Worked && first.Time.Sub(h.since) < crash.LoopEndsAfter}
 			all = append(all, e)
 		}
 		e.Series = append(e.Series, s)
 		e.Until = duration.Later(e.Until, s.until)
+		overdue = duration.Later(overdue, s.overdue())
 	}
 	return all
 }

@@ -60,7 +60,7 @@ func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 	}
 	for _, s := range h.Series {
 		sameContainer := s.First().Record.Spec.ContainerName == first.Record.Spec.ContainerName
-		if s.IsLoop() && sameContainer && s.until.After(o.Time) {
+		if s.IsLoop() && sameContainer && s.overdue().After(o.Time) {
 			o.Looped[s.First().Revision()] = true
 		}
 	}
@@ -82,7 +82,9 @@ func (o *Onset) extend(g *v1alpha1.CrashGroup) bool {
 }
 
 // fromStart reports whether a series began with its pod. The first run can begin much later than
-// the pod, for example after the pull of a large image.
+// the pod, for example after the pull of a large image. If that run was long enough to have worked,
+// the next one must be similar, as with a leak: in an outage, it only lasts until the program gives
+// up connecting.
 func (h *History) fromStart(s *Series) bool {
 	f := s.First()
 	if s.Worked {
@@ -90,6 +92,10 @@ func (h *History) fromStart(s *Series) bool {
 	}
 	exit := f.Record.Spec.Process.Exit
 	neverReady := exit != nil && exit.NeverReady
+	repeated := len(s.Failures) > 1 && s.runBefore(1) >= f.run/2
+	if f.run > workingRun && !neverReady && !repeated {
+		return false
+	}
 	shortRun := 0 < f.run && f.run <= timeline.StartPeriod
 	firstRun := s.isFirst && f.Record.Spec.PodStartTime != nil && f.PodStart().After(h.since)
 	firstRunFailed := firstRun && (shortRun || neverReady)

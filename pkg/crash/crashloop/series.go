@@ -67,8 +67,9 @@ type Series struct {
 	proof int
 	// until is the time from which a failure no longer continues the series.
 	until time.Time
-	// isFirst is true if the records have no earlier failure of the container.
-	isFirst bool
+	// isFirst is true if the records have no earlier failure of the container, and relapse if it
+	// has worked briefly after a loop. The kubelet has then kept its long back-off.
+	isFirst, relapse bool
 }
 
 // First returns the first failure.
@@ -82,6 +83,26 @@ func (s *Series) Proof() Failure { return s.Failures[s.proof] }
 
 // Loops reports whether a group has a failure after the series has become a loop.
 func (s *Series) Loops(group string) bool { return s.IsLoop() && contains(s.Failures[s.proof:], group) }
+
+// runBefore returns at least the duration of the run that has ended with failure i, which is not
+// the first one.
+func (s *Series) runBefore(i int) time.Duration {
+	return cmp.Or(s.Failures[i].run, s.Failures[i].Time.Sub(s.Failures[i-1].Time))
+}
+
+// overdue returns the time by which a loop that still runs has its next record. The kubelet doubles
+// its back-off up to a limit, and the node can delay the record.
+func (s *Series) overdue() time.Time {
+	const recordDelay = 2 * time.Minute // see package pace
+	n := len(s.Failures)
+	last := s.Failures[n-1]
+	if !s.IsLoop() || last.Record.Status.RepeatsDueTime != nil {
+		return s.until
+	}
+	gap := last.Time.Sub(s.Failures[n-2].Time)
+	next := min(2*gap, max(gap, maxBackOff)+time.Minute)
+	return duration.Earlier(s.until, last.Time.Add(next+recordDelay))
+}
 
 func contains(failures []Failure, group string) bool {
 	return slices.ContainsFunc(failures, func(f Failure) bool { return f.Group == group })
@@ -109,7 +130,7 @@ func split(failures []Failure, usual bool) (all []*Series) {
 			s.until = duration.Earlier(s.until, f.Time.Add(-working))
 		}
 		if !f.Time.Before(s.until) {
-			s = &Series{Usual: usual, Worked: working > 0, isFirst: i == 0}
+			s = &Series{Usual: usual, Worked: working > 0, isFirst: i == 0, relapse: working > 0 && s.IsLoop()}
 			all = append(all, s)
 		}
 		s.add(f)
@@ -125,7 +146,8 @@ func (s *Series) add(f Failure) {
 	}
 	n := len(s.Failures)
 	quick := n >= timeline.LoopFailures && f.Time.Sub(s.Failures[n-timeline.LoopFailures].Time) <= burst
-	becomesLoop := quick || n >= slowFailures
+	again := n >= timeline.LoopFailures && s.relapse
+	becomesLoop := quick || again || n >= slowFailures
 	if becomesLoop && !s.IsLoop() {
 		s.proof = n - 1
 	}

@@ -81,6 +81,6 @@ func hasOtherManager(m *metav1.ObjectMeta) bool {
 	return marks != "" || len(m.OwnerReferences) > 0
 }
 
-// isInvalidName reports whether a text of a tenant is not the name of an object, and so not safe for a
-// shell.
+// isInvalidName reports whether a text of a tenant is not the name of an object, and so not safe
+// for a shell.
 func isInvalidName(text string) bool { return len(validation.IsDNS1123Subdomain(text)) > 0 }

@@ -178,6 +178,11 @@ func TestStatefulSetsAndDaemonSetsNeedMoreThanUndo(t *testing.T) {
 		return ofDaemonSet(&appsv1.DaemonSet{ObjectMeta: m, Status: status}, revisions(2))
 	}
 	const both = "v1||kubectl rollout undo statefulset/checkout -n shop --to-revision=1 && kubectl delete pod checkout-0 -n shop"
+	replaced := newRollouts(2)
+	replaced.onset.PodStart = minute(22)
+	if got := replaced.advice(stateful(2, "v2")); strings.Contains(got, "undo") {
+		t.Errorf("for a pod that was replaced after the rollout, the advice is %q, want no rollback", got)
+	}
 	for name, c := range map[string]struct {
 		workload *Workload
 		want     string

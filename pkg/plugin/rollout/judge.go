@@ -71,7 +71,7 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 // that starts after its completion replaces or joins pods that had become available.
 func (w *Workload) isFirstPod(v *timeline.Version, start, podStart time.Time) bool {
 	const clockError = 30 * time.Second // between the node and the controller
-	afterwards := v == w.Current && w.completed && podStart.Sub(w.progressed) > clockError
+	afterwards := v == w.Current && !w.completed.IsZero() && podStart.Sub(w.completed) > clockError
 	return !afterwards && podStart.Sub(start) <= timeline.StartPeriod
 }
 

@@ -5,7 +5,6 @@ package rollout
 
 import (
 	"bytes"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,9 +26,11 @@ const desiredReplicas = "deployment.kubernetes.io/desired-replicas"
 func ofDeployment(d *appsv1.Deployment, sets []appsv1.ReplicaSet) *Workload {
 	w := newWorkload("deployment", &d.ObjectMeta, appsv1.DefaultDeploymentUniqueLabelKey)
 	w.progressed = progressed(d.Status.Conditions)
-	w.completed = slices.ContainsFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
-		return c.Type == appsv1.DeploymentProgressing && c.Reason == "NewReplicaSetAvailable"
-	})
+	for _, c := range d.Status.Conditions {
+		if c.Type == appsv1.DeploymentProgressing && c.Reason == "NewReplicaSetAvailable" {
+			w.completed = c.LastUpdateTime.Time
+		}
+	}
 	w.Paused = d.Spec.Paused
 	current := ""
 	for i := range sets {

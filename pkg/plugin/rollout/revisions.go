@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -34,6 +35,10 @@ func ofStatefulSet(s *appsv1.StatefulSet, revisions []appsv1.ControllerRevision)
 		current = ""
 	}
 	w.setVersions(versions, current)
+	if w.Current != nil && current == w.Stable { // the first new pod follows the end of an old one
+		seconds := cmp.Or(s.Spec.Template.Spec.TerminationGracePeriodSeconds, new(int64(corev1.DefaultTerminationGracePeriodSeconds)))
+		w.completed = w.Current.Started.Add(time.Duration(*seconds) * time.Second)
+	}
 	return w
 }
 

@@ -37,11 +37,12 @@ type Workload struct {
 	Promoted bool
 
 	// progressed is a time during the current rollout, or the zero time if the cluster knows none.
-	// If completed is true, it is the time at which all new pods had become available.
 	progressed time.Time
-	completed  bool
-	sources    map[string]source // by revision
-	isPrimary  bool              // Flagger has created the workload
+	// completed is a time by which the first pod of the current rollout had started. It is the zero
+	// time unless all its pods have become available.
+	completed time.Time
+	sources   map[string]source // by revision
+	isPrimary bool              // Flagger has created the workload
 	// noUndo is true if "kubectl rollout undo" may not restore the pods. managerAdvice is the
 	// result of that function.
 	noUndo        bool
