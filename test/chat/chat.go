@@ -59,6 +59,8 @@ func Start(t *testing.T, example string, replacements ...string) *Chat {
 		r.Out.URL.Scheme = "http"
 		r.Out.URL.Host = address
 	}}
+	// Alertmanager ends before the senders do.
+	forward.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(strings.NewReader(string(body)))

@@ -176,14 +176,26 @@ func (f *fixture) awaitVersions(t *testing.T, ns, name string, n int) v1alpha1.P
 	return list.Items[0]
 }
 
-// storePast makes a crash known: it stores 100 like it for each of the last ten days.
+// storePast makes a crash an old loop. It stores 100 like it for each of the last ten days, and one
+// for each five minutes of the last two hours.
 func (f *fixture) storePast(t *testing.T, c v1alpha1.PodCrash) {
-	at := metav1.NewTime(time.Now().AddDate(0, 0, -10))
-	key := storage.Key{Namespace: c.Namespace, Pod: c.Spec.PodName, Container: c.Spec.ContainerName, ID: storage.NewID(at.Time, "past")}
-	c.ObjectMeta = metav1.ObjectMeta{Namespace: c.Namespace, Name: key.Name(), Labels: c.Labels}
-	c.Status.Repeats = &v1alpha1.CrashRepeats{Count: 1000, LastTime: c.Spec.Process.Time}
-	c.Spec.Process.Time = at
-	c.Spec.Process.Exit.RecordedSince = &at
-	c.Spec.PodStartTime = &at
-	f.storeCrash(t, storage.CrashKey{Namespace: c.Namespace, Owner: c.Spec.NamespaceUID, ID: key.ID, PodHash: storage.HashPod(key.Pod)}, &c)
+	last := c.Spec.Process.Time
+	began := metav1.NewTime(last.AddDate(0, 0, -10))
+	store := func(at metav1.Time, repeats *v1alpha1.CrashRepeats) {
+		key := storage.Key{Namespace: c.Namespace, Pod: c.Spec.PodName, Container: c.Spec.ContainerName, ID: storage.NewID(at.Time, "past")}
+		c.ObjectMeta = metav1.ObjectMeta{Namespace: c.Namespace, Name: key.Name(), Labels: c.Labels}
+		c.Status.Repeats = repeats
+		c.Spec.Process.Time = at
+		c.Spec.Process.Exit.RecordedSince = &began
+		c.Spec.PodStartTime = &began
+		f.storeCrash(t, storage.CrashKey{Namespace: c.Namespace, Owner: c.Spec.NamespaceUID, ID: key.ID, PodHash: storage.HashPod(key.Pod)}, &c)
+	}
+	store(began, &v1alpha1.CrashRepeats{Count: 1000, LastTime: last})
+	recent := &v1alpha1.CrashRepeats{}
+	for ago := 115 * time.Minute; ago > 0; ago -= 5 * time.Minute {
+		recent.Count++
+		recent.LastTime = metav1.NewTime(last.Add(-ago))
+		recent.Times = append(recent.Times, recent.LastTime)
+	}
+	store(metav1.NewTime(last.Add(-2*time.Hour)), recent)
 }
