@@ -101,7 +101,7 @@ func TestRolloutDuringAnOutageIsNotBlamed(t *testing.T) {
 }
 
 func TestFailedRepairAfterARollbackIsReportedWithItsOwnVersion(t *testing.T) {
-	for _, pause := range []time.Duration{5 * time.Minute, 12 * time.Minute} {
+	for _, pause := range []time.Duration{30 * time.Second, 5 * time.Minute, 12 * time.Minute} {
 		s := newShop(t)
 		s.wait(s.now().Truncate(time.Hour).Add(time.Hour).Sub(s.now().Time))
 		s.rollOut("1.1.0")
@@ -114,6 +114,18 @@ func TestFailedRepairAfterARollbackIsReportedWithItsOwnVersion(t *testing.T) {
 		if len(s.messages) != 1 || !strings.Contains(s.messages[0], "image 1.0.0 → 1.2.0") || !strings.HasSuffix(s.messages[0], "=3") {
 			t.Errorf("after %s, the messages are %q, want one that returns from 1.2.0 to revision 3", pause, s.messages)
 		}
+	}
+}
+
+func TestNoRollbackToAVersionThatHasJustFailedTwice(t *testing.T) {
+	s := newShop(t)
+	s.rollOut("1.1.0")
+	s.loop(15*time.Second, 1, "checkout")
+	s.wait(10 * time.Second)
+	s.rollOut("1.2.0")
+	s.loop(15*time.Second, 3, "checkout")
+	if got := fmt.Sprint(s.messages); !strings.Contains(got, "1.1.0, has failed repeatedly too") || strings.Contains(got, "undo") {
+		t.Errorf("the messages are %s, want no rollback to 1.1.0", got)
 	}
 }
 

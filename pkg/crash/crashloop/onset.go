@@ -24,9 +24,11 @@ type Onset struct {
 	Until  time.Time
 	// Pods contains the sorted names of the pods that have failed in the episode, by revision.
 	Pods map[string][]string
-	// Looped contains the revisions in which the container had a loop of any group, from just
-	// before the episode on.
-	Looped map[string]bool
+	// Failing contains the revisions in which the container has failed repeatedly, in any group,
+	// from just before the episode on.
+	Failing map[string]bool
+	// Later contains the beginning of the episode in each further revision.
+	Later map[string]*Onset
 }
 
 // Onset returns the beginning of the last episode of a group that began by a time, or nil if the
@@ -50,18 +52,31 @@ func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 	if e == nil {
 		return nil
 	}
-	first := e.First()
-	o := &Onset{
-		Time: first.Time, Revision: first.Revision(), PodStart: first.PodStart(), FromStart: h.fromStart(e.Series[0]),
-		IsLoop: e.Series[0].IsLoop(), Until: e.Until, Pods: podsOf(e), Looped: map[string]bool{},
-	}
+	o := h.onsetOf(e, e.Series[0])
 	if e.Cut && g.Status.FirstTime.Time.Before(o.Time) && !o.extend(g) {
 		return nil
 	}
-	for _, s := range h.Series {
-		sameContainer := s.First().Record.Spec.ContainerName == first.Record.Spec.ContainerName
-		if s.IsLoop() && sameContainer && s.overdue().After(o.Time) {
-			o.Looped[s.First().Revision()] = true
+	o.Later = map[string]*Onset{}
+	for _, s := range e.Series {
+		f := s.First()
+		if isNew := f.Revision() != o.Revision && o.Later[f.Revision()] == nil; isNew && !f.Time.After(by) {
+			o.Later[f.Revision()] = h.onsetOf(e, s)
+		}
+	}
+	return o
+}
+
+// onsetOf returns the onset of an episode as if it had begun with one of its series.
+func (h *History) onsetOf(e *Episode, s *Series) *Onset {
+	first := s.First()
+	o := &Onset{
+		Time: first.Time, Revision: first.Revision(), PodStart: first.PodStart(), FromStart: h.fromStart(s),
+		IsLoop: s.IsLoop(), Until: e.Until, Pods: podsOf(e), Failing: map[string]bool{},
+	}
+	for _, other := range h.Series {
+		sameContainer := other.First().Record.Spec.ContainerName == first.Record.Spec.ContainerName
+		if len(other.Failures) > 1 && sameContainer && other.overdue().After(o.Time) {
+			o.Failing[other.First().Revision()] = true
 		}
 	}
 	return o

@@ -96,7 +96,7 @@ func (s *Series) overdue() time.Time {
 	const recordDelay = 2 * time.Minute // see package pace
 	n := len(s.Failures)
 	last := s.Failures[n-1]
-	if !s.IsLoop() || last.Record.Status.RepeatsDueTime != nil {
+	if n == 1 || last.Record.Status.RepeatsDueTime != nil {
 		return s.until
 	}
 	gap := last.Time.Sub(s.Failures[n-2].Time)

@@ -34,7 +34,7 @@ func (t *transfer) copy() error {
 // It prefers to write the last zero, because ftruncate(2) on XFS waits until the whole file is on
 // the disk.
 func (t *transfer) setLength() error {
-	if st, err := t.file.Stat(); err == nil {
+	if st, err := t.file.Stat(); err == nil && st.Size() <= t.core.Size {
 		if st.Size() == t.core.Size {
 			return nil
 		}

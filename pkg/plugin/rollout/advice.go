@@ -33,11 +33,11 @@ func (w *Workload) advise(s *v1alpha1.WorkloadStatus, good, bad *timeline.Versio
 	clearPods := len(pods) <= maxUndoPods && !slices.ContainsFunc(pods, isInvalidName)
 	ownControl := w.Paused || w.Argo || w.Primary != nil || w.isPrimary
 	switch {
-	case o.Looped[good.Revision]:
-		s.Advice = "The version before, " + previous + ", was in a crash loop too."
+	case o.Failing[good.Revision]:
+		s.Advice = "The version before, " + previous + ", has failed repeatedly too."
 	case w.managerAdvice != "":
 		s.Advice = w.managerAdvice
-	case !w.HasRun(good, start):
+	case !w.HasRun(good, start) || w.followsTimeout(good, start):
 		s.Advice = "Nothing shows that the version before, " + previous + ", has ever run."
 	case equality.Semantic.DeepEqual(w.sources[good.Revision].template.Spec, w.sources[bad.Revision].template.Spec):
 		s.Advice = "Only labels or annotations have changed, so a changed Secret or ConfigMap can be the cause."
@@ -47,6 +47,12 @@ func (w *Workload) advise(s *v1alpha1.WorkloadStatus, good, bad *timeline.Versio
 		s.Change.UndoRevision = good.Number
 		s.Change.UndoPods = pods
 	}
+}
+
+// followsTimeout reports whether the rollout that began at start has replaced a version that had
+// exceeded its progress deadline, and has no available pods.
+func (w *Workload) followsTimeout(replaced *timeline.Version, start time.Time) bool {
+	return replaced.Number+1 == w.Current.Number && !replaced.Available && !w.progressing.Before(start)
 }
 
 // managerAdvice returns the way back if Argo CD, Flux or Helm manages a workload, or else "". The

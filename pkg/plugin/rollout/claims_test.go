@@ -97,10 +97,13 @@ func TestOnlyACommandThatEndsTheLoopIsAdvised(t *testing.T) {
 			r.Spec.Template = template("v1", nil)
 		}, "v1||"},
 		"Recreate": {func(r *rollouts) { r.stop(1, 19) }, "v2|Nothing shows that the version before, v2, has ever run.|"},
+		"old version past its deadline": {func(r *rollouts) {
+			r.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentProgressing, LastTransitionTime: metav1.NewTime(minute(30))}}
+		}, "v2|Nothing shows that the version before, v2, has ever run.|"},
 		"old pods unready": {func(r *rollouts) { r.sets[1].Status.Replicas = 1 },
 			"v2|Nothing shows that the version before, v2, has ever run.|"},
-		"old version in a loop": {func(r *rollouts) { r.onset.Looped = map[string]bool{"v2": true} },
-			"v2|The version before, v2, was in a crash loop too.|"},
+		"old version in a loop": {func(r *rollouts) { r.onset.Failing = map[string]bool{"v2": true} },
+			"v2|The version before, v2, has failed repeatedly too.|"},
 		"Helm": {annotate("meta.helm.sh/release-name", "mail"),
 			"v2|Helm manages this workload. To find the release to return to, run helm history mail -n shop|"},
 		"Helm with a command as its name": {annotate("meta.helm.sh/release-name", "x; rm"), noCommand},

@@ -34,6 +34,7 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 	if o == nil || w.Version(o.Revision) == nil {
 		return Unrelated
 	}
+	o = w.afterRollback(o)
 	status := *cmp.Or(g.Status.Workload, &v1alpha1.WorkloadStatus{})
 	g.Status.Workload = &status
 	v := w.Version(o.Revision)
@@ -65,6 +66,19 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 		w.advise(&status, before, v, start, o)
 	}
 	return Blamed
+}
+
+// afterRollback returns the onset in the current version if that version has replaced one without
+// these failures, as after a rollback. Otherwise it returns o.
+func (w *Workload) afterRollback(o *crashloop.Onset) *crashloop.Onset {
+	if w.Current == nil || o.Later[w.Current.Revision] == nil {
+		return o
+	}
+	later := o.Later[w.Current.Revision]
+	if before := w.Replaced(w.Current, later.PodStart); before != nil && len(o.Pods[before.Revision]) == 0 {
+		return later
+	}
+	return o
 }
 
 // isFirstPod reports whether a pod belongs to the rollout of a version that began at a time. A pod

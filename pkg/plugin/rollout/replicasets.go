@@ -27,7 +27,11 @@ func ofDeployment(d *appsv1.Deployment, sets []appsv1.ReplicaSet) *Workload {
 	w := newWorkload("deployment", &d.ObjectMeta, appsv1.DefaultDeploymentUniqueLabelKey)
 	w.progressed = progressed(d.Status.Conditions)
 	for _, c := range d.Status.Conditions {
-		if c.Type == appsv1.DeploymentProgressing && c.Reason == "NewReplicaSetAvailable" {
+		if c.Type != appsv1.DeploymentProgressing || c.Status == corev1.ConditionFalse {
+			continue
+		}
+		w.progressing = c.LastTransitionTime.Time
+		if c.Reason == "NewReplicaSetAvailable" {
 			w.completed = c.LastUpdateTime.Time
 		}
 	}

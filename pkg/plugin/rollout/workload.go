@@ -41,8 +41,11 @@ type Workload struct {
 	// completed is a time by which the first pod of the current rollout had started. It is the zero
 	// time unless all its pods have become available.
 	completed time.Time
-	sources   map[string]source // by revision
-	isPrimary bool              // Flagger has created the workload
+	// progressing is the time since which a Deployment has not exceeded its progress deadline, or
+	// the zero time.
+	progressing time.Time
+	sources     map[string]source // by revision
+	isPrimary   bool              // Flagger has created the workload
 	// noUndo is true if "kubectl rollout undo" may not restore the pods. managerAdvice is the
 	// result of that function.
 	noUndo        bool
