@@ -21,14 +21,17 @@ kind: %[1]s
 metadata: {namespace: %[2]s, name: %[3]s}
 spec:
   %[4]s
-  minReadySeconds: 3
   selector: {matchLabels: {app: %[3]s}}
   template:
     metadata: {labels: {app: %[3]s}}
     spec:
       terminationGracePeriodSeconds: 1
       containers:
-      - {name: app, image: "` + serviceImage + `1.0.0", imagePullPolicy: Never, command: [/shop, x]}
+      - name: app
+        image: ` + serviceImage + `1.0.0
+        imagePullPolicy: Never
+        command: [/shop, x]
+        readinessProbe: {exec: {command: [/shop, probe]}, periodSeconds: 2, timeoutSeconds: 30}
 `
 
 var printedUndo = regexp.MustCompile(`kubectl rollout undo .*`)

@@ -97,6 +97,20 @@ func TestRolloutHasOneNameEverywhere(t *testing.T) {
 	c.Expect(0, []string{`"name": "sha256:0895700724dc"`}, "info", c.group, "-o", "json")
 }
 
+func TestFirstCrashAfterARollbackShowsItsOwnChange(t *testing.T) {
+	c := &incident{Cluster: clustertest.New(t, Command)}
+	c.deployment = c.RollOut(3)
+	c.rollOut("1.0.0", 5*time.Hour)
+	c.rollOut("1.1.0", 3*time.Minute)
+	for _, seconds := range []time.Duration{170, 160, 140} {
+		c.crash("checkout-110-0", "1.1.0", seconds*time.Second)
+	}
+	c.rollOut("1.0.0", 2*time.Minute)
+	c.rollOut("1.2.0", time.Minute)
+	c.crash("checkout-120-0", "1.2.0", 50*time.Second)
+	c.Expect(8, []string{"Changed in 1.2.0: image 1.0.0 → 1.2.0"}, "gate", "checkout")
+}
+
 func TestDocumentedSessionOfGate(t *testing.T) {
 	session := transcript.Owned(t)[0]
 	c := badRollout(t, func(app *corev1.Container) { app.Image = "checkout:1.1.0" })

@@ -27,7 +27,7 @@ type Onset struct {
 	// Failing contains the revisions in which the container has failed repeatedly, in any group,
 	// from just before the episode on.
 	Failing map[string]bool
-	// Later contains the beginning of the episode in each further revision.
+	// Later contains the beginning of the failures in each further revision, even without a loop.
 	Later map[string]*Onset
 }
 
@@ -57,10 +57,13 @@ func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 		return nil
 	}
 	o.Later = map[string]*Onset{}
-	for _, s := range e.Series {
-		f := s.First()
-		if isNew := f.Revision() != o.Revision && o.Later[f.Revision()] == nil; isNew && !f.Time.After(by) {
-			o.Later[f.Revision()] = h.onsetOf(e, s)
+	for _, episode := range slices.DeleteFunc([]*Episode{e, single}, func(e *Episode) bool { return e == nil }) {
+		for _, s := range episode.Series {
+			f := s.First()
+			isNew := f.Revision() != o.Revision && o.Later[f.Revision()] == nil
+			if isNew && f.Time.After(o.Time) && !f.Time.After(by) {
+				o.Later[f.Revision()] = h.onsetOf(episode, s)
+			}
 		}
 	}
 	return o

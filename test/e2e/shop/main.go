@@ -3,7 +3,8 @@
 
 // Command shop is a service that a rollout can break in three ways: with an image that has the file
 // /bug, with the variable MODE, and with a memory limit below what the variable CACHE needs. It
-// logs its arguments and variables.
+// logs its arguments and variables. With the argument probe, it only checks that it lacks that
+// file.
 package main
 
 import (
@@ -17,11 +18,18 @@ type order struct{ price int }
 var cache []byte
 
 func main() {
+	_, missing := os.Stat("/bug")
+	if os.Args[1] == "probe" {
+		if missing == nil {
+			os.Exit(1)
+		}
+		return
+	}
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
 	mode := os.Getenv("MODE")
 	println("ERROR cannot log in with", os.Args[1], mode)
-	if _, err := os.Stat("/bug"); err == nil {
+	if missing == nil {
 		println(total(nil))
 	}
 	configure(mode)
