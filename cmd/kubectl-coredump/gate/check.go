@@ -116,5 +116,7 @@ func (c *check) describeChange(r *Result) {
 	}
 	current := c.workload.Change(c.timeline, c.workload.Current, worst)
 	r.DisplayName = current.Version
-	r.Change = cmp.Or(r.Change, current)
+	if r.Change == nil || c.workload.ReturnedFrom(r.Change.Revision) {
+		r.Change = current
+	}
 }

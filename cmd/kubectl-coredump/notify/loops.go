@@ -62,10 +62,11 @@ func (w *workload) events(all []v1alpha1.CrashGroup, sent map[string]alert) (eve
 		}
 		// Other news appear only when a loop has had many crashes, after its own message.
 		immediate := e.period == hourly && e.reason != worse
+		e.version = w.version(e.Status.Versions[0].Revision)
 		plainExit := crashgroup.IsPlainExit(g) && !isJob(g)
 		looping := w.isLooping(g)
 		i := slices.IndexFunc(loops, func(l event) bool {
-			sameNews := l.loopBegan.Sub(e.start).Abs() <= timeline.StartPeriod && l.version == w.version(e.Status.Versions[0].Revision)
+			sameNews := l.loopBegan.Sub(e.start).Abs() <= timeline.StartPeriod && l.version == e.version
 			return l.Name == g.Name && (sameNews || !immediate || plainExit)
 		})
 		switch {

@@ -11,6 +11,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	appsv1 "k8s.io/api/apps/v1"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/test/chat"
@@ -115,6 +117,19 @@ func TestFailedRepairAfterARollbackIsReportedWithItsOwnVersion(t *testing.T) {
 			t.Errorf("after %s, the messages are %q, want one that returns from 1.2.0 to revision 3", pause, s.messages)
 		}
 	}
+}
+
+func TestNewReplicaKeepsTheAlertOfABadVersionAfterTheNextRollout(t *testing.T) {
+	s := newShop(t)
+	s.rollOut("1.1.0")
+	s.crash("total", 6, 2*time.Second)
+	s.expect("New crash")
+	s.rollOut("1.1.1")
+	s.Locked(func() {
+		s.sets[0].Status = appsv1.ReplicaSetStatus{Replicas: 2, AvailableReplicas: 2}
+	})
+	s.crash("total", 2, 2*time.Second)
+	s.expect()
 }
 
 func TestNoRollbackToAVersionThatHasJustFailedTwice(t *testing.T) {

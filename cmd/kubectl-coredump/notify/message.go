@@ -95,7 +95,7 @@ func (n *notifier) alertOf(ctx context.Context, e event, w *rollout.Workload) al
 		a.Annotations["commit"] = change.CommitURL // it has no special characters
 	}
 	if e.verdict == rollout.Blamed {
-		a.Labels[incidentLabel] += plain("/" + name + "/" + cmp.Or(e.version, change.Revision))
+		a.Labels[incidentLabel] += plain("/" + name + "/" + e.version)
 		a.Annotations["rollout"] = plainLines("Changed in "+change.Version+": "+change.Summary, advice, undo)
 	}
 	if n.logLines {

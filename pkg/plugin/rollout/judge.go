@@ -34,7 +34,9 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 	if o == nil || w.Version(o.Revision) == nil {
 		return Unrelated
 	}
-	o = w.afterRollback(o)
+	if w.ReturnedFrom(o.Revision) {
+		o = cmp.Or(o.Later[w.Current.Revision], o)
+	}
 	status := *cmp.Or(g.Status.Workload, &v1alpha1.WorkloadStatus{})
 	g.Status.Workload = &status
 	v := w.Version(o.Revision)
@@ -68,17 +70,15 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 	return Blamed
 }
 
-// afterRollback returns the onset in the current version if that version has replaced one without
-// these failures, as after a rollback. Otherwise it returns o.
-func (w *Workload) afterRollback(o *crashloop.Onset) *crashloop.Onset {
-	if w.Current == nil || o.Later[w.Current.Revision] == nil {
-		return o
+// ReturnedFrom reports whether the workload was rolled back from a revision to an older one, which
+// the current version has replaced since then.
+func (w *Workload) ReturnedFrom(revision string) bool {
+	v := w.Version(revision)
+	if v == nil || w.Current == nil || v == w.Current {
+		return false
 	}
-	later := o.Later[w.Current.Revision]
-	if before := w.Replaced(w.Current, later.PodStart); before != nil && len(o.Pods[before.Revision]) == 0 {
-		return later
-	}
-	return o
+	before := w.Replaced(w.Current, w.Current.Started)
+	return before != nil && before.Number > v.Number && before.Created.Before(v.Created)
 }
 
 // isFirstPod reports whether a pod belongs to the rollout of a version that began at a time. A pod
