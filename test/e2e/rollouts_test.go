@@ -82,7 +82,7 @@ func (f *fixture) apply(t *testing.T, manifest string, flags ...string) {
 }
 
 // argoDefinitions creates the resource definitions of Argo Rollouts in the version of
-// hack/external/argo.
+// hack/external/argo. kube-apiserver serves them a moment later, for which apply waits.
 func (f *fixture) argoDefinitions(t *testing.T) {
 	t.Helper()
 	dir := os.Getenv("COREDUMP_ARGO")
@@ -96,5 +96,4 @@ func (f *fixture) argoDefinitions(t *testing.T) {
 			_, _ = f.cluster.Kubectl(context.Background(), f.cluster.Admin, "delete", "-f", file, "--wait=false")
 		})
 	}
-	f.admin(t, "wait", "--for=condition=Established", "--timeout=2m", "crd/analysistemplates.argoproj.io", "crd/rollouts.argoproj.io")
 }

@@ -53,7 +53,7 @@ type event struct {
 	// onlyLoop is true if that loop is the news, and start is the failure that has proven it.
 	loopBegan time.Time
 	onlyLoop  bool
-	// version is the result of workload.version for the loop. again is true if the same container
+	// version is the result of workload.version for the first crash. again is true if the container
 	// of that version had another loop in the same quarter.
 	version string
 	again   bool
