@@ -37,7 +37,7 @@ func TestOnlyLargeCoresLeaveThePageCache(t *testing.T) {
 	var fs unix.Statfs_t
 	must(t, unix.Statfs(os.TempDir(), &fs))
 	if fs.Type != unix.EXT4_SUPER_MAGIC && fs.Type != unix.XFS_SUPER_MAGIC {
-		t.Skip("NOT TESTED: the temporary directory is neither on ext4 nor on XFS")
+		required.Missing(t, "the temporary directory is neither on ext4 nor on XFS")
 	}
 	const head, beginning, small, large = 4096, 32 << 20, 60 << 20, 100 << 20
 	for _, size := range []int{small, large} {
