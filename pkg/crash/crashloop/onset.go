@@ -46,7 +46,8 @@ func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 	}
 	e := last(true)
 	single := last(false)
-	if e == nil || single != nil && single.First().Time.After(e.Until) {
+	singleIsLater := e != nil && single != nil && single.First().Time.After(e.Until)
+	if e == nil || singleIsLater {
 		e = single
 	}
 	if e == nil {
@@ -110,7 +111,7 @@ func (h *History) fromStart(s *Series) bool {
 	}
 	exit := f.Record.Spec.Process.Exit
 	neverReady := exit != nil && exit.NeverReady
-	repeated := len(s.Failures) > 1 && s.runBefore(1) >= f.run/2
+	repeated := len(s.Failures) > 1 && runBefore(s.Failures, 1) >= f.run/2
 	if f.run > workingRun && !neverReady && !repeated {
 		return false
 	}

@@ -86,8 +86,8 @@ func (s *Series) Loops(group string) bool { return s.IsLoop() && contains(s.Fail
 
 // runBefore returns at least the duration of the run that has ended with failure i, which is not
 // the first one.
-func (s *Series) runBefore(i int) time.Duration {
-	return cmp.Or(s.Failures[i].run, s.Failures[i].Time.Sub(s.Failures[i-1].Time))
+func runBefore(failures []Failure, i int) time.Duration {
+	return cmp.Or(failures[i].run, failures[i].Time.Sub(failures[i-1].Time))
 }
 
 // overdue returns the time by which a loop that still runs has its next record. The kubelet doubles
@@ -157,16 +157,15 @@ func (s *Series) add(f Failure) {
 // were far shorter. Otherwise it returns 0. Cores and repeats do not record their runs, but the
 // time between two failures limits them.
 func workingTime(failures []Failure, i int) time.Duration {
-	gap := func(i int) time.Duration { return failures[i].Time.Sub(failures[i-1].Time) }
 	ran := failures[i].run
 	if ran == 0 && i > 0 {
-		ran = gap(i) - maxBackOff
+		ran = runBefore(failures, i) - maxBackOff
 	}
 	if ran < workingRun || i+1 == len(failures) {
 		return 0
 	}
 	for next := i + 1; next < min(i+3, len(failures)); next++ {
-		if ran < workingFactor*cmp.Or(failures[next].run, gap(next)) {
+		if ran < workingFactor*runBefore(failures, next) {
 			return 0
 		}
 	}

@@ -50,8 +50,10 @@ func (w *Workload) Judge(t *timeline.Timeline, g *v1alpha1.CrashGroup, o *crashl
 	}
 	start = duration.Later(v.Created, duration.Earlier(start, o.PodStart)) // the start of a second rollout is an estimate
 	before := w.Replaced(v, start)
-	isNew := status.Introduced || g.Status.NewIn != "" && g.Status.Versions[0].Revision == v.Revision
-	newBug := isNew && !crashgroup.IsPlainExit(g) && (before == nil || !crashedIn(g, before))
+	claimed := g.Status.NewIn != "" && g.Status.Versions[0].Revision == v.Revision
+	isNew := status.Introduced || claimed
+	crashedBefore := before != nil && crashedIn(g, before)
+	newBug := isNew && !crashgroup.IsPlainExit(g) && !crashedBefore
 	if !o.IsLoop && !newBug {
 		return Unrelated
 	}
