@@ -64,14 +64,15 @@ func (o *options) newPods() (*pods, error) {
 			return nil, fmt.Errorf("--kubeconfig: %w", err)
 		}
 		p.Kubernetes = identity.NewKubernetes(p.core, p.Node.NodeName)
+		p.OwnPod = identity.OwnPodUID()
 	}
 	if o.kernel.Mode != setup.ModeFile || o.exits {
 		p.CRI = identity.NewCRI(identity.DefaultCRIEndpoints)
 		if o.criEndpoint != "" {
 			p.CRI = identity.NewCRI([]string{o.criEndpoint})
 		}
-		if inPod := config != nil && o.kubeconfig == ""; inPod {
-			p.CRI.OwnPod = identity.OwnPodUID()
+		if o.kubeconfig == "" { // otherwise, the pod can belong to another cluster
+			p.CRI.OwnPod = p.OwnPod
 		}
 	}
 	p.resolver = identity.NewResolver(p.Lookup, time.Now())

@@ -35,8 +35,11 @@ func (s *Sources) DirectoryUnused(ctx context.Context, root, namespace, name str
 	uses := func(p *pod) bool { return p.mayUse(root, namespace, name) }
 	inUse := func() bool { return !k.HasSynced() || slices.ContainsFunc(k.cache.list(), uses) }
 	for _, p := range k.cache.list() {
-		if p.mayUse(root, "*", "*") {
+		switch {
+		case p.mayUse(root, "*", "*"):
 			return false, fmt.Errorf("pod %s/%s may have mounted any of them: its subPathExpr has an unknown value, or it has over %d mounts", p.Namespace, p.Name, maxMounts)
+		case p.UID != s.OwnPod && p.writesInto(root):
+			return false, fmt.Errorf("pod %s/%s may use any of them: it mounts all of %s for writing", p.Namespace, p.Name, root)
 		}
 	}
 	static := strings.HasSuffix(name, "-"+k.node) // the API may lack its mirror pod
@@ -59,14 +62,23 @@ func (s *Sources) DirectoryUnused(ctx context.Context, root, namespace, name str
 	return err != nil && !inUse(), nil
 }
 
-// mayUse reports whether a container of the pod can use the directory root/namespace/name. The
+// isGone reports whether the pod was deleted, and its controller has had time to replace it. The
 // containers of a pod that was deleted by force can continue to run.
+func (p *pod) isGone() bool {
+	return p.deletedBefore(time.Now().Add(-recreationTime)) && !p.isRunning()
+}
+
+// mayUse reports whether a container of the pod can use the directory root/namespace/name.
 func (p *pod) mayUse(root, namespace, name string) bool {
-	if p.deletedBefore(time.Now().Add(-recreationTime)) && !p.isRunning() {
-		return false
-	}
 	own := p.Namespace == namespace && p.Name == name
-	return own || slices.ContainsFunc(p.mounts, func(m mount) bool { return m.covers(root, namespace, name) })
+	covered := own || slices.ContainsFunc(p.mounts, func(m mount) bool { return m.covers(root, namespace, name) })
+	return covered && !p.isGone()
+}
+
+// writesInto reports whether the pod mounts root itself for writing. It can then choose any
+// directory below root, and create it long before its first core.
+func (p *pod) writesInto(root string) bool {
+	return !p.isGone() && slices.Contains(p.mounts, mount{path: root, writable: true})
 }
 
 // mount is the source of a mount that can be in the dump directory.
@@ -75,6 +87,8 @@ type mount struct {
 	path string
 	// partial is true if the path continues with an unknown text.
 	partial bool
+	// writable is false for a read-only mount, and after the pod has succeeded or failed.
+	writable bool
 }
 
 // covers reports whether the source can be root/namespace, root/namespace/name or a directory below
@@ -97,10 +111,13 @@ func mountsOf(p *corev1.Pod) (mounts []mount) {
 			sources[v.Name] = "volume"
 		}
 	}
+	finished := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 	for _, c := range Containers(&p.Spec) {
 		for _, m := range c.VolumeMounts {
 			if source, ok := sources[m.Name]; ok {
-				mounts = append(mounts, expandMount(p, c, path.Join(source, m.SubPath, m.SubPathExpr)))
+				expanded := expandMount(p, c, path.Join(source, m.SubPath, m.SubPathExpr))
+				expanded.writable = !m.ReadOnly && !finished
+				mounts = append(mounts, expanded)
 			}
 			if len(mounts) > maxMounts {
 				return []mount{{partial: true}}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestDirectoryIsUnusedOnlyWithoutAPodThatCanMountIt(t *testing.T) {
-	neighbor := func(hostPath, subPath string) *pod {
+	neighbor := func(hostPath, subPath string, changes ...func(*corev1.Pod)) *pod {
 		p := newPod("other", at(0))
 		p.Name = "other"
 		p.Spec.Volumes = []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: hostPath}}}}
@@ -24,8 +24,14 @@ func TestDirectoryIsUnusedOnlyWithoutAPodThatCanMountIt(t *testing.T) {
 			{Name: "NS", ValueFrom: field("metadata.namespace")}, {Name: "POD", ValueFrom: field("metadata.name")}, {Name: "APP", Value: "web-0"},
 			{Name: "UID", ValueFrom: field("metadata.uid")},
 		}
+		for _, change := range changes {
+			change(p)
+		}
 		return convertPod(p)
 	}
+	own := func(p *corev1.Pod) { p.UID = "own" }
+	readOnly := func(p *corev1.Pod) { p.Spec.Containers[0].VolumeMounts[0].ReadOnly = true }
+	failed := func(p *corev1.Pod) { p.Status.Phase = corev1.PodFailed }
 	deleted := func(ago time.Duration, running bool) *pod {
 		return &pod{Namespace: "team", Name: "web-0", Deleted: time.Now().Add(-ago), Containers: []container{{Running: running}}}
 	}
@@ -37,7 +43,11 @@ func TestDirectoryIsUnusedOnlyWithoutAPodThatCanMountIt(t *testing.T) {
 		"forgotten pod":              {want: true},
 		"deleted pod":                {known: deleted(time.Hour, false), want: true},
 		"documented mount":           {known: neighbor("/var/coredump", "$(NS)/$(POD)/app"), want: true},
-		"mount of the node handler":  {known: neighbor("/var/coredump", ""), want: true},
+		"mount of the node handler":  {known: neighbor("/var/coredump", "", own), want: true},
+		"reader of the directory":    {known: neighbor("/var/coredump", "", readOnly), want: true},
+		"finished writer":            {known: neighbor("/var/coredump", "", failed), want: true},
+		"writer of the directory":    {known: neighbor("/var/coredump/", ""), wantErr: true},
+		"directory as a subPath":     {known: neighbor("/var", "coredump"), wantErr: true},
 		"unknown path elsewhere":     {known: neighbor("/var/log", "$(OTHER)"), want: true},
 		"UID of the pod":             {known: neighbor("/var/coredump", "$(UID)"), want: true},
 		"pods are not listed":        {unsynced: true},
@@ -56,7 +66,7 @@ func TestDirectoryIsUnusedOnlyWithoutAPodThatCanMountIt(t *testing.T) {
 		if test.inAPI {
 			must(t, api.Tracker().Add(newPod("2", at(0))))
 		}
-		s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1")}
+		s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1"), OwnPod: "own"}
 		s.Kubernetes.cache.synced = !test.unsynced
 		if test.known != nil {
 			s.Kubernetes.cache.put(test.known)

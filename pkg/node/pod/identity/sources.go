@@ -34,6 +34,8 @@ type Sources struct {
 	Kubernetes *Kubernetes
 	// CRI is the container runtime. It may be nil.
 	CRI *CRI
+	// OwnPod is the UID of the pod of this program, or "".
+	OwnPod string
 }
 
 // Lookup returns the container with the given cgroup, for a crash at the given time. It implements
