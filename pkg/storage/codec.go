@@ -60,7 +60,8 @@ func (c Codec) NewWriter(w io.Writer, workers int) (Writer, error) {
 }
 
 // NewReader returns a reader that decompresses r. It returns ErrCorrupt if the data does not match
-// the codec, and the errors of r unchanged. Close releases the decoder and does not close r.
+// the codec, ErrEarlyEnd if the decoder needs more data than r has, and the errors of r unchanged.
+// Close releases the decoder and does not close r.
 func (c Codec) NewReader(r io.Reader) (io.ReadCloser, error) {
 	switch c {
 	case CodecNone:
@@ -112,18 +113,20 @@ type sourceErr struct {
 
 func (s *sourceErr) Read(p []byte) (int, error) {
 	n, err := s.r.Read(p)
-	if err != nil && err != io.EOF {
+	if err != nil {
 		s.err = err
 	}
 	return n, err
 }
 
-// cause returns the error of the reader if it has failed, and ErrCorrupt with err otherwise. It
-// returns io.EOF unchanged.
+// cause returns the error of the reader if it has failed, and otherwise err with ErrEarlyEnd or
+// ErrCorrupt. It returns io.EOF unchanged.
 func (s *sourceErr) cause(err error) error {
 	switch {
 	case err == nil || err == io.EOF:
 		return err
+	case s.err == io.EOF:
+		return fmt.Errorf("%w: %v", ErrEarlyEnd, err)
 	case s.err != nil:
 		return s.err
 	}

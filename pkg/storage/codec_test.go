@@ -75,8 +75,9 @@ func TestDecoderDistinguishesCorruptDataFromReadErrors(t *testing.T) {
 		}
 		for name, data := range map[string][]byte{"cut": stored[:len(stored)-1], "half": stored[:len(stored)/2],
 			"other": []byte("something else"), "a byte": {0}} {
-			if err := read(bytes.NewReader(data)); !errors.Is(err, ErrCorrupt) {
-				t.Errorf("%s %s: got %v, want %v", codec, name, err, ErrCorrupt)
+			err := read(bytes.NewReader(data))
+			if early := name != "other"; !errors.Is(err, ErrCorrupt) || errors.Is(err, ErrEarlyEnd) != early {
+				t.Errorf("%s %s: got %v, want %v, with an early end: %t", codec, name, err, ErrCorrupt, early)
 			}
 		}
 		for _, n := range []int{0, 1, len(stored) / 2, len(stored)} {

@@ -24,6 +24,8 @@ var (
 	// ErrCorrupt is returned if data does not match its checksum, or a record cannot be parsed.
 	// Reading again does not help. Writing again may help.
 	ErrCorrupt = errors.New("corrupt")
+	// ErrEarlyEnd is returned if compressed data lacks its end. It wraps ErrCorrupt.
+	ErrEarlyEnd = fmt.Errorf("%w: the data ends early", ErrCorrupt)
 	// ErrDenied is returned if the store denies access.
 	ErrDenied = errors.New("access denied")
 	// ErrCredentials is returned if the credentials are invalid or have expired. It wraps

@@ -182,6 +182,11 @@ func withZstd(t *testing.T, content string) string {
 	return string(z.EncodeAll([]byte(content), nil))
 }
 
+// flipped changes one bit of a text.
+func flipped(text string, at int) string {
+	return text[:at] + string([]byte{text[at] ^ 16}) + text[at+1:]
+}
+
 func TestDumpsAreMovedToTheSpool(t *testing.T) {
 	for name, test := range map[string]struct {
 		file, content, want string
@@ -235,7 +240,8 @@ func TestOtherFilesStay(t *testing.T) {
 		for name, content := range map[string]string{
 			"core-7": core, "program": core, "a.hprof": "text", "empty.hprof": "", "a.hprof.p0": hprof[31:], "below/a.hprof": hprof,
 			"../secret": hprof, "../linked": hprof,
-			"slow.gz": strings.Repeat(zipped(""), 1000) + zipped(hprof), // the search for its content ends early
+			"first-block.zst": flipped(withZstd(t, hprof), 50_000),              // its format cannot be read
+			"slow.gz":         strings.Repeat(zipped(""), 1000) + zipped(hprof), // the search for its content ends early
 		} {
 			n.write(t, name, content)
 		}
@@ -246,7 +252,7 @@ func TestOtherFilesStay(t *testing.T) {
 		))
 		n.runFor(t, time.Minute)
 		n.expect(t, "")
-		n.expectFiles(t, 10)
+		n.expectFiles(t, 11)
 	})
 }
 
@@ -316,6 +322,9 @@ func TestRefusedDumpStaysAndCountsOnce(t *testing.T) {
 		"opt-out":           {hprof, annotate(admission.KeyCapture, "disabled"), "opted-out"},
 		"size":              {hprof, annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
 		"decompressed size": {zipped(hprof[:50] + strings.Repeat("a", 1<<20)), annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
+		"wrong bit in gzip": {flipped(zipped(hprof), 50_000), func(*node) {}, "damaged"},
+		"wrong bit in zstd": {flipped(withZstd(t, hprof[:31]+string(corefiletest.Core(400_000, 2))+hprof[31:]), 300_000), func(*node) {}, "damaged"},
+		"no checksum":       {zipped(hprof)[:len(zipped(hprof))-8], func(*node) {}, "damaged"},
 		"hourly limit":      {hprof, (*node).useUpHour, "rate-limit"},
 		"disk":              {hprof, func(n *node) { n.Config.MaxBytes = 1000 }, "no-space"},
 		"feature is off":    {hprof, func(n *node) { n.Dir = "" }, "capture.collectVolumes=true"},

@@ -74,6 +74,8 @@ func (c *Collector) collect(ctx context.Context, r *identity.VolumeRequest, d *d
 		return false
 	case refused:
 		dump.Outcome = &spool.Outcome{Suppressed: spool.Reason(reason)}
+	case errors.Is(err, storage.ErrCorrupt):
+		dump.Outcome = &spool.Outcome{Suppressed: spool.ReasonDamaged, Error: err.Error()}
 	default:
 		dump.Outcome = &spool.Outcome{Suppressed: spool.ReasonWriteError, Error: err.Error()}
 	}
@@ -148,23 +150,28 @@ func (c *Collector) freeSpace(entry string, needed int64) (int64, error) {
 }
 
 // fill writes the files of an entry, and returns its outcome. It returns upload.ErrChanged if the
-// writer of the dump has continued, or may still continue.
+// writer of the dump has continued, or may still continue, and storage.ErrCorrupt if the dump is
+// damaged.
 func (c *Collector) fill(ctx context.Context, entry *spool.Writer, dump *publish.Crash, d *dumpdir.VolumeFile, maxSize int64) (o spool.Outcome, err error) {
 	o.Answered = true
 	o.Size, err = c.copy(ctx, entry, d, maxSize)
-	if err = cmp.Or(d.Unchanged(), err); err != nil && !errors.Is(err, storage.ErrCorrupt) {
+	err = cmp.Or(d.Unchanged(), err)
+	endsEarly := errors.Is(err, storage.ErrEarlyEnd)
+	if err != nil && !endsEarly {
 		return o, err
 	}
-	damaged := err != nil
 	copied, err := entry.OpenCore()
 	if err != nil {
 		return o, err
 	}
 	defer copied.Close()
-	if damaged || !d.IsComplete(copied, o.Size) {
-		if !d.Settled() {
-			return o, upload.ErrChanged
-		}
+	switch complete := d.IsComplete(copied, o.Size); {
+	case complete && !endsEarly:
+	case !d.Settled():
+		return o, upload.ErrChanged
+	case complete: // damage can make a decoder read past the checksum
+		return o, storage.ErrCorrupt
+	default:
 		o.Truncated = spool.ReasonUnfinished
 	}
 	if d.Format == "" {
@@ -179,8 +186,8 @@ func (c *Collector) fill(ctx context.Context, entry *spool.Writer, dump *publish
 	return o, errors.Join(entry.WriteMeta(dump.Meta), dump.Container.Save(entry.Entry))
 }
 
-// copy copies the content of a dump to the disk, and returns its size in bytes. It also does so for
-// the part before damaged compressed data, and then returns storage.ErrCorrupt.
+// copy copies the content of a dump to the disk, and returns its size in bytes. If compressed data
+// lacks its end, it does so for the part that exists, and also returns storage.ErrEarlyEnd.
 func (c *Collector) copy(ctx context.Context, entry *spool.Writer, d *dumpdir.VolumeFile, maxSize int64) (int64, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, time.Duration(c.Config.Deadline), refusal(spool.ReasonDeadline))
 	defer cancel()

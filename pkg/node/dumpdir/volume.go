@@ -237,8 +237,8 @@ func (d *VolumeFile) Size() (length, used int64) {
 	return d.file.stat.Size, min(d.file.stat.Size, d.file.stat.Blocks*512)
 }
 
-// Content returns the dump without its compression. Its errors wrap storage.ErrCorrupt if the
-// compressed data ends early. The caller must close it, and then call Unchanged.
+// Content returns the dump without its compression. storage.Codec.NewReader describes its
+// errors. The caller must close it, and then call Unchanged.
 func (d *VolumeFile) Content(ctx context.Context) (io.ReadCloser, error) {
 	d.seen.offered = true
 	return d.codec.NewReader(&storage.SourceReader{Context: ctx, Reader: sparse.NewReader(d.file.file, d.file.stat.Size)})

@@ -32,6 +32,7 @@ const (
 	ReasonNotCore     Reason = "not-a-core" // sandboxed container runtimes
 	ReasonEmpty       Reason = "empty"
 	ReasonFileChanged Reason = "file-changed" // only core files
+	ReasonDamaged     Reason = "damaged"      // only files in volumes
 )
 
 // reasonTexts is the only place with the wording of the reasons. Events, the status of a CoreDump,
@@ -57,6 +58,7 @@ var reasonTexts = map[Reason]string{
 	ReasonNotCore:     "the kernel did not send a core file",
 	ReasonEmpty:       "the kernel sent no data",
 	ReasonFileChanged: "the core file was changed or removed before its upload",
+	ReasonDamaged:     "the compressed data is damaged",
 }
 
 // Text describes the reason for users, in lower case and without a period. It returns the reason

@@ -33,14 +33,6 @@ func (e *cutFile) Error() string {
 	return fmt.Sprintf("the compressed core ends after %d bytes", e.size)
 }
 
-// endMarker is an empty reader that notes whether it was read.
-type endMarker struct{ reached bool }
-
-func (m *endMarker) Read([]byte) (int, error) {
-	m.reached = true
-	return 0, io.EOF
-}
-
 // errClosed ends the reading of the file after close.
 var errClosed = errors.New("write to closed upload body")
 
@@ -105,8 +97,7 @@ func (b *body) compress(out io.Writer, file io.Reader, size int64, workers int) 
 
 // storeUnchanged copies a compressed file to out. It also decompresses the file, to read the core.
 func (b *body) storeUnchanged(out io.Writer, file io.Reader, maxSize int64) error {
-	var end endMarker
-	z, err := b.codec.NewReader(io.MultiReader(io.TeeReader(file, out), &end))
+	z, err := b.codec.NewReader(io.TeeReader(file, out))
 	if err != nil {
 		return corruptFile(err)
 	}
@@ -118,7 +109,7 @@ func (b *body) storeUnchanged(out io.Writer, file io.Reader, maxSize int64) erro
 	switch {
 	case n > maxSize:
 		return &badFile{QuarantineTooLarge, fmt.Errorf("the decompressed core has more than %d bytes (--max-size)", maxSize)}
-	case errors.Is(err, storage.ErrCorrupt) && end.reached && n < b.info.PromisedSize:
+	case errors.Is(err, storage.ErrEarlyEnd) && n < b.info.PromisedSize:
 		return &cutFile{n}
 	}
 	return corruptFile(err)
