@@ -102,6 +102,15 @@ type inspection struct {
 	unusable *unusable
 }
 
+// length returns the length to which the size limit applies, in bytes. A compressed file counts
+// with the size in the header of its core, so that it is refused without decompressing it.
+func (i inspection) length(f *File) int64 {
+	if i.codec == storage.CodecNone {
+		return f.stat.Size
+	}
+	return max(f.stat.Size, i.promised)
+}
+
 // core describes the core in a file that was inspected.
 func (r *Rules) core(f *File, i inspection) upload.Core {
 	s := stateOf(&f.stat)
@@ -124,8 +133,8 @@ func (r *Rules) inspect(f *File, values corename.Values) (inspection, error) {
 	if i.identity, err = r.identity(f.path, values['h']); err != nil {
 		i.unusable = &unusable{upload.QuarantineUnidentified, err}
 	}
-	if f.stat.Size > r.MaxSize {
-		i.unusable = &unusable{upload.QuarantineTooLarge, fmt.Errorf("the core file has %d bytes: at most %d are allowed (--max-size)", f.stat.Size, r.MaxSize)}
+	if length := i.length(f); length > r.MaxSize {
+		i.unusable = &unusable{upload.QuarantineTooLarge, fmt.Errorf("the core has %d bytes: at most %d are allowed (--max-size)", length, r.MaxSize)}
 	}
 	return i, nil
 }

@@ -100,6 +100,7 @@ func TestW12_UnusableFilesAreQuarantined(t *testing.T) {
 		"ns/pod/c/core.5":    core(70_000),
 		"ns/pod/core.6":      core(1000),
 		"NS/pod/c/core.7":    core(1000),
+		"ns/pod/c/core.9.gz": zipped(t, core(70_000)[:10_000]), // only its header shows the size
 		"ns/pod/c/core.8":    []byte("\xfd7zXZ\x00 and so on"),
 	} {
 		write(t, filepath.Join(f.dir, name), data)
@@ -107,7 +108,7 @@ func TestW12_UnusableFilesAreQuarantined(t *testing.T) {
 	f.opts.Settle = 0
 	f.expect(t)
 	notes := f.quarantined(t)
-	if len(notes) != 8 || !strings.Contains(strings.Join(notes, ""), "it is an xz file; gzip and zstd are supported") {
+	if len(notes) != 9 || !strings.Contains(strings.Join(notes, ""), "it is an xz file; gzip and zstd are supported") {
 		t.Errorf("%d files in quarantine: %s", len(notes), notes)
 	}
 }

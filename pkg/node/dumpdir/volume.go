@@ -232,9 +232,11 @@ func (d *VolumeFile) Time() time.Time {
 	return s.changed()
 }
 
-// Size returns the length of the file and its disk usage, in bytes.
+// Size returns the length of the dump and the disk usage of its file, in bytes. A compressed heap
+// dump states no length, so it has the length of its file.
 func (d *VolumeFile) Size() (length, used int64) {
-	return d.file.stat.Size, min(d.file.stat.Size, d.file.stat.Blocks*512)
+	i, _ := probe(d.file) // Content reports damage
+	return i.length(d.file), min(d.file.stat.Size, d.file.stat.Blocks*512)
 }
 
 // Content returns the dump without its compression. storage.Codec.NewReader describes its
