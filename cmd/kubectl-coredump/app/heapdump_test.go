@@ -133,6 +133,16 @@ func TestInfoEndsWithTheDownloadOfTheHeapDump(t *testing.T) {
 	}
 }
 
+// On a busy node, release 0.4.0 has stored a heap dump with the ID of the previous run.
+func TestInfoDoesNotOfferTheHeapDumpOfTheNextRun(t *testing.T) {
+	c := clustertest.New(t, Command)
+	crash := endOrders(c, fullJavaHeap, "")
+	crash.Spec.ContainerID = "containerd://first"
+	own := c.HeapDump("orders", time.Hour+time.Second, nil).Name
+	c.HeapDump("orders", time.Hour-time.Minute, nil).Spec.ContainerID = crash.Spec.ContainerID
+	c.Expect(0, []string{"To download the heap dump, run kubectl coredump download " + own}, "info", crash.Name)
+}
+
 func TestHeapDumpIsDescribedWithoutADebugger(t *testing.T) {
 	c := clustertest.New(t, Command)
 	d := c.HeapDump("orders", time.Hour, []byte("JAVA"))

@@ -172,7 +172,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 	}
 	sampler := o.newSampler(ctx, watcher)
 	volumes := &collect.Collector{
-		Dir: o.kubeletPods, Settle: o.files.Settle, Config: &o.capture, Node: pods.Node, Pods: pods.Kubernetes, Spool: dumps,
+		Dir: o.kubeletPods, Settle: o.files.Settle, Config: &o.capture, Node: pods.Node, Pods: pods, Spool: dumps,
 		Admitter: admitter, Reporter: reporter, LacksCores: kernel.LacksCores,
 	}
 	crashes := decide.New(decide.Options{

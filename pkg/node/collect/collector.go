@@ -42,9 +42,10 @@ const (
 	missingTime = 30 * time.Second
 )
 
-// Pods describes the pods of the node. It is implemented by identity.Kubernetes.
+// Pods describes the pods of the node. It is implemented by identity.Sources.
 type Pods interface {
-	VolumeRequests() []identity.VolumeRequest
+	VolumeRequests() (requests []identity.VolumeRequest, listed bool)
+	VolumeRun(ctx context.Context, r *identity.VolumeRequest, at time.Time) identity.RunStart
 	VolumeWriter(ctx context.Context, r *identity.VolumeRequest, at time.Time) (identity.Container, error)
 }
 
@@ -91,7 +92,8 @@ func (c *Collector) Run(ctx context.Context) {
 	previous := map[string]*watch{}
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		current := map[string]*watch{}
-		for _, r := range c.Pods.VolumeRequests() {
+		requests, _ := c.Pods.VolumeRequests()
+		for _, r := range requests {
 			key := r.Pod.PodUID + "/" + r.Volume + "/" + r.Problem
 			w := previous[key]
 			if w == nil {
@@ -119,8 +121,9 @@ func (c *Collector) Collecting(podUID string, before time.Time) bool {
 		return w.(*watch).idle.Load() < before.UnixNano()
 	}
 	// A container can end before Run has seen its pod.
+	requests, _ := c.Pods.VolumeRequests()
 	valid := func(r identity.VolumeRequest) bool { return r.Pod.PodUID == podUID && r.Problem == "" }
-	return c.Dir != "" && slices.ContainsFunc(c.Pods.VolumeRequests(), valid)
+	return c.Dir != "" && slices.ContainsFunc(requests, valid)
 }
 
 // watch collects the dumps of a pod until its request has ended and no dump is open, or ctx ends.

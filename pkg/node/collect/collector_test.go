@@ -72,15 +72,23 @@ func newNode(t *testing.T) *node {
 	return n
 }
 
-func (n *node) VolumeRequests() []identity.VolumeRequest {
-	if n.deleted.Load() {
-		return nil
-	}
+func (n *node) request() identity.VolumeRequest {
 	r := identity.VolumeRequest{Running: true, Pod: identity.Container{
 		Namespace: "shop", NamespaceUID: "u", Pod: "orders", PodUID: "uid", Container: "app", Verified: true, Annotations: n.annotations,
 	}}
 	r.Volume = "dumps"
-	return []identity.VolumeRequest{r}
+	return r
+}
+
+func (n *node) VolumeRequests() ([]identity.VolumeRequest, bool) {
+	if n.deleted.Load() {
+		return nil, true
+	}
+	return []identity.VolumeRequest{n.request()}, true
+}
+
+func (*node) VolumeRun(context.Context, *identity.VolumeRequest, time.Time) identity.RunStart {
+	return identity.RunStart{}
 }
 
 func (n *node) VolumeWriter(_ context.Context, r *identity.VolumeRequest, _ time.Time) (identity.Container, error) {
@@ -111,7 +119,7 @@ func (n *node) write(t *testing.T, name, content string) {
 
 func (n *node) useUpHour() {
 	n.annotations[admission.KeyMaxPerHour] = "1"
-	n.Admitter.Count(n.VolumeRequests()[0].Pod.AdmissionPod(), spool.Outcome{Size: 1})
+	n.Admitter.Count(n.request().Pod.AdmissionPod(), spool.Outcome{Size: 1})
 }
 
 // runFor lets the Collector run for some time of package synctest. The first call starts it.
@@ -354,7 +362,7 @@ func TestRefusedDumpIsTakenAfterTheHour(t *testing.T) {
 			n.write(t, "core", content)
 			n.runFor(t, 4*time.Minute)
 			n.expect(t, "")
-			pod := n.VolumeRequests()[0].Pod.AdmissionPod()
+			pod := n.request().Pod.AdmissionPod()
 			if got := n.Admitter.Counts(pod.Workload()).Suppressed; got != 1 {
 				t.Errorf("the refused file counts %d times, want once", got)
 			}
@@ -405,7 +413,7 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 				_, err := v.Scan("")
 				must(t, err)
 				file := v.Finished()[0]
-				request := &n.VolumeRequests()[0]
+				request := new(n.request())
 				dump := n.describe(request, request.Pod, file)
 				if finished {
 					must(t, n.admit(t.Context(), dump, file))

@@ -58,6 +58,7 @@ func (c *Collector) collect(ctx context.Context, r *identity.VolumeRequest, d *d
 		log.V(2).Info("Failed to confirm the settings of a pod; its dump waits in its volume", "err", err)
 		return false
 	}
+	writer.ContainerID = c.Pods.VolumeRun(ctx, r, d.Time()).ID
 	dump := c.describe(r, writer, d)
 	err = c.admit(ctx, dump, d)
 	reason, refused := errors.AsType[refusal](err)

@@ -32,17 +32,20 @@ func HeapTools(c v1alpha1.Capture) string {
 }
 
 // IsHeapDumpOf reports whether a dump is a heap dump from the run of a crash, or of its repeats.
+// The times decide, because release 0.4.0 has stored some dumps with the ID of the previous run.
 func IsHeapDumpOf(dump *v1alpha1.CoreDumpSpec, c *v1alpha1.PodCrash) bool {
-	exit := c.Spec.Process.Exit
-	switch {
+	written := dump.Process.Time.Time
+	sameID := dump.ContainerID != "" && dump.ContainerID == c.Spec.ContainerID
+	switch exit := c.Spec.Process.Exit; {
 	case dump.Capture.Format == "", dump.PodUID != c.Spec.PodUID, dump.ContainerName != c.Spec.ContainerName:
 		return false
-	case dump.ContainerID != "" && dump.ContainerID == c.Spec.ContainerID:
-		return true
-	case exit == nil, exit.StartTime == nil:
+	case written.After(c.LastTime()):
 		return false
+	case exit == nil, exit.StartTime == nil, written.Equal(exit.StartTime.Time): // times are whole seconds
+		return sameID
+	default:
+		return written.After(exit.StartTime.Time)
 	}
-	return dump.Process.Time.After(exit.StartTime.Time) && !dump.Process.Time.After(c.LastTime())
 }
 
 // DownloadHeapDump returns the command that downloads a heap dump. It returns the zero value for a

@@ -130,14 +130,17 @@ func execUse(p *corev1.Pod, c *corev1.Container, ephemeral bool) ExecUse {
 
 // instancesOf returns the instances that the status of a container describes, newest first.
 func instancesOf(s *corev1.ContainerStatus) (all []instance) {
+	start := func(id string, at metav1.Time) RunStart {
+		return RunStart{ID: id, Started: at.Time, Restarted: int(s.RestartCount) > len(all)}
+	}
 	if r := s.State.Running; r != nil {
-		all = append(all, instance{ID: s.ContainerID, Started: r.StartedAt.Time, Ran: true, WasReady: s.Ready, Unready: !s.Ready})
+		all = append(all, instance{RunStart: start(s.ContainerID, r.StartedAt), Ran: true, WasReady: s.Ready, Unready: !s.Ready})
 	}
 	for _, end := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
 		if end == nil || end.ContainerID == "" {
 			continue
 		}
-		run := instance{ID: end.ContainerID, Started: end.StartedAt.Time}
+		run := instance{RunStart: start(end.ContainerID, end.StartedAt), Finished: end.FinishedAt.Time}
 		if end.ExitCode != 0 {
 			run.termination = limitMessage(end.Message)
 		}

@@ -22,7 +22,7 @@ import (
 func (s *Sources) Identify(ctx context.Context, d *v1alpha1.CoreDump) error {
 	c := Container{Namespace: d.Namespace, Pod: d.Spec.PodName, Container: d.Spec.ContainerName, Node: s.Node}
 	if s.Kubernetes != nil && c.Namespace != storage.UnknownNamespace {
-		if err := s.Kubernetes.identify(ctx, &c, d.Spec.Process.Time.Time); err != nil {
+		if err := s.identify(ctx, &c, d.Spec.Process.Time.Time); err != nil {
 			return err
 		}
 	}
@@ -37,9 +37,10 @@ func (s *Sources) Identify(ctx context.Context, d *v1alpha1.CoreDump) error {
 }
 
 // identify completes a container of which only the names of the namespace, the pod and the
-// container are known, and the time of its crash. It also requests the current pod, because the
+// container are known, and the second of its crash. It also requests the current pod, because the
 // watch may be behind after a pod was replaced.
-func (k *Kubernetes) identify(ctx context.Context, c *Container, crash time.Time) error {
+func (s *Sources) identify(ctx context.Context, c *Container, crash time.Time) error {
+	k := s.Kubernetes
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	ns, err := k.namespaces.get(ctx, c.Namespace, time.Time{})
@@ -57,19 +58,18 @@ func (k *Kubernetes) identify(ctx context.Context, c *Container, crash time.Time
 	}
 	c.NamespaceUID = ns.at(crash).UID
 	if p != nil {
-		k.setRun(ctx, c, p, crash)
+		k.addContainer(ctx, c, p)
+		c.ContainerID = s.runDuring(ctx, p, c.Container, crash, crash.Add(time.Second-1)).ID
 	}
 	return nil
 }
 
-// setRun completes a container with its pod, and with its run at the time of a crash.
-func (k *Kubernetes) setRun(ctx context.Context, c *Container, p *pod, crash time.Time) {
-	instance := ""
+// addContainer completes a container of a pod, except for the ID of its run.
+func (k *Kubernetes) addContainer(ctx context.Context, c *Container, p *pod) {
+	c.setPod(p, "")
 	if known := p.container(c.Container); known != nil {
-		instance = withoutScheme(known.instanceAt(crash))
-		c.ImageID = known.ImageID // also if the status of the pod no longer contains the instance
+		c.ImageID = known.ImageID
 	}
-	c.setPod(p, instance)
 	c.WorkloadName = k.workloadName(ctx, p, requestTimeout)
 }
 

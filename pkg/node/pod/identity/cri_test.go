@@ -82,7 +82,7 @@ func (f *fakeRuntime) ListContainers(context.Context, *runtimeapi.ListContainers
 	defer f.mu.Unlock()
 	list := &runtimeapi.ListContainersResponse{}
 	for id, c := range f.containers {
-		list.Containers = append(list.Containers, &runtimeapi.Container{Id: id, Labels: c.Labels})
+		list.Containers = append(list.Containers, &runtimeapi.Container{Id: id, Labels: c.Labels, CreatedAt: c.CreatedAt, Metadata: c.Metadata})
 	}
 	return list, nil
 }

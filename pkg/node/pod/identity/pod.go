@@ -92,8 +92,9 @@ type container struct {
 }
 
 type instance struct {
-	ID      string    `json:"id"`
-	Started time.Time `json:"started"`
+	RunStart
+	// Finished is zero while the instance runs, and in the files of releases up to 0.4.0.
+	Finished time.Time `json:"finished,omitzero"`
 	// Ran is true if a status has shown the instance as running, and WasReady as ready. Unready is
 	// true if it was not ready in the last such status.
 	Ran      bool `json:"ran,omitempty"`
@@ -126,17 +127,6 @@ func (p *pod) container(name string) *container {
 		return nil
 	}
 	return &p.Containers[i]
-}
-
-// instanceAt returns the ID of the instance that ran at the given time: the newest one that had
-// started by then.
-func (c container) instanceAt(t time.Time) string {
-	for _, i := range c.Instances {
-		if !i.Started.After(t) {
-			return i.ID
-		}
-	}
-	return ""
 }
 
 // size returns the approximate memory usage in bytes.

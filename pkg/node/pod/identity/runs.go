@@ -24,6 +24,8 @@ type Run struct {
 	Sandbox string
 	Created time.Time
 	State   runtimeapi.ContainerState
+	// Restarted is true if the container has had an earlier run.
+	Restarted bool `json:"-"`
 }
 
 // Runs returns the containers that the kubelet has created and not removed yet.
@@ -58,7 +60,7 @@ func newRun(c *runtimeapi.Container) Run {
 	return Run{
 		ID:        cgroup.ID{PodUID: labels[labelPodUID], ContainerID: c.Id},
 		Namespace: labels[labelPodNamespace], Pod: labels[labelPodName], Name: labels[labelContainerName],
-		Sandbox: c.PodSandboxId, Created: createdAt(c.CreatedAt), State: c.State,
+		Sandbox: c.PodSandboxId, Created: createdAt(c.CreatedAt), State: c.State, Restarted: c.GetMetadata().GetAttempt() > 0,
 	}
 }
 

@@ -71,26 +71,40 @@ func collectedVolumeOf(p *corev1.Pod) *collectedVolume {
 	return v
 }
 
-// VolumeRequests returns the requests of the pods of this node that are not deleted.
-func (k *Kubernetes) VolumeRequests() (requests []VolumeRequest) {
-	for _, p := range k.cache.list() {
+// VolumeRequests returns the requests of the pods of this node that are not deleted. listed is
+// false while the API server has not listed the pods, so that requests can be missing.
+func (s *Sources) VolumeRequests() (requests []VolumeRequest, listed bool) {
+	if s.Kubernetes == nil {
+		return nil, true
+	}
+	listed = s.Kubernetes.HasSynced()
+	for _, p := range s.Kubernetes.cache.list() {
 		if p.collected != nil && p.Deleted.IsZero() {
 			r := VolumeRequest{Pod: Container{Verified: true, Unconfirmed: true}, Running: p.isRunning(), collectedVolume: *p.collected}
 			r.Pod.setPod(p, "")
 			requests = append(requests, r)
 		}
 	}
-	return requests
+	return requests, listed
 }
 
-// VolumeWriter returns the first writer of a valid request, with its run at a time and confirmed
-// settings. It returns ErrUnavailable if the API server does not respond.
-func (k *Kubernetes) VolumeWriter(ctx context.Context, r *VolumeRequest, at time.Time) (Container, error) {
+// VolumeRun returns the run that the first writer of a valid request had at a time, or zero.
+func (s *Sources) VolumeRun(ctx context.Context, r *VolumeRequest, at time.Time) RunStart {
+	p := s.Kubernetes.cache.byUID(r.Pod.PodUID)
+	if p == nil {
+		return RunStart{}
+	}
+	return s.runDuring(ctx, p, r.Writers[0], at, at)
+}
+
+// VolumeWriter returns the first writer of a valid request, with its settings at a time or later,
+// but without a run. It returns ErrUnavailable if the API server does not respond.
+func (s *Sources) VolumeWriter(ctx context.Context, r *VolumeRequest, at time.Time) (Container, error) {
 	c := r.Pod
 	c.Container = r.Writers[0]
-	if p := k.cache.byUID(c.PodUID); p != nil {
+	if p := s.Kubernetes.cache.byUID(c.PodUID); p != nil {
 		c.Sources = nil
-		k.setRun(ctx, &c, p, at)
+		s.Kubernetes.addContainer(ctx, &c, p)
 	}
-	return k.Confirm(ctx, c, at)
+	return s.Kubernetes.Confirm(ctx, c, at)
 }

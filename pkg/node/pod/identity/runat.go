@@ -1,0 +1,68 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package identity
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// runTimeout limits the requests to the runtime for the run of a file.
+const runTimeout = 2 * time.Second
+
+// RunStart identifies a run of a container. The zero value stands for an unknown run.
+type RunStart struct {
+	// ID has the format of the pod status, such as containerd://3f1c….
+	ID string `json:"id"`
+	// Started can be up to a second too early.
+	Started time.Time `json:"started"`
+	// Restarted is true if the container has had an earlier run.
+	Restarted bool `json:"restarted,omitempty"`
+}
+
+// runDuring returns the run of a container in which a file was finished, at some time between from
+// and to. It returns zero unless exactly one run fits.
+//
+// It prefers the runtime, because the status of a pod has only whole seconds. On a busy node, the
+// status can also show a run that has already ended.
+func (s *Sources) runDuring(ctx context.Context, p *pod, name string, from, to time.Time) RunStart {
+	runs := s.CRI.lastInstances(ctx, p.UID, name, to)
+	if c := p.container(name); len(runs) == 0 && c != nil {
+		runs = slices.DeleteFunc(slices.Clone(c.Instances), func(i instance) bool { return i.Started.After(to) })
+		from = from.Truncate(time.Second)
+	}
+	if len(runs) == 0 {
+		return RunStart{}
+	}
+	ended := !runs[0].Finished.IsZero() && runs[0].Finished.Before(from)
+	ambiguous := len(runs) > 1 && !runs[1].Finished.Before(from)
+	if ended || ambiguous {
+		return RunStart{}
+	}
+	return runs[0].RunStart
+}
+
+// lastInstances returns the last two runs of a container that were created up to a time, newest
+// first. It returns nil if c is nil, or if the runtime does not respond.
+func (c *CRI) lastInstances(ctx context.Context, podUID, name string, until time.Time) (last []instance) {
+	if c == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
+	defer cancel()
+	runs, _ := c.Runs(ctx) // the status of the pod is enough
+	runs = slices.DeleteFunc(runs, func(r Run) bool { return r.PodUID != podUID || r.Name != name || r.Created.After(until) })
+	slices.SortFunc(runs, func(a, b Run) int { return b.Created.Compare(a.Created) })
+	_, scheme := c.get()
+	for _, r := range runs[:min(len(runs), 2)] {
+		status, err := c.Status(ctx, r.ContainerID)
+		if err != nil {
+			break // the kubelet removes the older run first
+		}
+		start := RunStart{ID: scheme + "://" + r.ContainerID, Started: r.Created, Restarted: r.Restarted}
+		last = append(last, instance{RunStart: start, Finished: createdAt(status.FinishedAt)})
+	}
+	return last
+}
