@@ -6,19 +6,23 @@
 //
 // A Collector runs one goroutine for each pod with the annotation collect-volume, so no volume
 // delays another one. It polls, because fsnotify does not report that a file is closed. A file is
-// removed only after its entry is on the disk.
+// removed only after its entry is on the disk, or if it is the surplus of a crash loop; see
+// history.go.
 package collect
 
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/node/capture"
@@ -52,7 +56,7 @@ type Pods interface {
 // Reporter creates Events. It is implemented by reporting.Reporter.
 type Reporter interface {
 	InvalidSettings(ctx context.Context, c identity.Container, settings []admission.InvalidSetting)
-	FileRefused(ctx context.Context, c *publish.Crash)
+	FileRefused(ctx context.Context, c *publish.Crash, replaceable bool)
 }
 
 // Collector collects the dumps of all pods. Set all fields before Run.
@@ -73,6 +77,7 @@ type Collector struct {
 	// Collected is called after each new entry. It must not block.
 	Collected func()
 
+	started time.Time
 	watched sync.Map // *watch by the UID of its pod
 }
 
@@ -83,16 +88,21 @@ type watch struct {
 	request atomic.Pointer[identity.VolumeRequest]
 	// idle is the beginning of the last scan that has left no core open, in Unix nanoseconds.
 	idle atomic.Int64
+
+	// Only the goroutine of the pod uses the other fields.
+	volume  *dumpdir.Volume
+	history *history
 }
 
 // Run collects dumps until ctx ends.
 func (c *Collector) Run(ctx context.Context) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
+	c.started = time.Now()
 	previous := map[string]*watch{}
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		current := map[string]*watch{}
-		requests, _ := c.Pods.VolumeRequests()
+		requests, listed := c.Pods.VolumeRequests()
 		for _, r := range requests {
 			key := r.Pod.PodUID + "/" + r.Volume + "/" + r.Problem
 			w := previous[key]
@@ -112,7 +122,22 @@ func (c *Collector) Run(ctx context.Context) {
 			w.request.Store(nil)
 		}
 		previous = current
+		if listed {
+			c.removeHistories(requests)
+		}
 	}, podInterval)
+}
+
+// removeHistories removes the histories of all pods without a request.
+func (c *Collector) removeHistories(requests []identity.VolumeRequest) {
+	dir := filepath.Join(c.Spool.Path(), historyDir)
+	files, _ := os.ReadDir(dir) // the next call tries again
+	for _, f := range files {
+		owns := func(r identity.VolumeRequest) bool { return strings.Contains(f.Name(), r.Pod.PodUID) }
+		if !slices.ContainsFunc(requests, owns) {
+			_ = os.Remove(filepath.Join(dir, f.Name()))
+		}
+	}
 }
 
 // Collecting reports whether a core that a pod has written before a time can still reach the spool.
@@ -147,6 +172,8 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 	// See GetPodVolumeDir in k8s.io/kubernetes/pkg/kubelet. The API validates both names.
 	v := &dumpdir.Volume{Path: filepath.Join(c.Dir, r.Pod.PodUID, "volumes", "kubernetes.io~empty-dir", r.Volume), Settle: c.Settle}
 	defer v.Close()
+	w.volume = v
+	w.history = loadHistory(filepath.Join(c.Spool.Path(), historyDir, r.Pod.PodUID+".json"), c.started)
 	lastFine := time.Now()
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -165,10 +192,9 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 			report(fmt.Sprintf("the node reads only %d files of the volume, and can miss dumps: use a volume only for dumps", files))
 		}
 		for _, d := range v.Finished() {
-			if c.collect(ctx, r, d) {
-				v.Leave(d, retryTime(d.Refused))
-			}
+			c.collect(ctx, w, r, d)
 		}
+		w.removeSurplus(ctx, r)
 		held, hasCore := v.Held()
 		if !hasCore {
 			w.idle.Store(began.UnixNano())
@@ -179,6 +205,24 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 		select {
 		case <-ctx.Done():
 		case <-time.After(scanPause + time.Duration(files)*pausePerFile):
+		}
+	}
+}
+
+// removeSurplus removes the refused dumps that those of later runs replace.
+func (w *watch) removeSurplus(ctx context.Context, r *identity.VolumeRequest) {
+	recent := w.history.last(maxRecent)
+	for i, d := range recent {
+		if !w.history.isSurplus(d, w.volume) {
+			continue
+		}
+		recent[i].Replaceable = false // after an error, until its next refusal
+		name, err := w.volume.Remove(d.Version)
+		log := klog.FromContext(ctx).WithValues("namespace", r.Pod.Namespace, "pod", r.Pod.Pod, "path", name)
+		if err != nil {
+			log.Error(err, "[coredump] Failed to remove a refused dump of a crash loop from its volume")
+		} else {
+			log.Info("[coredump] Removed a refused dump of a crash loop from its volume; the dump of a later run stays")
 		}
 	}
 }

@@ -40,6 +40,8 @@ var (
 	core     = string(corefiletest.Samples()[0].Core)
 )
 
+var limits = admission.Config{Capture: true, MaxSize: 1 << 30, MaxPerHour: 10, MaxPerLocation: 3, MaxPerNamespace: 100, MaxConcurrent: 2}
+
 const settle = 10 * time.Second
 
 // node is a Collector with one pod.
@@ -48,10 +50,13 @@ type node struct {
 	dir              string // of the volume
 	annotations      map[string]string
 	deleted, apiDown atomic.Bool
+	shared           bool
 	stop             func()
 
 	mu     sync.Mutex
 	events []string
+	// runs are the known runs of the container, oldest first.
+	runs []identity.RunStart
 }
 
 func newNode(t *testing.T) *node {
@@ -64,7 +69,7 @@ func newNode(t *testing.T) *node {
 	n := &node{annotations: map[string]string{}}
 	n.Collector = &Collector{
 		Dir: required.MemoryDir(t), Settle: settle, Config: &config, Pods: n, Spool: s, Reporter: n,
-		Admitter:   admission.New(admission.Config{Capture: true, MaxSize: 1 << 30, MaxPerHour: 10, MaxConcurrent: 2}),
+		Admitter:   admission.New(limits),
 		LacksCores: func() bool { return true }, Collected: func() {},
 	}
 	n.dir = filepath.Join(n.Dir, "uid/volumes/kubernetes.io~empty-dir/dumps")
@@ -77,6 +82,7 @@ func (n *node) request() identity.VolumeRequest {
 		Namespace: "shop", NamespaceUID: "u", Pod: "orders", PodUID: "uid", Container: "app", Verified: true, Annotations: n.annotations,
 	}}
 	r.Volume = "dumps"
+	r.Shared = n.shared
 	return r
 }
 
@@ -87,7 +93,14 @@ func (n *node) VolumeRequests() ([]identity.VolumeRequest, bool) {
 	return []identity.VolumeRequest{n.request()}, true
 }
 
-func (*node) VolumeRun(context.Context, *identity.VolumeRequest, time.Time) identity.RunStart {
+func (n *node) VolumeRun(_ context.Context, _ *identity.VolumeRequest, at time.Time) identity.RunStart {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, run := range slices.Backward(n.runs) {
+		if run.Started.Before(at) {
+			return run
+		}
+	}
 	return identity.RunStart{}
 }
 
@@ -104,7 +117,9 @@ func (n *node) InvalidSettings(_ context.Context, _ identity.Container, settings
 	}
 }
 
-func (n *node) FileRefused(_ context.Context, c *publish.Crash) { n.event(string(c.Suppressed())) }
+func (n *node) FileRefused(_ context.Context, c *publish.Crash, _ bool) {
+	n.event(string(c.Suppressed()))
+}
 
 func (n *node) event(text string) {
 	n.mu.Lock()
@@ -165,6 +180,12 @@ func (n *node) expectFiles(t *testing.T, want int) {
 	if files, err := os.ReadDir(n.dir); err != nil || len(files) != want {
 		t.Errorf("the volume has %v (%v), want %d files", files, err, want)
 	}
+}
+
+// restart stops the Collector. The next runFor starts it again, with only what it has saved.
+func (n *node) restart() {
+	n.stop()
+	n.stop = nil
 }
 
 func (n *node) expectEvent(t *testing.T, text string) {
@@ -414,9 +435,9 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 				must(t, err)
 				file := v.Finished()[0]
 				request := new(n.request())
-				dump := n.describe(request, request.Pod, file)
+				dump := n.describe(request, request.Pod, file, pastDump{})
 				if finished {
-					must(t, n.admit(t.Context(), dump, file))
+					must(t, n.admit(t.Context(), &history{}, pastDump{}, dump, file))
 				} else {
 					entry, err := capture.NewEntry(n.Spool, spool.Quota{}, dump.Meta)
 					must(t, err)

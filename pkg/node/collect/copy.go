@@ -32,66 +32,89 @@ const (
 	spaceInterval = 64 << 20
 )
 
-// refusal is the error for a dump that exceeds a limit.
-type refusal spool.Reason
-
-func (r refusal) Error() string { return spool.Reason(r).Text() }
-
-// retryTime returns the time of the next attempt after a refusal, or zero if the reason does not
-// end by itself.
-func retryTime(reason spool.Reason) time.Time {
-	switch reason {
-	case spool.ReasonRateLimit:
-		return time.Now().Add(time.Minute)
-	case spool.ReasonNoSpace, spool.ReasonWriteError: // each attempt can fill the spool
-		return time.Now().Add(10 * time.Minute)
-	}
-	return time.Time{}
+// refusal is the error for a dump that stays in its volume.
+type refusal struct {
+	reason spool.Reason
+	// ownLimit is admission.Decision.OwnLimit.
+	ownLimit bool
+	// cause is the text of the error behind the reason, or "".
+	cause string
 }
 
-// collect moves a finished dump to the spool, or reports why it stays and sets d.Refused. It
-// returns false if the dump must stay open for another attempt.
-func (c *Collector) collect(ctx context.Context, r *identity.VolumeRequest, d *dumpdir.VolumeFile) (done bool) {
+func (r refusal) Error() string { return r.reason.Text() }
+
+// refusalOf returns the refusal for a result of admit, or zero for nil.
+func refusalOf(err error) refusal {
+	r, refused := errors.AsType[refusal](err)
+	switch {
+	case err == nil, refused:
+		return r
+	case errors.Is(err, storage.ErrCorrupt):
+		return refusal{reason: spool.ReasonDamaged, cause: err.Error()}
+	}
+	return refusal{reason: spool.ReasonWriteError, cause: err.Error()}
+}
+
+// collect moves a finished dump to the spool, or reports why it stays. It closes the dump, unless
+// the next scan must try again.
+func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) {
 	log := klog.FromContext(ctx).WithValues("namespace", r.Pod.Namespace, "pod", r.Pod.Pod, "path", d.Name())
 	writer, err := c.Pods.VolumeWriter(ctx, r, d.Time())
 	if err != nil {
 		log.V(2).Info("Failed to confirm the settings of a pod; its dump waits in its volume", "err", err)
-		return false
+		return
 	}
-	writer.ContainerID = c.Pods.VolumeRun(ctx, r, d.Time()).ID
-	dump := c.describe(r, writer, d)
-	err = c.admit(ctx, dump, d)
-	reason, refused := errors.AsType[refusal](err)
-	switch {
-	case err == nil:
-		d.Refused = ""
+	past := c.recall(ctx, w.history, r, d)
+	dump := c.describe(r, writer, d, past)
+	err = c.admit(ctx, w.history, past, dump, d)
+	refused := refusalOf(err)
+	canceled := err != nil && ctx.Err() != nil
+	if canceled || errors.Is(err, upload.ErrChanged) || refused.reason == spool.ReasonConcurrency {
+		return
+	}
+	reported := past.Refused == refused.reason
+	past.Refused = refused.reason
+	past.Replaceable = refused.ownLimit && !r.Shared
+	if err := w.history.put(past, w.volume.Has); err != nil {
+		log.Error(err, "[coredump] Failed to save what became of a dump; its crash may count twice after a restart")
+	}
+	if err == nil {
 		if err := d.Remove(); err != nil {
 			log.Error(err, "[coredump] Failed to remove a collected dump from its volume")
 		}
 		log.Info("[coredump] Collected dump from a volume", "dump", dump.Entry, "name", dump.Name())
 		c.Collected()
-		return true
-	case errors.Is(err, upload.ErrChanged), reason == refusal(spool.ReasonConcurrency), ctx.Err() != nil:
-		return false
-	case refused:
-		dump.Outcome = &spool.Outcome{Suppressed: spool.Reason(reason)}
-	case errors.Is(err, storage.ErrCorrupt):
-		dump.Outcome = &spool.Outcome{Suppressed: spool.ReasonDamaged, Error: err.Error()}
-	default:
-		dump.Outcome = &spool.Outcome{Suppressed: spool.ReasonWriteError, Error: err.Error()}
+	} else if !reported {
+		dump.Outcome = &spool.Outcome{Suppressed: refused.reason, Error: refused.cause}
+		c.Reporter.FileRefused(ctx, dump, past.Replaceable)
 	}
-	if d.Refused != dump.Outcome.Suppressed {
-		d.Refused = dump.Outcome.Suppressed
-		c.Reporter.FileRefused(ctx, dump)
+	var retry time.Time
+	if pause := refused.reason.RetryAfter(); pause > 0 {
+		retry = time.Now().Add(pause)
 	}
-	return true
+	w.volume.Leave(d, retry)
+}
+
+// recall returns what a history has about a dump. For a new dump, it looks up the run. It then also
+// corrects the run of the previous dump, because the status of the pod may have been late.
+func (c *Collector) recall(ctx context.Context, h *history, r *identity.VolumeRequest, d *dumpdir.VolumeFile) pastDump {
+	if known := h.find(d.Version()); known != nil {
+		return *known
+	}
+	if last := h.last(1); len(last) > 0 {
+		if run := c.Pods.VolumeRun(ctx, r, last[0].Time); run.ID != "" && run.ID != last[0].Run.ID {
+			last[0].Run = run
+		}
+	}
+	return pastDump{Version: d.Version(), Format: d.Format, Time: d.Time(), Run: c.Pods.VolumeRun(ctx, r, d.Time())}
 }
 
 // describe returns the metadata that a dump has before its copy.
-func (c *Collector) describe(r *identity.VolumeRequest, writer identity.Container, d *dumpdir.VolumeFile) *publish.Crash {
+func (c *Collector) describe(r *identity.VolumeRequest, writer identity.Container, d *dumpdir.VolumeFile, past pastDump) *publish.Crash {
 	writer.Node = c.Node
+	writer.ContainerID = past.Run.ID
 	// After a refusal, the exit of the container has already been counted.
-	isCrash := d.Format == "" && c.LacksCores() && d.Refused == ""
+	isCrash := d.Format == "" && c.LacksCores() && past.Refused == ""
 	dump := &publish.Crash{Container: writer, Meta: &spool.Meta{
 		Mode: string(v1alpha1.CaptureFile), CrashTime: d.Time().UnixNano(), UID: -1, GID: -1, Verified: true, Handler: c.Config.Version,
 		Exe: writer.Container, Snapshot: !isCrash,
@@ -104,27 +127,29 @@ func (c *Collector) describe(r *identity.VolumeRequest, writer identity.Containe
 }
 
 // admit applies the opt-outs and the limits, and returns nil if the dump is in the spool.
-func (c *Collector) admit(ctx context.Context, dump *publish.Crash, d *dumpdir.VolumeFile) error {
+func (c *Collector) admit(ctx context.Context, h *history, past pastDump, dump *publish.Crash, d *dumpdir.VolumeFile) error {
 	if earlier, err := c.Spool.Entry(dump.Entry); err == nil { // of a node handler that was killed
 		defer earlier.Close()
 		if !earlier.Has(spool.OutcomeFile) {
-			return refusal(spool.ReasonConcurrency) // until spool.Recover has removed it
+			return refusal{reason: spool.ReasonConcurrency} // until spool.Recover has removed it
 		}
 		return nil
 	}
-	decision := c.Admitter.Admit(dump.Container.AdmissionPod())
+	pod := dump.Container.AdmissionPod()
+	pod.Location = h.location(past)
+	decision := c.Admitter.Admit(pod)
 	c.Reporter.InvalidSettings(ctx, dump.Container, decision.Invalid)
 	defer decision.Done(spool.Outcome{})
-	if d.Refused != "" || decision.Reason == spool.ReasonConcurrency {
+	if past.Refused != "" || decision.Reason == spool.ReasonConcurrency {
 		defer decision.Cancel() // a file counts as suppressed at most once
 	}
 	if decision.Action != capture.Keep {
-		return refusal(cmp.Or(decision.Reason, spool.ReasonOptedOut))
+		return refusal{reason: cmp.Or(decision.Reason, spool.ReasonOptedOut), ownLimit: decision.OwnLimit}
 	}
 	maxSize := c.Config.MaxSizeFor(decision.Decision)
 	length, used := d.Size()
 	if length > maxSize {
-		return refusal(spool.ReasonTooLarge)
+		return refusal{reason: spool.ReasonTooLarge}
 	}
 	if _, err := c.freeSpace(dump.Entry, used); err != nil {
 		return err
@@ -145,7 +170,7 @@ func (c *Collector) admit(ctx context.Context, dump *publish.Crash, d *dumpdir.V
 func (c *Collector) freeSpace(entry string, needed int64) (int64, error) {
 	free, err := c.Spool.FreeSpaceFor(c.Config.Quota, entry)
 	if err == nil && free.Bytes < max(needed, 1) {
-		err = refusal(spool.ReasonNoSpace)
+		err = refusal{reason: spool.ReasonNoSpace}
 	}
 	return free.Bytes, err
 }
@@ -190,7 +215,7 @@ func (c *Collector) fill(ctx context.Context, entry *spool.Writer, dump *publish
 // copy copies the content of a dump to the disk, and returns its size in bytes. If compressed data
 // lacks its end, it does so for the part that exists, and also returns storage.ErrEarlyEnd.
 func (c *Collector) copy(ctx context.Context, entry *spool.Writer, d *dumpdir.VolumeFile, maxSize int64) (int64, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, time.Duration(c.Config.Deadline), refusal(spool.ReasonDeadline))
+	ctx, cancel := context.WithTimeoutCause(ctx, time.Duration(c.Config.Deadline), refusal{reason: spool.ReasonDeadline})
 	defer cancel()
 	file, err := entry.Create(spool.CoreFile)
 	if err != nil {
@@ -218,7 +243,7 @@ func (c *Collector) copy(ctx context.Context, entry *spool.Writer, d *dumpdir.Vo
 		var n int
 		n, readErr = content.Read(buffer)
 		if out.Size+int64(n) > maxSize {
-			return 0, refusal(spool.ReasonTooLarge)
+			return 0, refusal{reason: spool.ReasonTooLarge}
 		}
 		if _, err := out.Write(buffer[:n]); err != nil {
 			return 0, err

@@ -21,7 +21,6 @@ import (
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/publish/upload"
-	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/sparse"
 )
@@ -48,12 +47,16 @@ type Volume struct {
 	held []*VolumeFile
 	// closed contains the other files by their names, until they change.
 	closed map[string]closedFile
+	// names contains the name of each file of the last scan by its version.
+	names map[string]string
+	// crowded is true if the last scan has used all places, so that it may have skipped a dump.
+	// partial is true if it has not read all names.
+	crowded, partial bool
 }
 
-// closedFile is a file that is no dump, was refused, or has lost its place to a new dump.
+// closedFile is a file that is not a dump, was refused, or was closed to make room for a new dump.
 type closedFile struct {
-	state   state
-	refused spool.Reason
+	state state
 	// retry is the time from which the file is opened again if a place is free. Zero means never.
 	retry time.Time
 }
@@ -62,8 +65,6 @@ type closedFile struct {
 type VolumeFile struct {
 	// Format is empty for a core.
 	Format v1alpha1.DumpFormat
-	// Refused is the reason for which this version of the file was last refused, or "".
-	Refused spool.Reason
 
 	file  *File
 	codec storage.Codec
@@ -73,29 +74,40 @@ type VolumeFile struct {
 // Scan opens the new dumps, and returns the number of names that it has read. copies is the value
 // of podcopy.Annotation of the pod. After an error, the open dumps remain usable.
 func (v *Volume) Scan(copies string) (int, error) {
-	dir, err := os.OpenFile(v.Path, unix.O_DIRECTORY|unix.O_NOFOLLOW|os.O_RDONLY, 0)
+	v.crowded = false
+	v.partial = true
+	root, err := v.open()
 	if err != nil {
 		return 0, err
 	}
-	defer dir.Close()
-	names, err := dir.Readdirnames(MaxVolumeFiles)
+	defer root.dir.Close()
+	names, err := root.dir.Readdirnames(MaxVolumeFiles)
 	if err != nil && err != io.EOF {
 		return 0, err
 	}
-	root := &Root{path: v.Path, dir: dir, leases: true}
 	previous := v.closed
 	v.closed = map[string]closedFile{}
+	v.names = map[string]string{}
 	for _, name := range names {
 		f, err := root.Open(name)
 		if err != nil {
 			continue // it is no regular file, or the next scan tries again
 		}
 		f.held = true
+		v.names[stateOf(&f.stat).version()] = name
 		if !v.hold(f, previous[name], copies) {
 			f.Close()
 		}
 	}
+	v.crowded = len(v.held) == maxHeld
+	v.partial = len(names) == MaxVolumeFiles
 	return len(names), nil
+}
+
+// open opens the directory. The caller must close it.
+func (v *Volume) open() (*Root, error) {
+	dir, err := os.OpenFile(v.Path, unix.O_DIRECTORY|unix.O_NOFOLLOW|os.O_RDONLY, 0)
+	return &Root{path: v.Path, dir: dir, leases: true}, err
 }
 
 // hold adds a file to the open dumps if it is a dump and gets a place, and reports whether it has
@@ -109,14 +121,12 @@ func (v *Volume) hold(f *File, before closedFile, copies string) bool {
 	if _, displaced := v.closed[f.base]; displaced { // in this scan
 		return false
 	}
-	d := &VolumeFile{file: f}
-	if before.state == now {
-		if len(v.held) == maxHeld || before.retry.IsZero() || time.Now().Before(before.retry) {
-			v.closed[f.base] = before
-			return false
-		}
-		d.Refused = before.refused
+	due := len(v.held) < maxHeld && !before.retry.IsZero() && !time.Now().Before(before.retry)
+	if before.state == now && !due {
+		v.closed[f.base] = before
+		return false
 	}
+	d := &VolumeFile{file: f}
 	if !d.recognize() || d.isCopy(copies) {
 		v.closed[f.base] = closedFile{state: now}
 		return false
@@ -158,15 +168,46 @@ func (v *Volume) Finished() (finished []*VolumeFile) {
 	return finished
 }
 
-// Held returns the number of open dumps, and whether a core is among them.
+// Held returns the number of open dumps, and whether a core is among them or may wait for a place.
 func (v *Volume) Held() (n int, core bool) {
-	return len(v.held), slices.ContainsFunc(v.held, func(d *VolumeFile) bool { return d.Format == "" })
+	return len(v.held), v.crowded || slices.ContainsFunc(v.held, func(d *VolumeFile) bool { return d.Format == "" })
+}
+
+// HandledUntil reports whether all dumps that were finished before a time have been passed to
+// Leave. It returns false in doubt. The time must precede the last scan.
+func (v *Volume) HandledUntil(t time.Time) bool {
+	return !v.crowded && !v.partial && !slices.ContainsFunc(v.held, func(d *VolumeFile) bool { return d.Time().Before(t) })
+}
+
+// Has reports whether the last scan has found a file with a VolumeFile.Version.
+func (v *Volume) Has(version string) bool { return v.names[version] != "" }
+
+// Remove removes the closed dump with a VolumeFile.Version, and returns its name like
+// VolumeFile.Name. It returns upload.ErrChanged if the file has changed since Leave, or is open.
+func (v *Volume) Remove(version string) (string, error) {
+	name := v.names[version]
+	root, err := v.open()
+	if err != nil {
+		return printable(name), err
+	}
+	defer root.dir.Close()
+	f, err := root.Open(name)
+	if err != nil {
+		return printable(name), err
+	}
+	defer f.Close()
+	now := stateOf(&f.stat)
+	if now.version() != version || now != v.closed[name].state || f.hasWriter() == writerOpen {
+		return printable(name), upload.ErrChanged
+	}
+	delete(v.names, version)
+	return printable(name), f.Remove()
 }
 
 // Leave closes a dump. If its file remains, scans ignore it until it changes, or until the time
 // retry unless that is zero.
 func (v *Volume) Leave(d *VolumeFile, retry time.Time) {
-	v.closed[d.file.base] = closedFile{d.seen.state, d.Refused, retry}
+	v.closed[d.file.base] = closedFile{d.seen.state, retry}
 	v.held = slices.DeleteFunc(v.held, func(other *VolumeFile) bool { return other == d })
 	d.file.Close()
 }
@@ -218,9 +259,9 @@ func (d *VolumeFile) observe() error {
 func (d *VolumeFile) Name() string { return printable(d.file.base) }
 
 // Version identifies the content of the file in its volume, also after a restart.
-func (d *VolumeFile) Version() string {
-	return fmt.Sprint(d.seen.state.ino, "-", d.seen.state.modified().UnixNano())
-}
+func (d *VolumeFile) Version() string { return d.seen.state.version() }
+
+func (s state) version() string { return fmt.Sprint(s.ino, "-", s.modified().UnixNano()) }
 
 // Time returns the time at which the file was finished. It is the change time, which a tenant
 // cannot set, unless the removal of the file has replaced that.

@@ -3,6 +3,8 @@
 
 package spool
 
+import "time"
+
 // Reason identifies why a dump is truncated or suppressed. It is a label value of metrics, and is
 // stored in outcome.json.
 type Reason string
@@ -68,4 +70,16 @@ func (r Reason) Text() string {
 		return text
 	}
 	return string(r)
+}
+
+// RetryAfter returns the pause before the next attempt for a file that was refused for the reason,
+// or 0 if the reason does not end by itself.
+func (r Reason) RetryAfter() time.Duration {
+	switch r {
+	case ReasonRateLimit, ReasonRepeated:
+		return time.Minute
+	case ReasonNoSpace, ReasonWriteError: // each attempt can fill the spool
+		return 10 * time.Minute
+	}
+	return 0
 }

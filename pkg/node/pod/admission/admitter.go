@@ -95,13 +95,23 @@ func (a *Admitter) Admit(p Pod) *Decision {
 	}
 	d.admitter = a
 	workload, namespace := a.windows(d.Workload)
-	if reason := a.exceeded(&s, d.Workload.Namespace, workload, namespace); reason != "" {
+	reason := a.exceeded(&s, d.Workload.Namespace, workload, namespace)
+	if workload.repeats(p.Location, a.config.MaxPerLocation) {
+		reason = spool.ReasonRepeated
+	}
+	if reason != "" {
 		workload.Suppressed++
 		namespace.Suppressed++
 		d.Decision = capture.Decision{Action: capture.Drop, Reason: reason}
+		d.OwnLimit = reason == spool.ReasonRepeated || workload.Kept >= s.maxPerHour
 	} else {
 		a.keep(d, workload, namespace)
-		workload.unknown++
+		d.location = p.Location
+		if d.traced = p.Location != ""; d.traced {
+			workload.countLocation(p.Location, a.config.MaxPerLocation)
+		} else {
+			workload.unknown++
+		}
 		d.Decision = capture.Decision{Action: capture.Keep, MaxSize: s.maxSize}
 	}
 	a.changed = true

@@ -22,6 +22,9 @@ type Pod struct {
 	// Spare means that the dump is kept only within the first half of the hourly limits, so that
 	// the other half remains for crashes.
 	Spare bool
+	// Location is the crash location of the dump if it is known before the capture, and otherwise
+	// "". Admit then applies the limit for repeats, instead of Decision.Traced.
+	Location string
 }
 
 // Workload identifies the controller of a pod, or a pod without a controller.

@@ -147,3 +147,23 @@ func TestCanceledDumpIsNotCounted(t *testing.T) {
 		t.Errorf("%+v, %d active captures", got, a.Active())
 	}
 }
+
+func TestKnownLocationIsLimitedBeforeTheCapture(t *testing.T) {
+	a := New(config)
+	heap := web
+	heap.Location = "hprof"
+	a.Admit(heap).Cancel()
+	for range config.MaxPerLocation {
+		d := a.Admit(heap)
+		wantKeep(t, d)
+		d.Done(kept)
+	}
+	for range 2 * maxRefunds {
+		d := a.Admit(heap)
+		if d.Reason != spool.ReasonRepeated || !d.OwnLimit {
+			t.Fatalf("Admit = %+v, want a repeat that the limit of the workload drops", d)
+		}
+		d.Cancel()
+	}
+	wantKeep(t, a.Admit(web))
+}

@@ -4,6 +4,7 @@
 package admission
 
 import (
+	"slices"
 	"time"
 
 	"example.io/coredump/pkg/node/spool"
@@ -86,14 +87,18 @@ func (w *window) refund() {
 
 func hasCore(o *spool.Outcome) bool { return o.Suppressed == "" && o.Size > 0 }
 
-// countLocation counts a kept dump of a crash location. It returns false if the location has limit
-// dumps already. 0 means no limit.
+// repeats reports whether a crash location has limit dumps already. 0 means no limit.
+func (w *window) repeats(name string, limit int) bool {
+	return limit > 0 && slices.ContainsFunc(w.Locations, func(l crashLocation) bool { return l.Name == name && l.Kept >= limit })
+}
+
+// countLocation counts a kept dump of a crash location. It returns false if the dump repeats.
 func (w *window) countLocation(name string, limit int) bool {
+	if w.repeats(name, limit) {
+		return false
+	}
 	for i := range w.Locations {
 		if l := &w.Locations[i]; l.Name == name {
-			if limit > 0 && l.Kept >= limit {
-				return false
-			}
 			l.Kept++
 			return true
 		}

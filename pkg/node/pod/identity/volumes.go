@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/util/safetext"
 )
 
@@ -35,6 +36,9 @@ type collectedVolume struct {
 	// Writers are the containers that mount the whole volume for writing. The default container is
 	// first, and init containers are last.
 	Writers []string
+	// Shared is true if another container can write while the first writer runs. The run that has
+	// written a file is then uncertain.
+	Shared bool
 }
 
 // collectedVolumeOf returns nil for a pod without the annotation.
@@ -68,6 +72,9 @@ func collectedVolumeOf(p *corev1.Pod) *collectedVolume {
 	if len(v.Writers) == 0 {
 		return problem("no container can write directly into the volume %s: mount it without readOnly and subPath")
 	}
+	v.Shared = slices.ContainsFunc(Containers(&p.Spec), func(c *corev1.Container) bool {
+		return c.Name != v.Writers[0] && slices.ContainsFunc(c.VolumeMounts, writes) && !podexit.RoleOf(p, c.Name).Init
+	})
 	return v
 }
 

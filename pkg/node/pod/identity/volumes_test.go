@@ -39,3 +39,28 @@ func TestAnnotationMustNameAnEmptyDirThatAContainerWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestVolumeIsSharedIfTwoContainersCanWriteAtOnce(t *testing.T) {
+	mounts := []corev1.VolumeMount{{Name: "dumps"}}
+	always := corev1.ContainerRestartPolicyAlways
+	debugger := corev1.EphemeralContainer{EphemeralContainerCommon: corev1.EphemeralContainerCommon{Name: "other", VolumeMounts: mounts}}
+	for name, test := range map[string]struct {
+		others corev1.PodSpec
+		want   bool
+	}{
+		"init container":      {corev1.PodSpec{InitContainers: []corev1.Container{{Name: "other", VolumeMounts: mounts}}}, false},
+		"reader":              {corev1.PodSpec{Containers: []corev1.Container{{Name: "other", VolumeMounts: []corev1.VolumeMount{{Name: "dumps", ReadOnly: true}}}}}, false},
+		"second container":    {corev1.PodSpec{Containers: []corev1.Container{{Name: "other", VolumeMounts: mounts}}}, true},
+		"sidecar":             {corev1.PodSpec{InitContainers: []corev1.Container{{Name: "other", VolumeMounts: mounts, RestartPolicy: &always}}}, true},
+		"ephemeral container": {corev1.PodSpec{EphemeralContainers: []corev1.EphemeralContainer{debugger}}, true},
+	} {
+		p := newPod("1", at(0))
+		p.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "dumps"}
+		p.Spec = test.others
+		p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "app", VolumeMounts: mounts})
+		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		if got := collectedVolumeOf(p); got.Shared != test.want {
+			t.Errorf("with a %s, the result is %+v, want shared: %t", name, got, test.want)
+		}
+	}
+}

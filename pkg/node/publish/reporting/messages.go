@@ -66,18 +66,28 @@ func kindOf(c *publish.Crash) string {
 	return "core dump"
 }
 
+// whyRefused describes the reason for which a dump stays in its volume.
+func whyRefused(c *publish.Crash) string {
+	if c.Suppressed() == spool.ReasonRepeated { // the file has no stack trace
+		return "the workload reached its hourly limit for heap dumps of a crash loop"
+	}
+	return c.Suppressed().Text()
+}
+
 // fileRefused returns the note of the Event CoreDumpFileRefused.
-func fileRefused(c *publish.Crash) string {
-	reason := c.Outcome.Suppressed
+func fileRefused(c *publish.Crash, replaceable bool) string {
 	stays := "It stays there."
 	if c.Meta.Collected.Format == string(v1alpha1.FormatHPROF) {
 		stays = "It stays there, and blocks the next heap dump of the JVM with this name."
 	}
 	next := "Remove it, or touch it to try again."
-	if reason == spool.ReasonRateLimit || reason == spool.ReasonNoSpace {
+	switch {
+	case replaceable:
+		next = "The node tries again later, but can remove the file if it also refuses the dump of a later run."
+	case c.Suppressed().RetryAfter() > 0:
 		next = "The node tries again later."
 	}
-	return note(describe(c)+" is not collected: "+reason.Text()+".", stays, next)
+	return note(describe(c)+" is not collected: "+whyRefused(c)+".", stays, next)
 }
 
 // captured returns the note of the Event CoreDumpCaptured.

@@ -126,3 +126,26 @@ func TestEventOfSnapshotBeginsWithTheHang(t *testing.T) {
 		t.Errorf("the Event is %q, must begin with %q", note, want)
 	}
 }
+
+func TestRefusalSaysWhatBecomesOfTheFile(t *testing.T) {
+	const retry = "The node tries again later"
+	for _, test := range []struct {
+		reason      spool.Reason
+		replaceable bool
+		want        string
+	}{
+		{spool.ReasonRepeated, true, "heap dumps of a crash loop. It stays there. " + retry + ", but can remove the file if it also refuses the dump of a later run."},
+		{spool.ReasonRateLimit, false, "hourly limit. It stays there. " + retry + "."},
+		{spool.ReasonWriteError, false, retry + "."},
+		{spool.ReasonDamaged, false, "the compressed data is damaged. It stays there. Remove it, or touch it to try again."},
+	} {
+		r, events := newReporter()
+		c := newTestCrash()
+		c.Meta.Collected = &spool.Collected{Volume: "dumps", File: "a.heapsnapshot", Format: "heapsnapshot"}
+		c.Outcome = &spool.Outcome{Suppressed: test.reason}
+		r.FileRefused(t.Context(), c, test.replaceable)
+		if got := events.take(); len(got) != 1 || !strings.HasSuffix(got[0].note, test.want) {
+			t.Errorf("the Events for %s are %+v, want one that ends with %q", test.reason, got, test.want)
+		}
+	}
+}

@@ -60,9 +60,9 @@ var (
 		metrics.Label("namespace", sharedNamespaces...), metrics.Label("reason", truncatedReasons...))
 	suppressedTotal = metrics.Counters("suppressed_total",
 		"Crashes whose dump was not kept, by namespace and reason: opted-out, rate-limit (hourly limit of the workload or namespace), "+
-			"repeated (hourly limit for crashes with the same stack trace), concurrency (too many captures at the same time), "+
-			"not-a-core, forbidden (a process disabled its dumps during a snapshot), empty (no data from the kernel), "+
-			"damaged (a compressed file in a volume), no-space, too-large, write-error, other.",
+			"repeated (hourly limit for crashes with the same stack trace, and for heap dumps of a crash loop), "+
+			"concurrency (too many captures at the same time), not-a-core, forbidden (a process disabled its dumps during a snapshot), "+
+			"empty (no data from the kernel), damaged (a compressed file in a volume), no-space, too-large, write-error, other.",
 		metrics.Label("namespace", sharedNamespaces...), metrics.Label("reason", suppressedReasons...))
 	holdSeconds = metrics.Histograms("hold_seconds", "Time for which crashed processes were held until their dump was captured, by mode.",
 		metrics.ExponentialBuckets(0.002, 2.5, 13), metrics.Label("mode", modes...))

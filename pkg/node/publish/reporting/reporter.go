@@ -112,12 +112,13 @@ func (r *Reporter) FileFound(c *publish.Crash) {
 	}
 }
 
-// FileRefused reports a dump that stays in its emptyDir.
-func (r *Reporter) FileRefused(ctx context.Context, c *publish.Crash) {
+// FileRefused reports a dump that stays in its emptyDir. replaceable means that the node can remove
+// it in favor of the dump of a later run.
+func (r *Reporter) FileRefused(ctx context.Context, c *publish.Crash, replaceable bool) {
 	suppressedTotal.WithLabelValues(namespaceLabel(c), knownReason(c.Outcome.Suppressed, suppressedReasons)).Inc()
-	r.emit(podReference(c.Container), settingReference(c.Container, c.Meta.Collected.File), FileRefused, fileRefused(c))
+	r.emit(podReference(c.Container), settingReference(c.Container, c.Meta.Collected.File), FileRefused, fileRefused(c, replaceable))
 	if r.allowLine() {
-		logger(ctx, c).Info("[coredump] Left a dump in its volume", "path", c.Meta.Collected.File, "reason", c.Outcome.Suppressed.Text(),
+		logger(ctx, c).Info("[coredump] Left a dump in its volume", "path", c.Meta.Collected.File, "reason", whyRefused(c),
 			"err", c.Outcome.Error)
 	}
 }
