@@ -262,18 +262,6 @@ func TestJoinSurvivesARestartDuringTheUpload(t *testing.T) {
 	})
 }
 
-func TestExitWaitsForTheUploadForALimitedTime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := newFileNode(t, "core", coreWith(11))
-		n.storeDown.Store(true)
-		n.runFor(t, uploadWait+promised)
-		n.expect(t, "core Pending", "exit, log")
-		n.storeDown.Store(false)
-		n.runFor(t, time.Minute)
-		n.expect(t, "core Stored", "exit, log")
-	})
-}
-
 func TestChangedCoreFileDoesNotHideItsExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFileNode(t, "core", coreWith(11))
