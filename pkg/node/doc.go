@@ -19,7 +19,7 @@
 // Three other sources of dumps skip the first steps:
 //
 //	collect     moves heap dumps and cores from the emptyDir of a pod to the spool; they begin at 3
-//	dumpdir     finds the core files that pods write, which begin at 4; see decide/corefiles.go
+//	dumpdir     finds the core files that pods write, which begin at 4; see decide/join.go
 //	ibmarchive  reads the archives of core-dump-handler, which are only uploaded
 //
 // The other packages serve all of them:

@@ -145,10 +145,11 @@ func (c *Collector) Collecting(podUID string, before time.Time) bool {
 	if w, watched := c.watched.Load(podUID); watched {
 		return w.(*watch).idle.Load() < before.UnixNano()
 	}
-	// A container can end before Run has seen its pod.
-	requests, _ := c.Pods.VolumeRequests()
+	// A container can end before Run has seen its pod, or before the API server has listed the pods.
+	requests, listed := c.Pods.VolumeRequests()
 	valid := func(r identity.VolumeRequest) bool { return r.Pod.PodUID == podUID && r.Problem == "" }
-	return c.Dir != "" && slices.ContainsFunc(requests, valid)
+	possible := !listed || slices.ContainsFunc(requests, valid)
+	return c.Dir != "" && possible
 }
 
 // watch collects the dumps of a pod until its request has ended and no dump is open, or ctx ends.

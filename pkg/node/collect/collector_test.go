@@ -47,11 +47,11 @@ const settle = 10 * time.Second
 // node is a Collector with one pod.
 type node struct {
 	*Collector
-	dir              string // of the volume
-	annotations      map[string]string
-	deleted, apiDown atomic.Bool
-	shared           bool
-	stop             func()
+	dir                        string // of the volume
+	annotations                map[string]string
+	deleted, unlisted, apiDown atomic.Bool
+	shared                     bool
+	stop                       func()
 
 	mu     sync.Mutex
 	events []string
@@ -87,8 +87,8 @@ func (n *node) request() identity.VolumeRequest {
 }
 
 func (n *node) VolumeRequests() ([]identity.VolumeRequest, bool) {
-	if n.deleted.Load() {
-		return nil, true
+	if n.deleted.Load() || n.unlisted.Load() {
+		return nil, !n.unlisted.Load()
 	}
 	return []identity.VolumeRequest{n.request()}, true
 }
@@ -295,6 +295,38 @@ func TestCoreOfANewPodIsExpectedUntilItsFirstScan(t *testing.T) {
 		n.runFor(t, time.Second)
 		if n.Collecting("uid", ended) {
 			t.Error("Collecting is true after a scan of the empty volume, want false")
+		}
+	})
+}
+
+func TestCoreIsExpectedUntilThePodsAreListed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.unlisted.Store(true)
+		ended := time.Now()
+		n.runFor(t, time.Minute)
+		if !n.Collecting("uid", ended) {
+			t.Error("Collecting is false before the list of the pods, want true")
+		}
+		n.unlisted.Store(false)
+		n.runFor(t, 2*podInterval)
+		if n.Collecting("uid", ended) || n.Collecting("other", ended) {
+			t.Error("Collecting is true after the list and a scan of the empty volume, want false")
+		}
+	})
+}
+
+func TestCoreIsExpectedWhileItWaitsForAPlace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		for i := range 5 {
+			n.write(t, fmt.Sprint("core", i), core)
+		}
+		ended := time.Now()
+		n.runFor(t, scanPause/2)
+		n.expectFiles(t, 1)
+		if !n.Collecting("uid", ended) {
+			t.Error("Collecting is false although a core is left, want true")
 		}
 	})
 }

@@ -248,8 +248,10 @@ func TestRefusedCoreIsNotAnotherCrashAfterARestart(t *testing.T) {
 		n.useUpHour()
 		n.play(t, "core1")
 		n.restart()
-		<-time.After(time.Hour)
-		n.runFor(t, time.Second)
+		n.unlisted.Store(true)
+		n.runFor(t, time.Hour)
+		n.unlisted.Store(false)
+		n.runFor(t, 2*podInterval)
 		n.expectNames(t, "core1", "")
 	})
 }

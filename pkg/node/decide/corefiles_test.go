@@ -46,6 +46,8 @@ type fileNode struct {
 	dir       string
 	bucket    storage.Bucket
 	storeDown atomic.Bool
+	// unlisted is true while the pods of the node are unknown.
+	unlisted atomic.Bool
 	// logged is the error of the trace in the log, or "".
 	logged   string
 	logLines int
@@ -99,7 +101,24 @@ func (*fileNode) Identify(_ context.Context, d *v1alpha1.CoreDump) error {
 }
 
 // Annotations implements dumpdir.Pods.
-func (*fileNode) Annotations(_, _, _ string) ([]string, bool) { return nil, true }
+func (n *fileNode) Annotations(_, _, _ string) ([]string, bool) { return nil, !n.unlisted.Load() }
+
+// volumeMeta describes a core that a container has written into an emptyDir before its end.
+func (n *fileNode) volumeMeta(writer string) *spool.Meta {
+	return &spool.Meta{
+		Mode: "file", CrashTime: n.runtime.statuses[0].FinishedAt, Verified: true,
+		Collected: &spool.Collected{PodUID: podUID, Writers: []string{writer}, Volume: "dumps", File: "core"},
+	}
+}
+
+// collectCore adds such a core to the spool.
+func (n *fileNode) collectCore(t *testing.T, m *spool.Meta) {
+	t.Helper()
+	w, err := capture.NewEntry(n.spool, spool.Quota{}, m)
+	must(t, err)
+	must(t, errors.Join(w.WriteFile(spool.CoreFile, coreWith(11)), checkout().Save(w.Entry), w.Finish(spool.Outcome{Size: 1, Answered: true})))
+	must(t, os.Chtimes(filepath.Join(n.spool.ReadyPath(), w.Name(), spool.OutcomeFile), time.Time{}, time.Now()))
+}
 
 // runFor runs a new node handler. It imitates the scans, because inotify would stop the clock.
 func (n *fileNode) runFor(t *testing.T, d time.Duration) {
@@ -119,7 +138,8 @@ func (n *fileNode) runFor(t *testing.T, d time.Duration) {
 	defer cancel()
 	scan := func() {
 		must(t, n.scan(ctx))
-		if d := n.files.HoldLast(ctx, dumpdir.PathIdentity{Namespace: "shop"}, func(*dumpdir.Dump) bool { return true }); d != nil {
+		all, _ := n.files.HoldLast(ctx, dumpdir.PathIdentity{Namespace: "shop"}, 1000, func(*dumpdir.Dump) bool { return true })
+		for _, d := range all {
 			d.Release()
 			n.OfferFile(d)
 		}
@@ -236,14 +256,21 @@ func TestSecondCoreOfAProcessIsNoFurtherCrash(t *testing.T) {
 		"core-shop-0-1-6": {"core Stored, log", "core Stored, snapshot"},
 		"core-shop-0-2-6": {"core Stored", "core Stored, log"}, // another process
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			n := newFileNode(t, name, coreWith(6))
-			must(t, os.WriteFile(filepath.Join(n.dir, "core"), coreWith(11), 0o600))
-			<-time.After(echoTime / 2) // the real clock has advanced since the first file
-			n.runtime.statuses[0].FinishedAt = time.Now().UnixNano()
-			n.runFor(t, time.Minute)
-			n.expect(t, want...)
-		})
+		for _, restarts := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				n := newFileNode(t, name, coreWith(6))
+				must(t, os.WriteFile(filepath.Join(n.dir, "core"), coreWith(11), 0o600))
+				<-time.After(exitWait / 2) // the real clock has advanced since the first file
+				n.runtime.statuses[0].FinishedAt = time.Now().UnixNano()
+				if restarts {
+					n.storeDown.Store(true)
+					n.runFor(t, time.Minute)
+					n.storeDown.Store(false)
+				}
+				n.runFor(t, time.Minute)
+				n.expect(t, want...)
+			})
+		}
 	}
 }
 
@@ -258,6 +285,106 @@ func TestJoinSurvivesARestartDuringTheUpload(t *testing.T) {
 		n.runtime.log = ""
 		n.storeDown.Store(false)
 		n.runFor(t, time.Minute)
+		n.expect(t, "core Stored, log")
+	})
+}
+
+func TestJoinedExitCountsOnceThroughALongOutage(t *testing.T) {
+	for name, start := range map[string]func(*testing.T) *fileNode{
+		"directory": func(t *testing.T) *fileNode { return newFileNode(t, "core", coreWith(11)) },
+		"volume": func(t *testing.T) *fileNode {
+			n := newFileNode(t, "other", nil)
+			n.collectCore(t, n.volumeMeta("app"))
+			return n
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := start(t)
+				n.logged = "Go panic"
+				n.storeDown.Store(true)
+				n.runFor(t, holdTime+time.Minute)
+				n.runtime.runs = nil // the kubelet has removed the container and its log
+				n.runtime.log = ""
+				n.identity.err = identity.ErrUnavailable
+				n.runFor(t, 2*verdictWait)
+				n.expect(t, "core Pending, trace")
+				n.storeDown.Store(false)
+				n.runFor(t, time.Minute)
+				n.expect(t, "core Stored, trace, log")
+				if left := n.waitingFiles(t); len(n.reports) != 1 || left != "" {
+					t.Errorf("%d crashes are reported, and the spool has the exit %q; want one report and no exit", len(n.reports), left)
+				}
+			})
+		})
+	}
+}
+
+func TestCoreFileThatIsLostDuringARestartDoesNotHideItsExit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "core", coreWith(11))
+		n.storeDown.Store(true)
+		n.runFor(t, promised)
+		must(t, os.Remove(filepath.Join(n.dir, "core")))
+		n.runtime.runs = nil
+		for range 2 {
+			n.runFor(t, promised)
+			n.expect(t, "core Missing", "exit, log")
+		}
+	})
+}
+
+func TestJoinedExitWaitsForTheListOfPodsAfterARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "core", coreWith(11))
+		n.storeDown.Store(true)
+		n.runFor(t, promised)
+		n.storeDown.Store(false)
+		n.unlisted.Store(true)
+		time.AfterFunc(2*verdictWait, func() { n.unlisted.Store(false) })
+		n.runFor(t, 3*verdictWait)
+		n.expect(t, "core Stored, log")
+	})
+}
+
+func TestReplacedCoreFileDoesNotKeepItsDiskSpaceThroughAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "core", coreWith(11))
+		n.storeDown.Store(true)
+		time.AfterFunc(promised, func() { must(t, os.Remove(filepath.Join(n.dir, "core"))) })
+		n.runFor(t, holdTime+time.Minute)
+		n.expect(t, "core Missing", "exit, log")
+	})
+}
+
+func TestCoreFileWaitsForACoreFromAVolumeOnlyForALimitedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "core", coreWith(11))
+		n.options = append(n.options, func(o *Options) { o.Collecting = func(string, time.Time) bool { return true } })
+		n.runFor(t, collectWait+promised)
+		n.expect(t, "core Stored, log")
+	})
+}
+
+func TestCoreFromAVolumeIsJoinedAfterAnOutageOfTheAPIServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "other", nil)
+		m := n.volumeMeta("app")
+		var copied atomic.Bool
+		back := time.Now().Add(2 * collectWait)
+		n.identity.result.Unconfirmed = true
+		n.options = append(n.options, func(o *Options) {
+			o.Collecting = func(string, time.Time) bool { return !copied.Load() }
+			o.Confirm = func(_ context.Context, c identity.Container, _ time.Time) (identity.Container, error) {
+				if time.Now().Before(back) {
+					return c, identity.ErrUnavailable
+				}
+				c.Unconfirmed = false
+				return c, nil
+			}
+		})
+		time.AfterFunc(time.Until(back)+promised+time.Millisecond, func() { n.collectCore(t, m); copied.Store(true) })
+		n.runFor(t, time.Until(back)+time.Minute)
 		n.expect(t, "core Stored, log")
 	})
 }
@@ -315,8 +442,8 @@ func TestWorkersThatReplaceTheirCoreLoseNone(t *testing.T) {
 			for _, d := range storagetest.Dumps(t, n.bucket) {
 				got = append(got, d.Spec.Process.Signal)
 			}
-			if !slices.Equal(got, want) || len(n.newFiles.byID) != 0 {
-				t.Errorf("the stored cores have the signals %v, and %d files are open; want %v and none", got, len(n.newFiles.byID), want)
+			if !slices.Equal(got, want) || len(n.Handler.files.byID) != 0 {
+				t.Errorf("the stored cores have the signals %v, and %d files are open; want %v and none", got, len(n.Handler.files.byID), want)
 			}
 		})
 	}
@@ -337,17 +464,9 @@ func TestExitWaitsForTheCopyOfItsCoreFromAVolume(t *testing.T) {
 				n := newFileNode(t, "other", nil)
 				var copied atomic.Bool
 				n.options = append(n.options, func(o *Options) { o.Collecting = func(string, time.Time) bool { return !copied.Load() } })
-				m := &spool.Meta{
-					Mode: "file", CrashTime: time.Now().UnixNano(), Verified: true, Snapshot: test.snapshot,
-					Collected: &spool.Collected{PodUID: podUID, Writers: []string{test.writer}, Volume: "dumps", File: "core"},
-				}
-				time.AfterFunc(2*time.Minute+time.Millisecond, func() {
-					w, err := capture.NewEntry(n.spool, spool.Quota{}, m)
-					must(t, err)
-					must(t, errors.Join(w.WriteFile(spool.CoreFile, coreWith(11)), checkout().Save(w.Entry), w.Finish(spool.Outcome{Size: 1, Answered: true})))
-					must(t, os.Chtimes(filepath.Join(n.spool.ReadyPath(), w.Name(), spool.OutcomeFile), time.Time{}, time.Now()))
-					copied.Store(true)
-				})
+				m := n.volumeMeta(test.writer)
+				m.Snapshot = test.snapshot
+				time.AfterFunc(2*time.Minute+time.Millisecond, func() { n.collectCore(t, m); copied.Store(true) })
 				n.runFor(t, 3*time.Minute)
 				n.expect(t, test.want...)
 			})

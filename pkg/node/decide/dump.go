@@ -56,6 +56,9 @@ func (d *dump) Namespace() string { return d.result.Load().container.Namespace }
 // Path returns the name of the entry, with the prefix spool/.
 func (d *dump) Path() string { return "spool/" + d.name }
 
+// Release does nothing, because only an upload opens the entry.
+func (*dump) Release() {}
+
 // Open opens the entry. Only this program can change it.
 func (d *dump) Open() (opened *upload.Opened, err error) {
 	e, err := d.opts.Spool.Entry(d.name)

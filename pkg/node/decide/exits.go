@@ -27,18 +27,27 @@ import (
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
 	e.NoCores = e.NoCores || h.opts.LacksCores()
 	e.ModeNone = h.opts.ModeNone
-	j := &job{Crash: publish.NewExit(e), pod: e.Identity, awaitsCoreFile: e.NoCores && e.Ending == ""}
+	j := &job{Crash: publish.NewExit(e), pod: e.Identity, claims: newClaims(e)}
 	verdict := podexit.Verdict{Needs: podexit.NeedsStatus}
-	return func(ctx context.Context) (err error) {
-		h.takeCoreFile(ctx, j)
+	conclude := func(v podexit.Verdict) {
+		verdict = v
+		h.opts.Exits.NoteVerdict(e, v)
+		if v.IsCrash() {
+			j.SetVerdict(v)
+		}
+	}
+	if e.Join != nil { // before a restart
+		j.Container = e.Identity
+		conclude(e.Join.Verdict)
+	}
+	return func(ctx context.Context) error {
+		h.reserveFiles(ctx, j)
 		if verdict.Needs != "" {
-			if verdict, err = h.collect(ctx, j); err != nil {
+			v, err := h.collect(ctx, j)
+			if err != nil {
 				return err
 			}
-			h.opts.Exits.NoteVerdict(e, verdict)
-			if verdict.IsCrash() {
-				j.SetVerdict(verdict)
-			}
+			conclude(v)
 		}
 		if verdict.IsCrash() {
 			switch err := h.run(ctx, exited, j); {
@@ -50,9 +59,7 @@ func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
 				return err
 			}
 		}
-		if j.coreFile != nil {
-			j.coreFile.offer()
-		}
+		j.offerClaims()
 		h.opts.Reporter.Unrecorded(verdict.Why)
 		return nil
 	}

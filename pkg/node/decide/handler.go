@@ -9,7 +9,7 @@
 // can request. Afterwards, the scans of Run find the finished entry in the spool, and run the steps
 // that are missing. A container that fails without a core enters the same steps through Exited, if
 // podexit.Judge finds that its end is a crash. Core files enter through OfferFile or with the exit
-// of their container; see corefiles.go.
+// of their container; see corefiles.go and join.go.
 package decide
 
 import (
@@ -56,8 +56,7 @@ type Reporter interface {
 	CaptureFailed(ctx context.Context, mode string, err error)
 	// Exited is called once for each container that has failed without a core.
 	Exited(ctx context.Context, c *publish.Crash)
-	// FileFound is called for the crash of each core file. It is called again if the program has
-	// restarted while an exit waited for the upload.
+	// FileFound is called once for the crash of each core file.
 	FileFound(c *publish.Crash)
 	// Unrecorded is called once for each end of a container that gets no record.
 	Unrecorded(why podexit.Why)
@@ -128,9 +127,7 @@ type Handler struct {
 	// logTurns contains, by namespace, a channel that is closed when a session has read its log.
 	logTurns sync.Map
 	started  time.Time
-	// fileOwners contains the fileOwner of each core file by its ID.
-	fileOwners *lru.Cache
-	newFiles   newFiles
+	files    coreFiles
 
 	mu       sync.Mutex
 	sessions map[string]*session // by entry
@@ -149,7 +146,7 @@ func New(opts Options) *Handler {
 	return &Handler{
 		Scans: upload.NewScans(opts.Interval), opts: opts, maxFiles: maxFiles(), echoes: echoes{lru.New(maxParents)},
 		sessions: map[string]*session{}, dumps: map[string]*dump{}, started: time.Now(),
-		fileOwners: lru.New(maxOwnedFiles), newFiles: newFiles{byID: map[string]newFile{}},
+		files: coreFiles{byID: map[string]*coreFile{}},
 	}
 }
 

@@ -111,7 +111,7 @@ func (h *Handler) inspect(ctx context.Context, name string, b *backlog) error {
 			return err
 		}
 		if c.Meta.IsCoreFile() {
-			core, err := h.loadCollected(ctx, name)
+			core, err := h.loadCollected(ctx, name, func(*publish.Crash) bool { return true })
 			if core != nil {
 				h.OfferFile(core)
 			}

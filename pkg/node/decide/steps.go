@@ -31,8 +31,6 @@ const (
 	// exited is when podexit.Judge has found that the end of a container is a crash. There is no
 	// entry.
 	exited
-	// collected replaces scanned for a core file from an emptyDir, which continues in corefiles.go.
-	collected
 )
 
 // steps completes a crash after the decision, in this order. A crash runs each step as early as it
@@ -47,11 +45,11 @@ var steps = []struct {
 	run func(*Handler, context.Context, *job) error
 	at  moment
 }{
-	{(*Handler).identify, dropped | kept | traced | repeated | scanned | collected}, // identity.json
+	{(*Handler).identify, dropped | kept | traced | repeated | scanned}, // identity.json
 	{(*Handler).noteCrash, scanned},
 	{(*Handler).applyLimits, scanned},
 	{(*Handler).gatherContext, kept | scanned}, // context/pod.json and others
-	{(*Handler).identifyCluster, traced | scanned | exited | collected},
+	{(*Handler).identifyCluster, traced | scanned | exited},
 	{(*Handler).loadStacks, traced | repeated | scanned}, // context/stacks.json
 	{(*Handler).readLog, traced | repeated | scanned},    // logtrace.json
 	{(*Handler).readMemory, traced | repeated | scanned}, // memory.json
@@ -77,10 +75,10 @@ type job struct {
 	pod identity.Container
 	// dump is what earlier scans have done with the entry. It is nil during the crash.
 	dump *dump
-	// coreFile is the core file that an exit has taken, or nil. awaitsCoreFile is true while the
-	// exit can still find one.
-	coreFile       *coreFile
-	awaitsCoreFile bool
+	// claims is nil unless the job is for an exit that can still find its core file. coreFile is the
+	// file with which it is joined, or nil.
+	claims   *claims
+	coreFile *coreFile
 	// again is true if a step has failed, but the upload must not wait for it. The next scan tries
 	// again.
 	again bool

@@ -4,10 +4,12 @@
 package dumpdir
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,27 +36,32 @@ func (s *Source) newDump(f *File, i inspection) *Dump {
 // maxSearched limits the files and directories that a search in the directory of one pod reads.
 const maxSearched = 1024
 
-// HoldLast returns the last finished and wanted core file in the directory of a container, or nil.
-// The dump is held; see Dump.Hold. HoldLast can be called while Run runs.
-func (s *Source) HoldLast(ctx context.Context, c PathIdentity, wanted func(*Dump) bool) (last *Dump) {
+// HoldLast returns the last n finished and wanted core files in the directory of a container, oldest
+// first. The dumps are held; see Dump.Hold. With an error, a later call can find further ones.
+// HoldLast can be called while Run runs.
+func (s *Source) HoldLast(ctx context.Context, c PathIdentity, n int, wanted func(*Dump) bool) (last []*Dump, undecided error) {
 	for name := range s.root.firstFiles(ctx, path.Join(c.Namespace, c.Pod, c.Container), maxSearched, func(string) {}) {
 		f, i, err := s.open(name)
+		if errors.Is(err, errPodsUnknown) {
+			undecided = err
+		}
 		if err != nil {
 			continue // the scans report it
 		}
 		d := s.newDump(f, i)
 		d.held = f
-		older := last != nil && d.Changed().Before(last.Changed())
-		if older || !wanted(d) || i.unusable != nil || f.hasWriter() == writerOpen {
+		if !wanted(d) || i.unusable != nil || f.hasWriter() == writerOpen {
 			d.Release()
 			continue
 		}
-		if last != nil {
-			last.Release()
+		last = append(last, d)
+		slices.SortStableFunc(last, func(a, b *Dump) int { return a.Changed().Compare(b.Changed()) })
+		if len(last) > n {
+			last[0].Release()
+			last = last[1:]
 		}
-		last = d
 	}
-	return last
+	return last, cmp.Or(undecided, ctx.Err())
 }
 
 // Hold keeps the file open until Release, so the dump remains readable if the kernel replaces the

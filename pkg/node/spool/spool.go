@@ -16,6 +16,7 @@
 //	<spool>/records/            contains crash records that are not stored yet (package records)
 //	<spool>/judge.json          contains the number of recent dumps (package admission)
 //	<spool>/exits.json          lists the failed containers that are recorded (package exits)
+//	<spool>/exits/              contains the exits that wait, with their joins (package exits)
 //	<spool>/volumes/<pod>.json  lists the last dumps in the emptyDir of a pod (package collect)
 //	<spool>/lost                contains the number of dumps for which no entry could be created
 //	<spool>/skipped             contains the number of crashes that the kernel has dropped

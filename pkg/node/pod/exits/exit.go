@@ -41,6 +41,9 @@ type Exit struct {
 	Memory *v1alpha1.MemoryUsage `json:"memory,omitempty"`
 	// Leftover is v1alpha1.ContainerExit.LeftoverBytes.
 	Leftover int64 `json:"leftover,omitempty"`
+
+	// Join is nil unless the exit is joined with a core file; see Watcher.Join.
+	Join *Join `json:"join,omitempty"`
 }
 
 // newExit returns the exit of a container.

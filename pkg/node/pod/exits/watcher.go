@@ -6,7 +6,7 @@
 //
 // A Watcher repeats the Attempt for each Exit until it succeeds, and saves the exits that wait. It
 // provides the evidence for podexit.Judge. A Ledger saves which exits are finished, and where a
-// process has crashed.
+// process has crashed. A waiting exit can have a Join with a core file.
 package exits
 
 import (
@@ -34,12 +34,13 @@ const (
 	interval = 2 * time.Second
 	// retryPause is the shortest pause between two attempts for an exit.
 	retryPause = 250 * time.Millisecond
-	// maxPending limits the unfinished exits of a namespace. Others wait in the runtime.
+	// maxPending limits the unfinished exits of a namespace, apart from the joined ones. Others wait
+	// in the runtime.
 	maxPending = 128
 )
 
-// ErrWaiting is the error of an Attempt while more evidence can arrive.
-var ErrWaiting = errors.New("the exit waits for the status of its pod or for an Event")
+// ErrWaiting is the error of an Attempt while more evidence can arrive, or its core is not stored.
+var ErrWaiting = errors.New("the exit waits for the status of its pod, an Event or its core")
 
 // Container is one run of a container.
 type Container = identity.Run
@@ -76,6 +77,8 @@ type Watcher struct {
 	eventWarning rate.Sometimes
 	// listed is the last list of the containers.
 	listed atomic.Pointer[[]Container]
+	// joins contains the namespace of each joined exit by Join.File.
+	joins sync.Map
 }
 
 // pending is an exit that is not finished. Only the goroutine of its queue changes it.
@@ -185,12 +188,13 @@ func (w *Watcher) newExits(ctx context.Context, known []*pending) (found []*Exit
 		queued[kind{p.ContainerID, p.Kills > 0}] = true
 		counts[p.Namespace]++
 	}
+	joins := w.joinsByNamespace()
 	for _, c := range *w.listed.Load() {
 		id := c.ContainerID
 		isEnd := c.State == runtimeapi.ContainerState_CONTAINER_EXITED && !queued[kind{id, false}] && !w.finished(id)
 		kill, isKill := w.nextKill(c)
 		isKill = isKill && !queued[kind{id, true}]
-		if wanted := isEnd || isKill; !wanted || counts[c.Namespace] >= maxPending {
+		if wanted := isEnd || isKill; !wanted || counts[c.Namespace]-joins[c.Namespace] >= maxPending {
 			continue
 		}
 		status, err := w.runtime.Status(ctx, id)

@@ -55,6 +55,7 @@ type fakeDump struct {
 
 func (d *fakeDump) ID() string        { return d.Path() }
 func (d *fakeDump) Namespace() string { return d.namespace }
+func (*fakeDump) Release()            {}
 func (d *fakeDump) Path() string      { return "ns/" + d.pod + "/c/core" }
 
 func (d *fakeDump) Open() (*Opened, error) {

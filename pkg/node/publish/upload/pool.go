@@ -143,7 +143,9 @@ func (p *Pool) work(uploads context.Context) {
 	}
 }
 
+// forget removes a dump from the pool, and then releases it.
 func (p *Pool) forget(t *task) {
+	defer t.dump.Release()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.waiting, t.dump.ID())

@@ -1,0 +1,263 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package decide
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"syscall"
+	"time"
+
+	"k8s.io/klog/v2"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/node/dumpdir"
+	"example.io/coredump/pkg/node/pod/exits"
+	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// A core file and the exit of its container are one crash. The kernel finishes the file before the
+// container ends, so they meet in this order:
+//
+//  1. A new file waits for exitWait before its upload (OfferFile).
+//  2. The exit claims the last files of its run (claimFiles).
+//  3. If the last one explains the exit, the exit saves that it is joined. The crash is then recorded
+//     and reported, with the trace of the exit (join). All other files are uploaded alone.
+//  4. The exit waits until the core is stored, without a time limit. If the file is lost, the exit
+//     gets its own record, so that a pod cannot hide its crash (awaitCore).
+//
+// After a restart, a joined exit claims its files again, and continues at 4.
+
+const (
+	// exitWait is the time within which a container must end after it has finished a core file.
+	exitWait = 10 * time.Second
+	// verdictWait is the longest time for which a core file waits for the verdict about an exit,
+	// which needs the API server.
+	verdictWait = time.Minute
+	// collectWait is the longest time for which an exit with a verdict waits for a core from an
+	// emptyDir, because a pod can keep such a file open.
+	collectWait = 15 * time.Minute
+	// filesOfProcess is the number of cores that a process can leave; see coreFile.duplicate.
+	filesOfProcess = 2
+)
+
+// errJoined ends the steps of an exit after its core file has been stored.
+var errJoined = errors.New("the record of a core file describes the exit")
+
+// claims are the core files of an exit that is not joined yet, or has just been restored.
+type claims struct {
+	files []*coreFile
+	// searched is true if the dump directory has been searched.
+	searched bool
+	// judged is the time at which the exit reached joinCoreFile, or zero.
+	judged time.Time
+}
+
+// newClaims returns nil if no core file can explain an exit.
+func newClaims(e *exits.Exit) *claims {
+	if e.NoCores && e.Ending == "" && dumpsCore(e.Code) {
+		return &claims{}
+	}
+	return nil
+}
+
+// dumpsCore reports whether an exit code stands for a signal that dumps core.
+func dumpsCore(code int32) bool { return crash.IsFault(code) || code == 128+int32(syscall.SIGQUIT) }
+
+// reserveFiles claims files while an exit waits for its verdict, and offers those that have waited
+// too long.
+func (h *Handler) reserveFiles(ctx context.Context, j *job) {
+	if j.claims == nil || !j.claims.judged.IsZero() {
+		return
+	}
+	_ = h.claimFiles(ctx, j) // joinCoreFile tries again
+	if files := j.claims.files; len(files) > 0 && time.Since(files[0].found) > verdictWait {
+		j.offerClaims()
+	}
+}
+
+// claimFiles claims the core files that the run of an exit has finished just before its end. With
+// an error, a later call can find further ones.
+func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
+	e := j.Exit
+	from := duration.Later(e.Created, e.Finished.Add(-exitWait))
+	wanted := func(id string, finished time.Time) bool {
+		free := !h.opts.Exits.IsJoined(id) || e.Join != nil && e.Join.File == id
+		return free && !finished.Before(from) && !finished.After(e.Finished)
+	}
+	claim := func(d File, finished time.Time) {
+		if f := h.claim(d); f != nil {
+			f.finished = finished
+			j.claims.files = append(j.claims.files, f)
+		}
+	}
+	if h.opts.Files != nil && !j.claims.searched {
+		var last []*dumpdir.Dump
+		container := dumpdir.PathIdentity{Namespace: e.Namespace, Pod: e.Pod, Container: e.Name}
+		last, err = h.opts.Files.HoldLast(ctx, container, filesOfProcess, func(d *dumpdir.Dump) bool { return wanted(d.ID(), d.Changed()) })
+		j.claims.searched = err == nil
+		for _, d := range last {
+			claim(d, d.Changed())
+		}
+	}
+	names, listErr := h.opts.Spool.EntriesOf(e.PodUID)
+	for _, name := range names {
+		d, loadErr := h.loadCollected(ctx, name, func(c *publish.Crash) bool {
+			return wanted(name, c.Time()) && slices.Contains(c.Meta.Collected.Writers, e.Name)
+		})
+		if d != nil {
+			claim(d, d.finished)
+		} else if !errors.Is(loadErr, fs.ErrNotExist) && !errors.Is(loadErr, spool.ErrRecord) {
+			err = errors.Join(err, loadErr)
+		}
+	}
+	return errors.Join(err, listErr)
+}
+
+// offerClaims offers the files that an exit has claimed. It claims no others afterwards.
+func (j *job) offerClaims() {
+	if j.claims == nil {
+		return
+	}
+	for _, f := range slices.Backward(j.claims.files) {
+		f.offerClaimed()
+	}
+	j.claims = nil
+}
+
+// joinCoreFile joins an exit with its core file, if possible. It returns exits.ErrWaiting until the
+// core is stored, and errJoined afterwards. It returns nil if the exit needs its own record.
+func (h *Handler) joinCoreFile(ctx context.Context, j *job) error {
+	if c := j.claims; c != nil {
+		if c.judged.IsZero() {
+			c.judged = time.Now()
+		}
+		// In this order, a core cannot be missed.
+		collecting := j.Exit.Join == nil && h.opts.Collecting != nil && h.opts.Collecting(j.Exit.PodUID, j.Exit.Finished)
+		incomplete := h.claimFiles(ctx, j) != nil || collecting
+		if incomplete && time.Since(c.judged) < collectWait {
+			return exits.ErrWaiting
+		}
+		slices.SortStableFunc(c.files, func(a, b *coreFile) int { return a.finished.Compare(b.finished) })
+		if j.Exit.Join == nil && len(c.files) > 0 {
+			last := c.files[len(c.files)-1]
+			if err := h.join(j, last); err != nil {
+				klog.FromContext(ctx).Error(err, "[coredump] Failed to record a core file and its exit as one crash", "dump", last.Path())
+			}
+		}
+		h.applyJoin(j)
+		j.offerClaims()
+	}
+	return h.awaitCore(ctx, j)
+}
+
+// join joins an exit with a file that explains it, and records and reports their crash.
+func (h *Handler) join(j *job, f *coreFile) error {
+	o, err := f.File.Open()
+	if err != nil {
+		return err
+	}
+	defer o.File.Close()
+	ofFile := o.Record.Spec.Capture.Identity
+	j.Container.Fill(o.Record)
+	o.Record.Spec.Capture.Identity = ofFile
+	o.Record.Spec.ClusterUID = j.ClusterUID
+	o.LogTrace = j.LogTrace
+	if err := o.Preview(); err != nil {
+		return err
+	}
+	p := &o.Record.Spec.Process
+	joined := publish.NewFile(o.ID, o.Record)
+	joined.LogTrace = j.LogTrace
+	if !joined.Container.Verified || !explains(p, j.Crash) {
+		return nil
+	}
+	if usage := j.Exit.Memory; usage != nil && crash.KindOf(p.SignalName, o.Record.Status.Summary) == v1alpha1.ErrorHeapFull {
+		p.Memory = &v1alpha1.CrashMemory{Limit: j.Exit.MemoryLimit, Samples: usage.Samples}
+	}
+	j.Exit.Identity = j.pod // with its confirmed settings
+	if err := h.opts.Exits.Join(j.Exit, exits.Join{File: f.ID(), ID: o.ID, Record: o.Record, Verdict: j.Verdict}); err != nil {
+		return err
+	}
+	h.opts.Reporter.FileFound(joined)
+	if err := h.opts.Recorder.AddFile(joined); err != nil {
+		return fmt.Errorf("%w; the upload records it", err)
+	}
+	return nil
+}
+
+// explains reports whether the process in a core file has caused an exit. The pod controls the
+// file, so the record of the core must agree with the runtime, and must not hide a kill.
+func explains(p *v1alpha1.Process, exit *publish.Crash) bool {
+	e := exit.Exit
+	end := exit.PodCrash().Spec.Process.Exit
+	killed := end.Ending != "" || end.Reason == crash.OOMKilled
+	inRun := !p.Time.Time.Before(e.Created.Truncate(time.Second)) && !p.Time.After(e.Finished)
+	signal := e.Code - 128
+	// The first process of a container ignores its own SIGABRT, so abort(3) ends it with a fault.
+	// createdump of .NET has written the core before that.
+	aborted := p.Signal == int32(syscall.SIGABRT) && signal == corefile.SIGSEGV
+	sameSignal := p.Signal == signal || aborted
+	return sameSignal && inRun && !killed
+}
+
+// applyJoin passes the join of an exit, if it has one, to the files that it has claimed.
+func (h *Handler) applyJoin(j *job) {
+	join := j.Exit.Join
+	if join == nil {
+		return
+	}
+	for _, f := range j.claims.files {
+		if f.ID() != join.File {
+			f.duplicate = f.hasProcess(&join.Record.Spec.Process)
+			continue
+		}
+		f.joined = publish.NewFile(join.ID, join.Record)
+		f.joined.LogTrace = j.LogTrace
+		f.joined.Log = h.opts.Recorder.LogOf(j.Crash)
+		f.exit = j.Entry
+		j.coreFile = f
+	}
+}
+
+// hasProcess reports whether the file is known to contain a process of its run.
+func (f *coreFile) hasProcess(p *v1alpha1.Process) bool {
+	o, err := f.File.Open()
+	if err != nil {
+		return false
+	}
+	defer o.File.Close()
+	return o.Preview() == nil && p.PID != 0 && o.Record.Spec.Process.PID == p.PID
+}
+
+// awaitCore returns the result of joinCoreFile. If the file of a joined exit is lost, it records
+// that.
+func (h *Handler) awaitCore(ctx context.Context, j *job) error {
+	join := j.Exit.Join
+	if join == nil {
+		return nil
+	}
+	if j.coreFile != nil { // otherwise it was lost before a restart
+		switch j.coreFile.offerClaimed() {
+		case fileStored:
+			return errJoined
+		case fileNew, fileClaimed, fileOffered:
+			return exits.ErrWaiting
+		case fileLost:
+		}
+	}
+	lost := publish.NewFile(join.ID, join.Record)
+	lost.Outcome = &spool.Outcome{Suppressed: spool.ReasonFileChanged}
+	if err := h.opts.Recorder.AddFile(lost); err != nil {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to record that a core file is lost", "name", lost.Name())
+	}
+	return nil
+}
