@@ -14,13 +14,16 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump"
@@ -130,6 +133,90 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// heapLoop fills its heap in each of its first runs, and then overflows its stack once. As in a real
+// program, the last allocation is not always in the same function.
+const heapLoop = `const fs = require("fs");
+fs.appendFileSync("/state/runs", ".");
+const run = fs.statSync("/state/runs").size, crashes = Number(process.argv[1]);
+const kept = [], leaks = [
+	function parse() { return new Array(10000).fill(1); },
+	function render() { return new Array(10000).fill(2); },
+	function send() { return new Array(10000).fill(3); },
+];
+while (run <= crashes) kept.push(leaks[run % leaks.length]());
+if (run == crashes + 1) (function descend() { descend(); })();
+setInterval(() => {}, 1000);`
+
+func TestHeapLoopFillsNeitherItsVolumeNorItsHour(t *testing.T) {
+	const crashes = 20
+	f := &shared
+	f.languages(t)
+	f.deployCollecting(t, pipe)
+	ns := f.namespace(t, "heap-loop")
+	user := f.user(t, ns)
+	newPod := func(name string) *corev1.Pod {
+		pod := withCollectedVolume(crashing(ns, name, "node", "--max-old-space-size=16", "--stack-size=65500",
+			"--heapsnapshot-near-heap-limit=1", "--diagnostic-dir=/dumps", "-e", heapLoop, strconv.Itoa(crashes)), "/dumps", corev1.StorageMediumDefault)
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "state"})
+		c := &pod.Spec.Containers[0]
+		c.Image = languagesImage
+		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "state", MountPath: "/state"})
+		c.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("512Mi")}
+		return pod
+	}
+	// awaitDumps waits until a pod has a dump that is wanted, and returns all of those.
+	awaitDumps := func(pod string, wanted func(v1alpha1.CoreDump) bool) (dumps []v1alpha1.CoreDump) {
+		await(t, func(ctx context.Context) (err error) {
+			dumps, err = f.dumps(ctx, user, ns, pod)
+			if dumps = slices.DeleteFunc(dumps, func(d v1alpha1.CoreDump) bool { return !wanted(d) }); len(dumps) == 0 {
+				return errors.Join(errNoDump, err)
+			}
+			return nil
+		})
+		return dumps
+	}
+	isSnapshot := func(d v1alpha1.CoreDump) bool { return d.Spec.Capture.Format == v1alpha1.FormatHeapSnapshot }
+
+	f.create(t, collected, newPod("once"))
+	pod := newPod("feed")
+	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
+	pod.Spec.Volumes[0].EmptyDir.SizeLimit = resource.NewQuantity(4*awaitDumps("once", isSnapshot)[0].Status.Size, resource.BinarySI)
+	pod = f.create(t, collected, pod)
+	var fault *corev1.ContainerStateTerminated
+	for restarts := range int32(crashes + 1) {
+		f.awaitPod(t, ns, pod.Name, func(p *corev1.Pod) bool {
+			if podEnded(p) {
+				t.Fatalf("after %d restarts, the pod has ended: %s; want no eviction", restarts, p.Status.Message)
+			}
+			// A change of the pod ends the ten seconds for which the kubelet can ignore the end of a back-off.
+			f.admin(t, "annotate", "pod", pod.Name, "-n", ns, "--overwrite", fmt.Sprint("polled=", time.Now().Unix()))
+			restarted := len(p.Status.ContainerStatuses) > 0 && p.Status.ContainerStatuses[0].RestartCount > restarts
+			if restarted {
+				fault = p.Status.ContainerStatuses[0].LastTerminationState.Terminated
+			}
+			return restarted
+		})
+	}
+
+	core := awaitDumps(pod.Name, func(d v1alpha1.CoreDump) bool { return d.Spec.ContainerID == fault.ContainerID })[0]
+	if core.Spec.Process.SignalName != "SIGSEGV" {
+		t.Errorf("the dump of the last crash has the process %+v, want SIGSEGV", core.Spec.Process)
+	}
+	f.download(t, user, core)
+	snapshots := awaitDumps(pod.Name, isSnapshot)
+	runs := map[string]bool{"": true}
+	for _, d := range snapshots {
+		runs[d.Spec.ContainerID] = true
+	}
+	if len(snapshots) != 4 || len(runs) != 5 {
+		t.Errorf("%d snapshots have the runs %v, want that of the first run and three repeats, each with its own run", len(snapshots), runs)
+	}
+	if left, err := os.ReadDir(filepath.Join(dir, "kubelet", "pods", string(pod.UID), "volumes/kubernetes.io~empty-dir/dumps")); len(left) != 1 {
+		t.Errorf("the volume has %v (%v), want only the last snapshot", left, err)
+	}
+	await(t, func(ctx context.Context) error { return f.event(ctx, ns, pod.Name, coredump.FileRefusedReason) })
 }
 
 // checkHeapSession runs the session of the manual, and the command with which its output ends.

@@ -13,6 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/ipc"
@@ -103,9 +106,9 @@ func (h *Handler) locate(s *session, load func(*spool.Entry) (*stacktrace.Report
 		if err != nil {
 			return err
 		}
-		s.location = crash.Location(report)
-		s.buildIDs = report.BuildIDs
 		s.signal = cmp.Or(s.signal, report.Crash.Signal)
+		s.location = s.locationOf(report)
+		s.buildIDs = report.BuildIDs
 		if s.echo = h.echoes.isEcho(&s.crash.Meta, report); s.echo {
 			return e.WriteFile(spool.EchoFile, nil)
 		}
@@ -116,6 +119,17 @@ func (h *Handler) locate(s *session, load func(*spool.Entry) (*stacktrace.Report
 			"dump", s.crash.Entry, "err", err)
 	}
 	return err == nil
+}
+
+// locationOf returns the crash location for the limit for repeats. If the node collects the heap
+// dumps of a pod, each full heap has the same one. Any function can allocate last, so the cores of
+// such a loop would otherwise take all places that its heap dumps leave to other crashes.
+func (s *session) locationOf(r *stacktrace.Report) string {
+	collects := s.container.Annotations[coredump.CollectVolumeAnnotation] != ""
+	if collects && crash.KindOf(corefile.SignalName(int(s.signal)), crash.Summary(r.Crash, r)) == v1alpha1.ErrorHeapFull {
+		return string(v1alpha1.ErrorHeapFull)
+	}
+	return crash.Location(r)
 }
 
 // removeRepeat removes the core of a captured dump that is a repeat, and changes the outcome.

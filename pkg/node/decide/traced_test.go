@@ -4,6 +4,7 @@
 package decide
 
 import (
+	"debug/elf"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -12,19 +13,27 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/ipc"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/stacktrace"
 )
 
 // traced saves a stack trace with the given function like corepipe. It returns the second decision
 // when the crash has been recorded.
 func (f *fixture) traced(t *testing.T, w *spool.Writer, crash *ipc.Request, function string) capture.Decision {
 	t.Helper()
-	b, err := json.Marshal(report(function))
+	return f.tracedWith(t, w, crash, report(function))
+}
+
+func (f *fixture) tracedWith(t *testing.T, w *spool.Writer, crash *ipc.Request, r *stacktrace.Report) capture.Decision {
+	t.Helper()
+	b, err := json.Marshal(r)
 	must(t, err)
 	must(t, w.WriteFile(spool.TraceFile, b))
 	d := f.Traced(t.Context(), crash)
@@ -72,6 +81,28 @@ func TestRepeatIsDroppedDuringItsCapture(t *testing.T) {
 				t.Errorf("%+v, recorded %q", c, f.recorded)
 			}
 		})
+	}
+}
+
+func TestFullHeapsAreRepeatsOnlyBesideHeapDumps(t *testing.T) {
+	const heapFull = "node::OOMErrorHandler"
+	for _, test := range []struct {
+		volume, innermost string
+		want              int
+	}{{"dumps", heapFull, 2}, {"", heapFull, 4}, {"dumps", "strlen", 4}} {
+		f := newFixture(t)
+		f.identity.result.Annotations = map[string]string{coredump.CollectVolumeAnnotation: test.volume}
+		for _, function := range []string{"parse", "render", "send", "save"} {
+			w, crash := f.begin(t)
+			f.Decide(t.Context(), crash)
+			r := report(function)
+			r.Crash = corefile.CrashInfo{Class: elf.ELFCLASS64, Signal: crash.Meta.Signal}
+			r.Stacks[0].Frames[0].Function = test.innermost
+			f.end(t, w, crash, outcomeOf(f.tracedWith(t, w, crash, r)))
+		}
+		if got := f.admitter.Counts(workload).Kept; got != test.want {
+			t.Errorf("with the volume %q, %d cores of four stacks in %s are kept, want %d", test.volume, got, test.innermost, test.want)
+		}
 	}
 }
 
