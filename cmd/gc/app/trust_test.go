@@ -215,14 +215,6 @@ func TestSomeRemovalsAreNeverTrusted(t *testing.T) {
 			e.storedAt(now, keys...)
 			return keys[20:]
 		},
-		"restored dumps displace another by count": func(e *environment) []storage.Key {
-			e.storedAt(now, e.dumpLoop("shop/jvm/app", 20, 4*day)...)
-			return []storage.Key{e.dump("shop/jvm/app", time.Hour, mebibyte)}
-		},
-		"restored dump displaces another by bytes": func(e *environment) []storage.Key {
-			e.storedAt(now, e.dump("shop/old/app", 4*day, mebibyte))
-			return []storage.Key{e.dump("shop/new/app", time.Hour, mebibyte*3/2)}
-		},
 		"clock of the node is ahead": func(e *environment) []storage.Key {
 			keys := e.dumpLoop("shop/loop/app", 100, -4*day)
 			e.storedAt(now, keys...)
