@@ -65,14 +65,9 @@ func (r *CrashRecord) ID() string { return string(r.id.id[:]) }
 // Stored returns the time of the last write, by the clock of the store.
 func (r *CrashRecord) Stored() time.Time { return time.Unix(r.stored, 0) }
 
-// Created returns the time from which rules count the age of the record. This is the time of the
-// crash, unless the clock of the node was obviously wrong.
+// Created returns the time from which rules count the age of the record; see the package comment.
 func (r *CrashRecord) Created() time.Time {
-	crashed := (storage.Key{ID: r.ID()}).Time()
-	if crashed.After(r.Stored()) || crashed.Before(firstDump) {
-		return r.Stored()
-	}
-	return crashed
+	return created(storage.Key{ID: r.ID()}.Time(), r.Stored())
 }
 
 // contains reports whether there is a record of the crash.

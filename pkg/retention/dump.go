@@ -99,10 +99,18 @@ func (d *Dump) Complete() bool {
 
 // Created returns the time from which rules count the age of the dump; see the package comment.
 func (d *Dump) Created() time.Time {
-	if d.Complete() && !d.Module && d.Crashed.Before(d.Stored) {
-		return d.Crashed
+	if !d.Complete() {
+		return d.Stored
 	}
-	return d.Stored
+	return created(d.Crashed, d.Stored)
+}
+
+// created returns the time of a crash, or that of its upload if the former is impossible.
+func created(crashed, stored time.Time) time.Time {
+	if crashed.After(stored) || crashed.Before(firstDump) {
+		return stored
+	}
+	return crashed
 }
 
 // keys returns the keys of the objects.

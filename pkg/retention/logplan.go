@@ -26,7 +26,8 @@ type logPlanner struct {
 
 type keptLog struct {
 	CrashRecord
-	dir *Crashes
+	dir     *Crashes
+	created int64 // Unix time of Created, which is too slow for sorting
 }
 
 type logRule struct {
@@ -51,10 +52,11 @@ func (p *logPlanner) directory(c *Crashes, removed []CrashAction) {
 		}
 		p.plan.Logs.Kept.add(int64(log.bytes))
 		p.used[c.Namespace] += int64(log.bytes)
+		entry := keptLog{log, c, log.Created().Unix()}
 		if rule := p.expired(c, log); rule != "" {
-			p.removeLog(rule, keptLog{log, c})
+			p.removeLog(rule, entry)
 		} else {
-			kept = append(kept, keptLog{log, c})
+			kept = append(kept, entry)
 		}
 	}
 	kept = p.fit(RuleMaxBytesPerNamespace, kept, p.used[c.Namespace], p.limits(Key{Namespace: c.Namespace}).MaxBytes)
@@ -99,7 +101,7 @@ func (p *logPlanner) fit(rule Rule, logs []keptLog, used, limit int64) []keptLog
 }
 
 func oldestFirst(a, b keptLog) int {
-	return cmp.Or(cmp.Compare(a.stored, b.stored), bytes.Compare(a.id.id[:], b.id.id[:]))
+	return cmp.Or(cmp.Compare(a.created, b.created), cmp.Compare(a.stored, b.stored), bytes.Compare(a.id.id[:], b.id.id[:]))
 }
 
 // removeLog moves a log from the kept ones to an action. It leaves those beyond maxSelected to

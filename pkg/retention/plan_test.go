@@ -13,6 +13,9 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
+// before2020 is the age of a crash with an impossible time.
+const before2020 = 20 * 365 * day
+
 // dump returns a complete dump. name has the form <namespace>/<pod>/<container>/<n>.
 func dump(name string, age time.Duration, bytes int64, from *Origin) *Dump {
 	parts := strings.Split(name, "/")
@@ -157,6 +160,14 @@ func TestPlan(t *testing.T) {
 			policy: Policy{Limits: Limits{MaxAge: 30 * day}},
 			dumps:  []*Dump{storedAt(dump("a/p/c/8", 100*day, 6, nil), now.Add(time.Second))},
 			want:   []string{"max-age a/p/c/8"}},
+		{name: "min-retention does not protect from size limits",
+			policy: Policy{Limits: Limits{MaxBytes: 10, MinRetention: day}},
+			dumps:  []*Dump{dump("a/p/c/1", 2*time.Hour, 6, nil), dump("a/p/c/2", time.Hour, 6, nil)},
+			want:   []string{"max-bytes-per-namespace a/p/c/1"}},
+		{name: "the age counts from the upload if the crash is before 2020",
+			policy: Policy{Limits: Limits{MaxAge: 2 * day}},
+			dumps:  []*Dump{storedAt(dump("a/p/c/1", before2020, 5, nil), now.Add(-3*day)), storedAt(dump("a/p/c/2", before2020, 5, nil), now.Add(-day))},
+			want:   []string{"max-age a/p/c/1"}},
 		{name: "modules are kept a week longer than the dumps that need them",
 			policy: Policy{Limits: Limits{MaxAge: 30 * day, KeepLast: 1, MaxPerContainer: 1}},
 			dumps:  []*Dump{moduleDump("a", "u", 1, day, 1), moduleDump("a", "u", 2, 37*day, 1), moduleDump("a", "u", 3, 37*day+1, 1), moduleDump("a", "old", 4, 50*day, 1)},
@@ -177,6 +188,29 @@ func TestPlan(t *testing.T) {
 			want:   []string{"max-bytes-per-namespace _modules/a/u/2"}},
 	} {
 		tc.run(t, nil)
+	}
+}
+
+func TestAllLimitsRemoveTheSameOldestDump(t *testing.T) {
+	policies := map[Rule]Policy{
+		RuleMaxAge:               {Limits: Limits{MaxAge: day, KeepLast: 1}},
+		RuleMaxPerContainer:      {Limits: Limits{MaxPerContainer: 1}},
+		RuleMaxBytesPerNamespace: {Limits: Limits{MaxBytes: 1}},
+		RuleMaxBytes:             {MaxTotalBytes: 1},
+	}
+	type ages struct{ crash, upload time.Duration }
+	for name, c := range map[string]struct{ removed, kept ages }{
+		"a late upload does not make a dump new":        {ages{9 * day, 2 * day}, ages{5 * day, 5 * day}},
+		"a crash after the upload counts as the upload": {ages{-9 * day, 5 * day}, ages{4 * day, 4 * day}},
+		"a crash before 2020 counts as the upload":      {ages{5 * day, 5 * day}, ages{before2020, 4 * day}},
+		"the upload decides between equal crash times":  {ages{5 * day, 4 * day}, ages{5 * day, 3 * day}},
+	} {
+		for rule, policy := range policies {
+			planTest{name: name + "/" + string(rule), policy: policy, want: []string{string(rule) + " a/p/c/2"}, dumps: []*Dump{
+				storedAt(dump("a/p/c/1", c.kept.crash, 1, nil), now.Add(-c.kept.upload)),
+				storedAt(dump("a/p/c/2", c.removed.crash, 1, nil), now.Add(-c.removed.upload)),
+			}}.run(t, nil)
+		}
 	}
 }
 

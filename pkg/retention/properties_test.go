@@ -268,7 +268,7 @@ func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limi
 		t.Errorf("%s: %d bytes remain and %s with %d bytes was removed, limit %d", name, total, newest.Record(), newest.Bytes, limit)
 	}
 	for _, d := range rest.Dumps {
-		if in(d) && d.Complete() && d.Stored.Before(newest.Stored) {
+		if in(d) && d.Complete() && d.Created().Before(newest.Created()) {
 			t.Errorf("%s: %s remains and %s, which is newer, was removed", name, d.Record(), newest.Record())
 		}
 	}

@@ -98,9 +98,8 @@ func (p *planner) dumps(dumps []*Dump) {
 	}
 }
 
-// newestFirst compares dumps by the time when they were stored. This time comes from the store,
-// while the time of the crash comes from the node. Dumps that were stored at the same time are
-// compared by the time of the crash, which is part of the ID. Echoes count as the oldest.
+// newestFirst compares dumps by their age. The time of a crash is in whole seconds, so the upload
+// decides between dumps of the same age, and then the key. Echoes count as the oldest.
 func newestFirst(a, b *Dump) int {
 	switch {
 	case a.echo && !b.echo:
@@ -108,7 +107,10 @@ func newestFirst(a, b *Dump) int {
 	case b.echo && !a.echo:
 		return -1
 	}
-	return cmp.Or(b.Stored.Compare(a.Stored), strings.Compare(b.ID, a.ID), compareDir(b.Key, a.Key))
+	return cmp.Or(
+		b.Created().Compare(a.Created()), b.Stored.Compare(a.Stored),
+		strings.Compare(b.ID, a.ID), compareDir(b.Key, a.Key),
+	)
 }
 
 // goneNamespace removes the dumps of namespaces that have been missing for longer than the grace

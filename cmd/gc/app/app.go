@@ -51,8 +51,9 @@ interrupted uploads, and old crash records. It applies the rules in this order, 
   6.  size of all dumps of a namespace (--max-bytes-per-namespace)
   7.  size of all dumps (--max-bytes)
 
-The age of a dump is the time since the crash. For the limits of number and size, the oldest dump is
-the one that was uploaded first. gc removes only objects with keys of the form
+The age of a dump is the time since the crash, and the limits of number and size remove the oldest
+dumps first. If the time of the crash is after the upload or before 2020, the age counts from the
+upload. gc removes only objects with keys of the form
 <namespace>/<pod>/<container>/<id>.json, .core[.zst|.gz] or .context.tar.zst. The .json file is the
 record of the dump, which contains its metadata. gc stores its own state below _gc/.
 

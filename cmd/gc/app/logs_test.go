@@ -143,6 +143,17 @@ func TestLogsCountForTheSizeButDisplaceNoDump(t *testing.T) {
 	})
 }
 
+func TestOldLogThatArrivesLateDisplacesNoNewOne(t *testing.T) {
+	for _, limit := range []string{"--max-bytes-per-namespace=1Mi", "--max-bytes=1Mi"} {
+		inBothSizes(t, func(e *environment) {
+			keys := e.exits("shop", 400<<10, 1, 2, 9)
+			e.objects.SetTime(keys[2].Log(), now)
+			e.want(e.run(limit), exitDone)
+			e.wantLogs(1, 2)
+		})
+	}
+}
+
 func TestRemovalOfMostLogsIsPostponed(t *testing.T) {
 	inBothSizes(t, func(e *environment) {
 		for age := range time.Duration(21) {

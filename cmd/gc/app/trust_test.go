@@ -215,6 +215,12 @@ func TestSomeRemovalsAreNeverTrusted(t *testing.T) {
 			e.storedAt(now, keys...)
 			return keys[20:]
 		},
+		"restored dump exceeds the size": func(e *environment) []storage.Key {
+			e.dump("shop/new/app", time.Hour, mebibyte)
+			k := e.dump("shop/old/app", 4*day, mebibyte*3/2)
+			e.storedAt(now, k)
+			return []storage.Key{k}
+		},
 		"clock of the node is ahead": func(e *environment) []storage.Key {
 			keys := e.dumpLoop("shop/loop/app", 100, -4*day)
 			e.storedAt(now, keys...)
@@ -235,6 +241,19 @@ func TestRemovalOfADeletedNamespaceIsNeverTrusted(t *testing.T) {
 	flags := usual("--gone-namespace-grace=3d12h")
 	e.runBefore(4, flags...)
 	e.wantDelay(flags, k)
+}
+
+// The old dumps are beyond --max-age, but --min-retention keeps them for a day.
+func TestOldDumpsThatArriveLateDisplaceNoNewOnes(t *testing.T) {
+	e := quietBucket(t)
+	e.runBefore(3, usual()...)
+	e.dumpLoop("bank/db/app", 20, day) // so that no removal is postponed
+	e.dumpLoop("shop/db/app", 5, time.Hour)
+	old := e.dumpLoop("shop/db/app", 20, 45*day)
+	e.storedAt(now, old...)
+	e.wantRemoved(usual(), exitDone, old[15:]...)
+	e.now = now.Add(25 * time.Hour)
+	e.wantRemoved(usual(), exitDone, old[:15]...)
 }
 
 func TestEarlierRestoreDoesNotEndTheTrust(t *testing.T) {
