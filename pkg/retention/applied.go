@@ -141,31 +141,31 @@ func (a *Applied) isOrdinaryRecord(action *CrashAction, r *CrashRecord) bool {
 
 // isOrdinaryDump reports whether a trusted limit selects the dump or module of an action, without a
 // sign of a restore or a wrong clock.
-func (a *Applied) isOrdinaryDump(action Action, restored restores) bool {
+func (a *Applied) isOrdinaryDump(action Action) bool {
 	d := action.Dump
 	if action.Distrusted || d.looksRestored() {
 		return false
 	}
 	switch cmp.Or(action.savedRule, action.Rule) {
 	case RuleMaxAge:
-		return a.Ages.trusts(d.Namespace) && a.isOrdinaryExpiry(d, restored)
+		return a.Ages.trusts(d.Namespace) && a.isOrdinaryExpiry(d)
 	case RuleMaxPerContainer:
-		return a.Counts.trusts(d.Namespace) && !restored.containers[d.Dir]
+		return a.Counts.trusts(d.Namespace)
 	case RuleMaxBytesPerNamespace:
-		return a.Bytes.trusts(d.Namespace) && !restored.namespaces[d.Namespace]
+		return a.Bytes.trusts(d.Namespace)
 	}
 	return false
 }
 
 // isOrdinaryExpiry reports whether a dump or module has just reached MaxAge, or a trusted KeepLast
 // explains why it is older.
-func (a *Applied) isOrdinaryExpiry(d *Dump, restored restores) bool {
+func (a *Applied) isOrdinaryExpiry(d *Dump) bool {
 	maxAge := a.Ages.of(d.Namespace).MaxAge
 	keepLast := a.KeepLast.of(d.Namespace)
 	switch trusted := a.KeepLast.trusts(d.Namespace); {
 	case d.Module:
 		return a.justReached(maxAge+storage.ModuleRefresh, d.Created())
-	case keepLast.Changed && !trusted, keepLast.Limit > 0 && restored.containers[d.Dir]:
+	case keepLast.Changed && !trusted:
 		return false
 	case keepLast.Limit > 0 && trusted:
 		return true
@@ -177,22 +177,4 @@ func (a *Applied) isOrdinaryExpiry(d *Dump, restored restores) bool {
 // RemovalDelay. A wrong clock has the same effect as a restore.
 func (d *Dump) looksRestored() bool {
 	return !d.Module && d.Stored.Sub(d.Crashed).Abs() > RemovalDelay
-}
-
-// restores contains the places to which dumps seem to have been restored within RemovalDelay. These
-// dumps count as the newest, so the limits on number and size select the others.
-type restores struct {
-	namespaces map[string]bool
-	containers map[string]bool // by Key.Dir
-}
-
-func findRestores(inv *Inventory, now time.Time) restores {
-	r := restores{namespaces: map[string]bool{}, containers: map[string]bool{}}
-	for _, d := range inv.Dumps {
-		if d.looksRestored() && now.Sub(d.Stored) <= RemovalDelay {
-			r.namespaces[d.Namespace] = true
-			r.containers[d.Dir] = true
-		}
-	}
-	return r
 }

@@ -43,8 +43,7 @@ type PostponedRemovals []byte
 // list of the bucket.
 func (p *Plan) Postpone(inv *Inventory, percent int, previous PostponedRemovals) PostponedRemovals {
 	d := &delays{now: p.Now, previous: previous}
-	restored := findRestores(inv, p.Now)
-	isExempt := func(a Action) bool { return a.Dump == nil || p.Applied.isOrdinaryDump(a, restored) }
+	isExempt := func(a Action) bool { return a.Dump == nil || p.Applied.isOrdinaryDump(a) }
 	tooMany := exceeds(p.Actions, isExempt, inv, percent)
 	small := isSmall(inv)
 	p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool {

@@ -221,6 +221,12 @@ func TestSomeRemovalsAreNeverTrusted(t *testing.T) {
 			e.storedAt(now, k)
 			return []storage.Key{k}
 		},
+		"clock of the node is behind": func(e *environment) []storage.Key {
+			e.dumpLoop("shop/jvm/app", 20, time.Hour)
+			k := e.dump("shop/jvm/app", 400*day, mebibyte)
+			e.storedAt(now, k)
+			return []storage.Key{k}
+		},
 		"clock of the node is ahead": func(e *environment) []storage.Key {
 			keys := e.dumpLoop("shop/loop/app", 100, -4*day)
 			e.storedAt(now, keys...)
@@ -256,11 +262,11 @@ func TestOldDumpsThatArriveLateDisplaceNoNewOnes(t *testing.T) {
 	e.wantRemoved(usual(), exitDone, old[:15]...)
 }
 
-func TestEarlierRestoreDoesNotEndTheTrust(t *testing.T) {
+func TestRestoreDoesNotEndTheTrustForOtherDumps(t *testing.T) {
 	e := quietBucket(t)
 	e.runBefore(3, usual()...)
 	restored := e.dump("shop/loop/app", 20*day, 1)
-	e.storedAt(now.Add(-4*day), restored)
+	e.storedAt(now, restored)
 	e.wantRemoved(usual(), exitDone, append(excesses["count"].store(e), restored)...)
 }
 
@@ -275,10 +281,8 @@ func TestDumpThatKeepLastHasKeptIsReplacedAtOnce(t *testing.T) {
 	flags := usual("--keep-last=1")
 	old := e.dump("shop/jvm/app", 90*day, mebibyte)
 	e.runBefore(3, flags...)
-	next := e.dump("shop/jvm/app", 4*day, 1)
-	e.wantRemoved(append(flags, "--dry-run"), exitDone)
-	e.storedAt(now, next) // but not by a restored one
-	e.wantDelay(flags, old)
+	e.storedAt(now, e.dump("shop/jvm/app", 4*day, 1)) // even by a restored one
+	e.wantRemoved(flags, exitDone, old)
 }
 
 func TestModuleExpiresByATrustedLimit(t *testing.T) {
