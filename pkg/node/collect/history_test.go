@@ -204,26 +204,51 @@ func TestRefusedDumpStaysIfItsRunHasAnotherDump(t *testing.T) {
 }
 
 func TestRefusedDumpStaysUnlessALaterOneWaits(t *testing.T) {
-	for name, later := range map[string]func(*testing.T, *node){
-		"damaged": func(t *testing.T, n *node) {
+	for name, test := range map[string]struct {
+		later func(*testing.T, *node)
+		left  string
+	}{
+		"damaged": {func(t *testing.T, n *node) {
 			n.annotations[admission.KeyMaxPerHour] = "2"
 			n.write(t, "b.hprof", flipped(zipped(hprof), 50_000))
-		},
-		"unknown run": func(t *testing.T, n *node) {
+		}, "a.hprof b.hprof"},
+		"unknown run": {func(t *testing.T, n *node) {
 			n.runs = nil
 			n.write(t, "b.hprof", hprof)
-		},
+		}, "a.hprof b.hprof"},
+		"removed by the pod": {func(t *testing.T, n *node) {
+			n.apiDown.Store(true) // the node keeps it open
+			n.play(t, "b.hprof")
+			must(t, os.Remove(filepath.Join(n.dir, "b.hprof")))
+			n.apiDown.Store(false)
+		}, "a.hprof"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := newNode(t)
 				n.useUpHour()
 				n.play(t, "run a.hprof run")
-				later(t, n)
-				n.runFor(t, time.Second)
-				n.expectNames(t, "", "a.hprof b.hprof")
+				test.later(t, n)
+				n.runFor(t, 2*settle)
+				n.expectNames(t, "", test.left)
+				if len(n.events) != 2 {
+					t.Errorf("the Events are %q, want that both dumps are refused", n.events)
+				}
 			})
 		})
+	}
+}
+
+func TestForgottenDumpMakesItsRunUnknown(t *testing.T) {
+	h := &history{file: filepath.Join(t.TempDir(), "history")}
+	run := identity.RunStart{ID: "first", Started: time.Unix(100, 0)}
+	inVolume := func(version string) bool { return version == "1" }
+	for i := range maxRecent + 2 {
+		d := pastDump{Version: fmt.Sprint(i), Time: run.Started.Add(time.Duration(i+1) * time.Second), Run: run}
+		must(t, h.put(d, inVolume))
+	}
+	if second := *h.find("1"); h.find("0") != nil || h.isOnly(second, second.Time) {
+		t.Errorf("the history is %+v, want that it forgets the first dump, but does not take the second for the first", h)
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/dumpdir"
 	"example.io/coredump/pkg/node/linux/corename"
+	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish/crashrecord"
 	"example.io/coredump/pkg/node/publish/upload"
@@ -52,6 +53,8 @@ type fileNode struct {
 	logged   string
 	logLines int
 	options  []func(*Options)
+	// attemptDelay precedes each attempt for an exit, by the name of its container.
+	attemptDelay map[string]time.Duration
 }
 
 func coreWith(signal int32) []byte {
@@ -147,7 +150,15 @@ func (n *fileNode) runFor(t *testing.T, d time.Duration) {
 	scan()
 	var loops sync.WaitGroup
 	loops.Go(func() { _ = pool.Run(ctx) })
-	loops.Go(func() { n.opts.Exits.Run(ctx, n.Handler.Exited) })
+	loops.Go(func() {
+		n.opts.Exits.Run(ctx, func(e *exits.Exit) exits.Attempt {
+			attempt := n.Handler.Exited(e)
+			return func(ctx context.Context) error {
+				<-time.After(n.attemptDelay[e.Name])
+				return attempt(ctx)
+			}
+		})
+	})
 	for ctx.Err() == nil {
 		<-time.After(time.Second)
 		scan()
@@ -344,6 +355,29 @@ func TestJoinedExitWaitsForTheListOfPodsAfterARestart(t *testing.T) {
 		time.AfterFunc(2*verdictWait, func() { n.unlisted.Store(false) })
 		n.runFor(t, 3*verdictWait)
 		n.expect(t, "core Stored, log")
+	})
+}
+
+func TestJoinedFileStaysWithItsExitAfterARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "other", nil)
+		m := n.volumeMeta("app")
+		m.Collected.Writers = append(m.Collected.Writers, "proxy")
+		n.collectCore(t, m)
+		n.storeDown.Store(true)
+		n.runFor(t, promised)
+
+		// Another writer of the volume has ended too, and the joined exit is tried after a slow one.
+		other, _ := n.runtime.end("shop", "proxy", 139, "Error")
+		other.Created = time.Now().Add(-time.Hour)
+		n.runtime.statuses[1].FinishedAt = m.CrashTime
+		n.attemptDelay = map[string]time.Duration{"app": 2 * exitWait}
+		n.storeDown.Store(false)
+		n.runFor(t, time.Minute)
+		n.expect(t, "core Stored, log", "exit, log")
+		if len(n.reports) != 2 || n.reports[1].Exit == nil || n.reports[1].Exit.Name != "proxy" {
+			t.Errorf("%d crashes are reported, want the core once, and then the exit of the other container", len(n.reports))
+		}
 	})
 }
 

@@ -6,7 +6,9 @@ package exits
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -54,11 +56,14 @@ func TestJoinedExitsAreLimitedAndLeaveRoomForOthers(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*interval)
 			w.Run(ctx, func(e *Exit) Attempt {
 				return func(context.Context) error {
-					if e.Join != nil || w.Join(e, Join{File: e.ContainerID}) == nil {
-						return ErrWaiting
+					if e.Join == nil && w.Join(e, Join{File: e.ContainerID}) != nil {
+						recorded.Add(1)
+						return nil
 					}
-					recorded.Add(1)
-					return nil
+					if saved, err := os.ReadFile(w.fileOf(e)); !strings.Contains(string(saved), `"join"`) {
+						t.Errorf("the disk has %q (%v), want the join before the attempt ends", saved, err)
+					}
+					return ErrWaiting
 				}
 			})
 			cancel()
