@@ -113,6 +113,9 @@ type sourceErr struct {
 
 func (s *sourceErr) Read(p []byte) (int, error) {
 	n, err := s.r.Read(p)
+	if n > 0 && err == io.EOF {
+		return n, nil // only a further call shows that the decoder needs more
+	}
 	if err != nil {
 		s.err = err
 	}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"testing/synctest"
 
 	"github.com/klauspost/compress/zstd"
@@ -75,7 +76,7 @@ func TestDecoderDistinguishesCorruptDataFromReadErrors(t *testing.T) {
 		}
 		for name, data := range map[string][]byte{"cut": stored[:len(stored)-1], "half": stored[:len(stored)/2],
 			"other": []byte("something else"), "a byte": {0}} {
-			err := read(bytes.NewReader(data))
+			err := read(iotest.DataErrReader(bytes.NewReader(data))) // like a file, it returns the last bytes with io.EOF
 			if early := name != "other"; !errors.Is(err, ErrCorrupt) || errors.Is(err, ErrEarlyEnd) != early {
 				t.Errorf("%s %s: got %v, want %v, with an early end: %t", codec, name, err, ErrCorrupt, early)
 			}

@@ -380,17 +380,18 @@ func TestRefusedDumpStaysAndCountsOnce(t *testing.T) {
 		change func(*node)
 		want   string
 	}{
-		"opt-out":            {hprof, annotate(admission.KeyCapture, "disabled"), "opted-out"},
-		"size":               {hprof, annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
-		"decompressed size":  {zipped(hprof[:50] + strings.Repeat("a", 1<<20)), annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
-		"size in the header": {zipped(string(corefiletest.Core(100_000, 1)[:10_000])), annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
-		"wrong bit in gzip":  {flipped(zipped(hprof), 50_000), func(*node) {}, "damaged"},
-		"wrong bit in zstd":  {flipped(withZstd(t, hprof[:31]+string(corefiletest.Core(400_000, 2))+hprof[31:]), 300_000), func(*node) {}, "damaged"},
-		"no checksum":        {zipped(hprof)[:len(zipped(hprof))-8], func(*node) {}, "damaged"},
-		"hourly limit":       {hprof, (*node).useUpHour, "rate-limit"},
-		"disk":               {hprof, func(n *node) { n.Config.MaxBytes = 1000 }, "no-space"},
-		"feature is off":     {hprof, func(n *node) { n.Dir = "" }, "capture.collectVolumes=true"},
-		"other directory":    {hprof, func(n *node) { n.Dir += "/other" }, "capture.kubeletDir"},
+		"opt-out":                {hprof, annotate(admission.KeyCapture, "disabled"), "opted-out"},
+		"size":                   {hprof, annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
+		"decompressed size":      {zipped(hprof[:50] + strings.Repeat("a", 1<<20)), annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
+		"size in the header":     {zipped(string(corefiletest.Core(100_000, 1)[:10_000])), annotate(admission.KeyMaxSize, "64Ki"), "too-large"},
+		"wrong bit in gzip":      {flipped(zipped(hprof), 50_000), func(*node) {}, "damaged"},
+		"wrong bit in zstd":      {flipped(withZstd(t, hprof[:31]+string(corefiletest.Core(400_000, 2))+hprof[31:]), 300_000), func(*node) {}, "damaged"},
+		"wrong bit near the end": {flipped(zipped(hprof), len(zipped(hprof))-15), func(*node) {}, "damaged"},
+		"no checksum":            {zipped(hprof)[:len(zipped(hprof))-8], func(*node) {}, "damaged"},
+		"hourly limit":           {hprof, (*node).useUpHour, "rate-limit"},
+		"disk":                   {hprof, func(n *node) { n.Config.MaxBytes = 1000 }, "no-space"},
+		"feature is off":         {hprof, func(n *node) { n.Dir = "" }, "capture.collectVolumes=true"},
+		"other directory":        {hprof, func(n *node) { n.Dir += "/other" }, "capture.kubeletDir"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
