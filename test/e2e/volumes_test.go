@@ -135,8 +135,8 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 	})
 }
 
-// heapLoop fills its heap in each of its first runs, and then overflows its stack once. As in a real
-// program, the last allocation is not always in the same function.
+// heapLoop fills its heap in each of its first runs, and then overflows its stack once. As in a
+// real program, the last allocation is not always in the same function.
 const heapLoop = `const fs = require("fs");
 fs.appendFileSync("/state/runs", ".");
 const run = fs.statSync("/state/runs").size, crashes = Number(process.argv[1]);
@@ -190,7 +190,8 @@ func TestHeapLoopFillsNeitherItsVolumeNorItsHour(t *testing.T) {
 			if podEnded(p) {
 				t.Fatalf("after %d restarts, the pod has ended: %s; want no eviction", restarts, p.Status.Message)
 			}
-			// A change of the pod ends the ten seconds for which the kubelet can ignore the end of a back-off.
+			// A change of the pod ends the ten seconds for which the kubelet can ignore the end of
+			// a back-off.
 			f.admin(t, "annotate", "pod", pod.Name, "-n", ns, "--overwrite", fmt.Sprint("polled=", time.Now().Unix()))
 			restarted := len(p.Status.ContainerStatuses) > 0 && p.Status.ContainerStatuses[0].RestartCount > restarts
 			if restarted {

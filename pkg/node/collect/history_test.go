@@ -21,8 +21,8 @@ import (
 	"example.io/coredump/pkg/node/spool"
 )
 
-// nextFileTime returns a time after all earlier changes of files, and before all later ones. Package
-// synctest does not control that clock.
+// nextFileTime returns a time after all earlier changes of files, and before all later ones.
+// Package synctest does not control that clock.
 func nextFileTime(t *testing.T) time.Time {
 	t.Helper()
 	var first, coarse unix.Timespec

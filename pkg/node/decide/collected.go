@@ -22,8 +22,8 @@ type collectedCore struct {
 	finished, ready time.Time
 }
 
-// loadCollected returns nil unless an entry is finished and contains such a core, and wanted accepts
-// the outline of its crash.
+// loadCollected returns nil unless an entry is finished and contains such a core, and wanted
+// accepts the outline of its crash.
 func (h *Handler) loadCollected(ctx context.Context, name string, wanted func(*publish.Crash) bool) (c *collectedCore, err error) {
 	err = h.withEntry(name, func(e *spool.Entry) (err error) {
 		j := &job{entry: e, attempt: h.opts.Resolver.Resolve}

@@ -23,7 +23,8 @@ const (
 	// holdTime is the time after which a core file is no longer held open between its upload
 	// attempts, because a replaced file keeps its disk space.
 	holdTime = 15 * time.Minute
-	// maxHeld limits the files that the scans hold open. A namespace can use half of the free places.
+	// maxHeld limits the files that the scans hold open. A namespace can use half of the free
+	// places.
 	maxHeld = 64
 	// maxVersions limits those of them with one path.
 	maxVersions = 2
@@ -34,8 +35,8 @@ type File interface {
 	upload.Dump
 	// Changed returns the time since which the file can be uploaded.
 	Changed() time.Time
-	// Hold keeps the file readable until Release, even if another file replaces it. It returns false
-	// if that is not possible or not needed.
+	// Hold keeps the file readable until Release, even if another file replaces it. It returns
+	// false if that is not possible or not needed.
 	Hold() bool
 }
 
@@ -53,13 +54,13 @@ const (
 // coreFile is a core file on its way to the store, alone or joined with an exit (join.go). It
 // implements upload.Dump. These are its states:
 //
-//	state        meaning                               next state
-//	fileNew      It waits for an exit.                 fileClaimed; fileOffered after exitWait, or when
-//	                                                   another file replaces it
-//	fileClaimed  An exit decides whether to join it.   fileOffered
-//	fileOffered  The pool uploads it.                  fileStored or fileLost
-//	fileStored   It is in the store.
-//	fileLost     It was changed, removed or refused.   The scans find it again if it still exists.
+//	state        meaning                              next state
+//	fileNew      It waits for an exit.                fileClaimed, or fileOffered after exitWait or
+//	                                                  when another file replaces it
+//	fileClaimed  An exit decides whether to join it.  fileOffered
+//	fileOffered  The pool uploads it.                 fileStored or fileLost
+//	fileStored   It is in the store.                  none
+//	fileLost     The pool has not stored it.          none, but the scans can find it again
 //
 // The only timer is that of fileNew. The attempts of an exit check verdictWait and collectWait, and
 // those of the upload check holdTime. No state is saved: after a restart, each file is new, and
@@ -75,8 +76,8 @@ type coreFile struct {
 
 	// finished is the time at which the process finished the file.
 	finished time.Time
-	// joined is the crash of the file and its exit, or nil if the file is uploaded alone. exit is then
-	// exits.Exit.Entry.
+	// joined is the crash of the file and its exit, or nil if the file is uploaded alone. exit is
+	// then exits.Exit.Entry.
 	joined *publish.Crash
 	exit   string
 	// duplicate is true if a joined file has the same process, as when createdump of .NET and the
@@ -89,13 +90,13 @@ type coreFile struct {
 type coreFiles struct {
 	mu   sync.Mutex
 	byID map[string]*coreFile
-	// held contains those that the scans hold open, because the kernel can replace a file by the next
-	// core with its name.
+	// held contains those that the scans hold open, because the kernel can replace a file by the
+	// next core with its name.
 	held []*coreFile
 }
 
-// OfferFile offers a finished core file for upload, unless an exit has claimed it or can still claim
-// it. It applies no limits and opt-outs. It returns false if the file still waits.
+// OfferFile offers a finished core file for upload, unless an exit has claimed it or can still
+// claim it. It applies no limits and opt-outs. It returns false if the file still waits.
 func (h *Handler) OfferFile(d File) bool {
 	h.files.mu.Lock()
 	defer h.files.mu.Unlock()

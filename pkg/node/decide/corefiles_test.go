@@ -367,7 +367,8 @@ func TestJoinedFileStaysWithItsExitAfterARestart(t *testing.T) {
 		n.storeDown.Store(true)
 		n.runFor(t, promised)
 
-		// Another writer of the volume has ended too, and the joined exit is tried after a slow one.
+		// Another writer of the volume has ended too, and the joined exit is tried after a slow
+		// one.
 		other, _ := n.runtime.end("shop", "proxy", 139, "Error")
 		other.Created = time.Now().Add(-time.Hour)
 		n.runtime.statuses[1].FinishedAt = m.CrashTime

@@ -57,8 +57,8 @@ type claims struct {
 	files []*coreFile
 	// searched is true if the dump directory has been searched.
 	searched bool
-	// judged is the time at which the exit reached joinCoreFile, or zero.
-	judged time.Time
+	// concluded is the time at which the exit reached joinCoreFile with its verdict, or zero.
+	concluded time.Time
 }
 
 // newClaims returns nil if no core file can explain an exit.
@@ -75,7 +75,7 @@ func dumpsCore(code int32) bool { return crash.IsFault(code) || code == 128+int3
 // reserveFiles claims files while an exit waits for its verdict, and offers those that have waited
 // too long.
 func (h *Handler) reserveFiles(ctx context.Context, j *job) {
-	if j.claims == nil || !j.claims.judged.IsZero() {
+	if j.claims == nil || !j.claims.concluded.IsZero() {
 		return
 	}
 	_ = h.claimFiles(ctx, j) // joinCoreFile tries again
@@ -137,13 +137,13 @@ func (j *job) offerClaims() {
 // core is stored, and errJoined afterwards. It returns nil if the exit needs its own record.
 func (h *Handler) joinCoreFile(ctx context.Context, j *job) error {
 	if c := j.claims; c != nil {
-		if c.judged.IsZero() {
-			c.judged = time.Now()
+		if c.concluded.IsZero() {
+			c.concluded = time.Now()
 		}
 		// In this order, a core cannot be missed.
 		collecting := j.Exit.Join == nil && h.opts.Collecting != nil && h.opts.Collecting(j.Exit.PodUID, j.Exit.Finished)
 		incomplete := h.claimFiles(ctx, j) != nil || collecting
-		if incomplete && time.Since(c.judged) < collectWait {
+		if incomplete && time.Since(c.concluded) < collectWait {
 			return exits.ErrWaiting
 		}
 		slices.SortStableFunc(c.files, func(a, b *coreFile) int { return a.finished.Compare(b.finished) })

@@ -75,8 +75,8 @@ type job struct {
 	pod identity.Container
 	// dump is what earlier scans have done with the entry. It is nil during the crash.
 	dump *dump
-	// claims is nil unless the job is for an exit that can still find its core file. coreFile is the
-	// file with which it is joined, or nil.
+	// claims is nil unless the job is for an exit that can still find its core file. coreFile is
+	// the file with which it is joined, or nil.
 	claims   *claims
 	coreFile *coreFile
 	// again is true if a step has failed, but the upload must not wait for it. The next scan tries

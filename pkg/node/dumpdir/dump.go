@@ -36,9 +36,9 @@ func (s *Source) newDump(f *File, i inspection) *Dump {
 // maxSearched limits the files and directories that a search in the directory of one pod reads.
 const maxSearched = 1024
 
-// HoldLast returns the last n finished and wanted core files in the directory of a container, oldest
-// first. The dumps are held; see Dump.Hold. With an error, a later call can find further ones.
-// HoldLast can be called while Run runs.
+// HoldLast returns the last n finished and wanted core files in the directory of a container,
+// oldest first. The dumps are held; see Dump.Hold. With an error, a later call can find further
+// ones. HoldLast can be called while Run runs.
 func (s *Source) HoldLast(ctx context.Context, c PathIdentity, n int, wanted func(*Dump) bool) (last []*Dump, undecided error) {
 	for name := range s.root.firstFiles(ctx, path.Join(c.Namespace, c.Pod, c.Container), maxSearched, func(string) {}) {
 		f, i, err := s.open(name)

@@ -14,8 +14,9 @@ type Decision struct {
 	Workload Workload
 	// Invalid contains the invalid settings of the namespace and the pod.
 	Invalid []InvalidSetting
-	// OwnLimit is true if Admit has dropped the dump, and the workload itself has reached its hourly
-	// limit or its limit for repeats. It is false if only the namespace or the node is at a limit.
+	// OwnLimit is true if Admit has dropped the dump, and the workload itself has reached its
+	// hourly limit or its limit for repeats. It is false if only the namespace or the node is at a
+	// limit.
 	OwnLimit bool
 
 	// admitter has counted the crash. It is nil if the pod has opted out. Its mutex protects the
@@ -24,8 +25,8 @@ type Decision struct {
 	settings settings
 	// active is true while the dump is being captured, and counted as kept.
 	active bool
-	// traced is true if the limit for repeats has been applied to an active capture, and location is
-	// the crash location for which the dump is counted, or "".
+	// traced is true if the limit for repeats has been applied to an active capture, and location
+	// is the crash location for which the dump is counted, or "".
 	traced   bool
 	location string
 	ended    bool

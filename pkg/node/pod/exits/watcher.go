@@ -34,8 +34,8 @@ const (
 	interval = 2 * time.Second
 	// retryPause is the shortest pause between two attempts for an exit.
 	retryPause = 250 * time.Millisecond
-	// maxPending limits the unfinished exits of a namespace, apart from the joined ones. Others wait
-	// in the runtime.
+	// maxPending limits the unfinished exits of a namespace, apart from the joined ones. Others
+	// wait in the runtime.
 	maxPending = 128
 )
 

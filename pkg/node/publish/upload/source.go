@@ -32,8 +32,8 @@ type Dump interface {
 	// Open opens the dump for one upload attempt. It returns ErrGone or ErrChanged if there is
 	// nothing to upload. After other errors, the upload is retried.
 	Open() (*Opened, error)
-	// Release is called when the pool no longer has the dump, because it is stored, quarantined, gone
-	// or changed. It is not called at a shutdown.
+	// Release is called when the pool no longer has the dump, because it is stored, quarantined,
+	// gone or changed. It is not called at a shutdown.
 	Release()
 }
 
