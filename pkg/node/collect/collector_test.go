@@ -56,7 +56,8 @@ type node struct {
 	mu     sync.Mutex
 	events []string
 	// runs are the known runs of the container, oldest first.
-	runs []identity.RunStart
+	runs        []identity.RunStart
+	runRequests int
 }
 
 func newNode(t *testing.T) *node {
@@ -96,6 +97,7 @@ func (n *node) VolumeRequests() ([]identity.VolumeRequest, bool) {
 func (n *node) VolumeRun(_ context.Context, _ *identity.VolumeRequest, at time.Time) identity.RunStart {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.runRequests++
 	for _, run := range slices.Backward(n.runs) {
 		if run.Started.Before(at) {
 			return run

@@ -59,12 +59,12 @@ func refusalOf(err error) refusal {
 // the next scan must try again.
 func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) {
 	log := klog.FromContext(ctx).WithValues("namespace", r.Pod.Namespace, "pod", r.Pod.Pod, "path", d.Name())
+	past := c.recall(ctx, w, r, d)
 	writer, err := c.Pods.VolumeWriter(ctx, r, d.Time())
 	if err != nil {
 		log.V(2).Info("Failed to confirm the settings of a pod; its dump waits in its volume", "err", err)
 		return
 	}
-	past := c.recall(ctx, w.history, r, d)
 	dump := c.describe(r, writer, d, past)
 	err = c.admit(ctx, w.history, past, dump, d)
 	refused := refusalOf(err)
@@ -75,7 +75,7 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	reported := past.Refused == refused.reason
 	past.Refused = refused.reason
 	past.Replaceable = refused.ownLimit && !r.Shared
-	if err := w.history.put(past, w.volume.Has); err != nil {
+	if err := w.history.update(past); err != nil {
 		log.Error(err, "[coredump] Failed to save what became of a dump; its crash may count twice after a restart")
 	}
 	if err == nil {
@@ -95,18 +95,21 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	w.volume.Leave(d, retry)
 }
 
-// recall returns what a history has about a dump. For a new dump, it looks up the run. It then also
-// corrects the run of the previous dump, because the status of the pod may have been late.
-func (c *Collector) recall(ctx context.Context, h *history, r *identity.VolumeRequest, d *dumpdir.VolumeFile) pastDump {
-	if known := h.find(d.Version()); known != nil {
+// recall returns what the history has about a dump. It adds a new one at once, because the runtime
+// soon forgets its run. It then also corrects the run of the previous dump, because the status of
+// the pod may have been late.
+func (c *Collector) recall(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) pastDump {
+	if known := w.history.find(d.Version()); known != nil {
 		return *known
 	}
-	if last := h.last(1); len(last) > 0 {
+	if last := w.history.last(1); len(last) > 0 && last[0].Replaceable {
 		if run := c.Pods.VolumeRun(ctx, r, last[0].Time); run.ID != "" && run.ID != last[0].Run.ID {
 			last[0].Run = run
 		}
 	}
-	return pastDump{Version: d.Version(), Format: d.Format, Time: d.Time(), Run: c.Pods.VolumeRun(ctx, r, d.Time())}
+	past := pastDump{Version: d.Version(), Format: d.Format, Time: d.Time(), Run: c.Pods.VolumeRun(ctx, r, d.Time())}
+	w.history.add(past, w.volume.Has)
+	return past
 }
 
 // describe returns the metadata that a dump has before its copy.

@@ -28,11 +28,12 @@ const (
 	maxRecent = 64
 )
 
-// history lists the dumps of one volume that were collected or refused. It shows what each run of
-// the container has written, and survives a restart of the node handler as JSON. Only one goroutine
-// uses it.
+// history lists the finished dumps of one volume, with what became of them. It shows what each run
+// of the container has written, and survives a restart of the node handler as JSON. Only one
+// goroutine uses it.
 type history struct {
-	file string
+	file    string
+	unsaved bool
 	// Since is the time after which no dump is missing in Dumps.
 	Since time.Time `json:"since"`
 	// Dumps are sorted by their time.
@@ -46,7 +47,7 @@ type pastDump struct {
 	Time    time.Time           `json:"time"`
 	// Run is the run that has written the file, or zero if that is unknown.
 	Run identity.RunStart `json:"run,omitzero"`
-	// Refused is the reason of the last refusal, or "" if the dump was collected.
+	// Refused is the reason of the last refusal, or "" if the dump is new or was collected.
 	Refused spool.Reason `json:"refused,omitempty"`
 	// Replaceable is true if a limit of the workload itself has refused the dump, and no other
 	// container can have written it.
@@ -62,19 +63,7 @@ func loadHistory(file string, since time.Time) *history {
 	return h
 }
 
-// save writes the file.
-func (h *history) save() error {
-	data, err := json.Marshal(h)
-	if err == nil {
-		err = errors.Join(os.MkdirAll(filepath.Dir(h.file), 0o700), atomicfile.WriteUnsynced(h.file, bytes.NewReader(data), 0o600))
-	}
-	if err != nil {
-		return fmt.Errorf("save the list of dumps in a volume: %w", err)
-	}
-	return nil
-}
-
-// find returns the dump with a version, or nil. The result is valid until the next put.
+// find returns the dump with a version, or nil. The result is valid until the next add.
 func (h *history) find(version string) *pastDump {
 	if i := slices.IndexFunc(h.Dumps, func(d pastDump) bool { return d.Version == version }); i >= 0 {
 		return &h.Dumps[i]
@@ -82,24 +71,33 @@ func (h *history) find(version string) *pastDump {
 	return nil
 }
 
-// put adds or updates a dump, and saves the history. After an error, the change is still kept in
+// update replaces a dump, and saves the history. After an error, the change is still kept in
 // memory.
-func (h *history) put(d pastDump, inVolume func(version string) bool) error {
-	switch old := h.find(d.Version); {
-	case old == nil:
-		h.Dumps = append(h.Dumps, d)
-		slices.SortStableFunc(h.Dumps, func(a, b pastDump) int { return a.Time.Compare(b.Time) })
-		h.forget(inVolume)
-	case *old == d:
-		return nil
-	default:
+func (h *history) update(d pastDump) error {
+	if old := h.find(d.Version); old != nil && *old != d {
 		*old = d
+		h.unsaved = true
 	}
-	return h.save()
+	if !h.unsaved {
+		return nil
+	}
+	data, err := json.Marshal(h)
+	if err == nil {
+		err = errors.Join(os.MkdirAll(filepath.Dir(h.file), 0o700), atomicfile.WriteUnsynced(h.file, bytes.NewReader(data), 0o600))
+	}
+	if err != nil {
+		return fmt.Errorf("save the list of dumps in a volume: %w", err)
+	}
+	h.unsaved = false
+	return nil
 }
 
-// forget removes the dumps before the recent ones, unless they are still in the volume.
-func (h *history) forget(inVolume func(version string) bool) {
+// add adds a dump. It forgets the dumps before the recent ones, unless they are still in the
+// volume.
+func (h *history) add(d pastDump, inVolume func(version string) bool) {
+	h.unsaved = true
+	h.Dumps = append(h.Dumps, d)
+	slices.SortStableFunc(h.Dumps, func(a, b pastDump) int { return a.Time.Compare(b.Time) })
 	recent := h.last(maxRecent)
 	var kept []pastDump
 	for _, old := range h.Dumps[:len(h.Dumps)-len(recent)] {

@@ -240,12 +240,12 @@ func TestRefusedDumpStaysUnlessALaterOneWaits(t *testing.T) {
 }
 
 func TestForgottenDumpMakesItsRunUnknown(t *testing.T) {
-	h := &history{file: filepath.Join(t.TempDir(), "history")}
+	h := &history{}
 	run := identity.RunStart{ID: "first", Started: time.Unix(100, 0)}
 	inVolume := func(version string) bool { return version == "1" }
 	for i := range maxRecent + 2 {
 		d := pastDump{Version: fmt.Sprint(i), Time: run.Started.Add(time.Duration(i+1) * time.Second), Run: run}
-		must(t, h.put(d, inVolume))
+		h.add(d, inVolume)
 	}
 	if second := *h.find("1"); h.find("0") != nil || h.isOnly(second, second.Time) {
 		t.Errorf("the history is %+v, want that it forgets the first dump, but does not take the second for the first", h)
@@ -264,6 +264,21 @@ func TestLateStatusOnlyDelaysTheRemoval(t *testing.T) {
 			n.mu.Unlock()
 		}
 		n.expectNames(t, "", "core3 core4")
+	})
+}
+
+func TestWaitingDumpAsksForItsRunOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		other := n.Admitter.Admit(admission.Pod{Namespace: "shop", Name: "other", UID: "other"})
+		n.play(t, "run a.hprof")
+		n.runFor(t, time.Minute)
+		other.Cancel()
+		n.runFor(t, time.Second)
+		n.expectNames(t, "a.hprof", "")
+		if n.runRequests != 1 {
+			t.Errorf("the runtime gets %d requests, want one", n.runRequests)
+		}
 	})
 }
 

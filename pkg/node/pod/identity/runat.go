@@ -7,6 +7,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 )
 
 // runTimeout limits the requests to the runtime for the run of a file.
@@ -52,7 +54,8 @@ func (c *CRI) lastInstances(ctx context.Context, podUID, name string, until time
 	}
 	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
-	runs, _ := c.Runs(ctx) // the status of the pod is enough
+	ofPod := &runtimeapi.ContainerFilter{LabelSelector: map[string]string{labelPodUID: podUID}}
+	runs, _ := c.runs(ctx, ofPod) // the status of the pod is enough
 	runs = slices.DeleteFunc(runs, func(r Run) bool { return r.PodUID != podUID || r.Name != name || r.Created.After(until) })
 	slices.SortFunc(runs, func(a, b Run) int { return b.Created.Compare(a.Created) })
 	_, scheme := c.get()

@@ -29,12 +29,15 @@ type Run struct {
 }
 
 // Runs returns the containers that the kubelet has created and not removed yet.
-func (c *CRI) Runs(ctx context.Context) ([]Run, error) {
+func (c *CRI) Runs(ctx context.Context) ([]Run, error) { return c.runs(ctx, nil) }
+
+// runs is like Runs with a filter, which can be nil.
+func (c *CRI) runs(ctx context.Context, filter *runtimeapi.ContainerFilter) ([]Run, error) {
 	service, _ := c.get()
 	if service == nil {
 		return nil, ErrNoRuntime
 	}
-	all, err := service.ListContainers(klog.NewContext(ctx, logr.Discard()), nil)
+	all, err := service.ListContainers(klog.NewContext(ctx, logr.Discard()), filter)
 	if err != nil {
 		return nil, fmt.Errorf("list the containers of the container runtime: %w", err)
 	}
