@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/drivers/file"
 	"example.io/coredump/test/released"
 )
@@ -101,9 +103,29 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			"5cc1ab02c4": "error: mkdir /data: permission denied",
 		})
 	})
+	t.Run("69d4ad1e", func(t *testing.T) { // also has heap dumps, and core files that are joined with exits
+		f := checkCrashesOfRelease(t, "69d4ad1e", time.Date(2026, 12, 30, 12, 5, 0, 0, time.UTC))
+		f.checkLogs("promises-shop", map[string]string{
+			"9913740f9a": "Terminating due to java.lang.OutOfMemoryError: Java heap space",
+			"133a226008": "ConnectionResetError: the proxy is gone",
+			"783be69ded": "fatal: request 17 failed",
+			"4396c4a390": "",
+		})
+		const dumps = api + "/namespaces/promises-shop/coredumps/"
+		_, header, _ := f.try("admin", "GET", dumps+"orders-ccchz.app.20261230t114714z-047a76c2b8/dump?format=core")
+		if name := header.Get("Content-Disposition"); !strings.Contains(name, `"java_pid1.hprof"`) {
+			t.Errorf("the heap dump is downloaded as %q, want java_pid1.hprof", name)
+		}
+		files := f.tar("admin", dumps+"resize.app.20261230t115351z-194dad2761/dump?format=tar", storage.CodecNone)
+		const logged = "fatal: request 17 failed\n"
+		if !slices.ContainsFunc(slices.Collect(maps.Values(files)), func(s string) bool { return strings.HasSuffix(s, logged) }) {
+			t.Errorf("the joined core has the files %q, want a log with %q", slices.Collect(maps.Keys(files)), logged)
+		}
+	})
 }
 
 // checkLogs compares all stored logs with the ends of their first lines, by the end of the ID.
+// The end "" also matches a log that has only a text.
 func (f *fixture) checkLogs(namespace string, want map[string]string) {
 	f.t.Helper()
 	path := api + "/namespaces/" + namespace + "/podcrashes"
@@ -117,7 +139,8 @@ func (f *fixture) checkLogs(namespace string, want map[string]string) {
 		var log v1alpha1.PodCrashLog
 		f.get("admin", path+"/"+c.Name+"/log", &log)
 		line, known := want[c.Name[strings.LastIndex(c.Name, "-")+1:]]
-		if !known || log.Text == "" || len(log.Lines) == 0 || !strings.HasSuffix(log.Lines[0], line) {
+		first, _, _ := strings.Cut(strings.Join(log.Lines, "\n"), "\n")
+		if !known || log.Text == "" || !strings.HasSuffix(first, line) {
 			f.t.Errorf("the log of %s is %+v, want a text and the line %q", c.Name, log, line)
 		}
 	}
@@ -209,10 +232,15 @@ func (f *fixture) downloadAll(path string) {
 	_, _, core := f.try("admin", "GET", path+"/dump?format=core")
 	check("core", string(core))
 	for format, codec := range archives {
-		for name, content := range f.tar("admin", path+"/dump?format="+format, codec) {
-			if strings.Contains(name, "/core-") && !strings.HasSuffix(name, ".json") && !strings.Contains(name, "context/") {
-				check(format, content)
-			}
+		files := f.tar("admin", path+"/dump?format="+format, codec)
+		maps.DeleteFunc(files, func(name, _ string) bool {
+			return strings.HasSuffix(name, ".json") || strings.HasSuffix(name, "/") || strings.Contains(name, "context/")
+		})
+		if len(files) != 1 {
+			f.t.Errorf("%s/dump?format=%s has the dumps %q, want one", path, format, slices.Collect(maps.Keys(files)))
+		}
+		for _, content := range files {
+			check(format, content)
 		}
 	}
 }

@@ -11,7 +11,8 @@
 //	                uploaded; and "host", the files that the node handler keeps on the host
 //	coredumps.json  what the API server of the release returned for the bucket
 //	crashes.tar.gz  "bucket", a store of a real node with repeats, a snapshot and a history; from
-//	                c900035f on also "node", with a record and an exit that wait
+//	                c900035f on also "node", with a record and an exit that wait; from 69d4ad1e
+//	                on also heap dumps, and a copy of a core with an extended attribute
 //	crashes.json    what the API server of the release returned for it: dumps, crashes and groups
 //	spool.tar.gz    "node", with the files memory.json and unchecked, which the packages of the
 //	                release have written for two simulated crashes
@@ -40,6 +41,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"example.io/coredump/test/required"
 )
 
 //go:embed */*
@@ -102,8 +107,8 @@ func CheckList(t testing.TB, name string, current []string) {
 	}
 }
 
-// Extract extracts data.tar.gz of a release into a new directory, with the times of the files. gc
-// and resource versions use them.
+// Extract extracts data.tar.gz of a release into a new directory, with the times and the extended
+// attributes of the files. If the file system has no attributes, see required.Missing.
 func Extract(t testing.TB, release string) (dir string) {
 	t.Helper()
 	return ExtractFile(t, release, "data.tar.gz")
@@ -125,6 +130,9 @@ func ExtractFile(t testing.TB, release, name string) (dir string) {
 		if err == nil {
 			err = extractEntry(filepath.Join(dir, filepath.FromSlash(h.Name)), h, r)
 		}
+		if errors.Is(err, errors.ErrUnsupported) {
+			required.Missing(t, "the file system of TMPDIR has no extended attributes")
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,5 +147,11 @@ func extractEntry(path string, h *tar.Header, content io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.WriteFile(path, data, h.FileInfo().Mode().Perm()), os.Chtimes(path, h.ModTime, h.ModTime))
+	err = os.WriteFile(path, data, h.FileInfo().Mode().Perm())
+	for key, value := range h.PAXRecords {
+		if name, ok := strings.CutPrefix(key, "SCHILY.xattr."); ok {
+			err = errors.Join(err, unix.Setxattr(path, name, []byte(value), 0))
+		}
+	}
+	return errors.Join(err, os.Chtimes(path, h.ModTime, h.ModTime))
 }

@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/fake"
 
 	"example.io/coredump/pkg/retention"
@@ -20,18 +21,42 @@ import (
 	"example.io/coredump/test/required"
 )
 
-const releasedCluster = "88aa10d0-8d7b-4072-92bd-3aebf2334009"
+// releasedRun describes the last run of gc in crashes.tar.gz of a release.
+type releasedRun struct {
+	cluster, namespace, namespaceUID string
+	at                               time.Time
+	// policy and flags contain the limits, apart from --max-age=30d.
+	policy string
+	flags  []string
+}
 
-// afterRunOfRelease returns the store and the cluster of release c900035f, at the time of its run
-// with --max-age=30d and own limits for the namespace shop7.
-func afterRunOfRelease(t *testing.T) *environment {
+var releasedRuns = map[string]releasedRun{
+	"c900035f": {
+		cluster: "88aa10d0-8d7b-4072-92bd-3aebf2334009", namespace: "shop7", namespaceUID: "d4ee3d3c-57fb-459e-be4b-fd281f41871f",
+		at:     time.Date(2026, 12, 30, 0, 28, 9, 775310147, time.UTC),
+		policy: "namespaces: {shop7: {maxAge: 365d, maxPerContainer: 2}}",
+		flags:  []string{"--gone-namespace-grace=7d"},
+	},
+	"69d4ad1e": {
+		cluster: "941a4c0c-41da-4adf-a542-f4f7d57554c4", namespace: "promises-shop", namespaceUID: "28cb6309-a993-4323-8f4d-38f132fc9b29",
+		at:     time.Date(2026, 12, 30, 12, 1, 38, 516616879, time.UTC),
+		policy: "namespaces: {promises-shop: {maxAge: 365d, keepLast: 1, maxPerContainer: 2, maxBytes: 1Gi}}",
+		flags: []string{
+			"--gone-namespace-grace=7d", "--max-per-container=20", "--max-bytes-per-namespace=200Gi", "--max-records-per-group=20",
+		},
+	},
+}
+
+// afterRunOfRelease returns the store and the cluster of a release, at the time of its last run.
+func afterRunOfRelease(t *testing.T, release string) *environment {
 	t.Helper()
+	r := releasedRuns[release]
 	e := newEnvironment(t)
-	e.now = time.Date(2026, 12, 30, 0, 28, 9, 775310147, time.UTC)
+	e.now = r.at
 	e.client = fake.NewClientset(
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system", UID: releasedCluster}},
-		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop7", UID: "d4ee3d3c-57fb-459e-be4b-fd281f41871f"}})
-	bucket, err := file.Open(filepath.Join(released.ExtractFile(t, "c900035f", "crashes.tar.gz"), "bucket"), file.Options{})
+		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system", UID: types.UID(r.cluster)}},
+		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: r.namespace, UID: types.UID(r.namespaceUID)}})
+	bucket, err := file.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "bucket"), file.Options{})
 	required.NoError(t, err)
 	for o, err := range bucket.List(t.Context(), "", "") {
 		required.NoError(t, err)
@@ -41,30 +66,66 @@ func afterRunOfRelease(t *testing.T) *environment {
 	return e
 }
 
-func TestRunAfterAnUpgradeKeepsCrashesAndAppliedAges(t *testing.T) {
-	e := afterRunOfRelease(t)
+// runAfterUpgrade repeats the last run of a release a day later, checks that it keeps all crashes,
+// and returns the saved periods.
+func runAfterUpgrade(t *testing.T, release string) retention.Applied {
+	t.Helper()
+	r := releasedRuns[release]
+	e := afterRunOfRelease(t, release)
 	before := e.files()
 	pods := e.pods()
-	first := e.now
-	e.now = first.Add(day)
-	e.want(e.runWithPolicy("namespaces: {shop7: {maxAge: 365d, maxPerContainer: 2}}", "--gone-namespace-grace=7d"), exitDone, pods...)
+	e.now = r.at.Add(day)
+	e.want(e.runWithPolicy(r.policy, r.flags...), exitDone, pods...)
 	after := e.files()
 	for key, content := range before {
 		if !strings.HasPrefix(key, retention.StatePrefix) && after[key] != content {
 			t.Errorf("gc has changed or removed %s, want it unchanged", key)
 		}
 	}
-	state, err := retention.LoadState(t.Context(), &e.objects, releasedCluster)
+	state, err := retention.LoadState(t.Context(), &e.objects, r.cluster)
 	required.NoError(t, err)
-	if a := state.Ages; !a.LastRun.Equal(e.now) || !a.Default.Since.Equal(first) || !a.Namespaces["shop7"].Since.Equal(first) {
-		t.Errorf("the applied ages are %+v, want them from %v until %v", a, first, e.now)
+	if !state.Ages.LastRun.Equal(e.now) {
+		t.Errorf("the saved time of the last run is %v, want %v", state.Ages.LastRun, e.now)
+	}
+	return state.Applied
+}
+
+func TestRunAfterAnUpgradeKeepsCrashesAndAppliedAges(t *testing.T) {
+	first := releasedRuns["c900035f"].at
+	if a := runAfterUpgrade(t, "c900035f").Ages; !a.Default.Since.Equal(first) || !a.Namespaces["shop7"].Since.Equal(first) {
+		t.Errorf("the applied ages are %+v, want them from %v on", a, first)
+	}
+}
+
+// The release has run twice, and the count of the namespace has changed in between.
+func TestRunAfterAnUpgradeKeepsAllAppliedLimits(t *testing.T) {
+	const namespace = "promises-shop"
+	first := time.Date(2026, 12, 30, 12, 1, 36, 146999370, time.UTC)
+	second := releasedRuns["69d4ad1e"].at
+	a := runAfterUpgrade(t, "69d4ad1e")
+	for name, since := range map[string]time.Time{
+		"default ages": a.Ages.Default.Since, "own ages": a.Ages.Namespaces[namespace].Since,
+		"default keepLast": a.KeepLast.Default.Since, "own keepLast": a.KeepLast.Namespaces[namespace].Since,
+		"default bytes": a.Bytes.Default.Since, "own bytes": a.Bytes.Namespaces[namespace].Since,
+		"default count": a.Counts.Default.Since,
+	} {
+		if !since.Equal(first) {
+			t.Errorf("the period of the %s begins at %v, want %v", name, since, first)
+		}
+	}
+	if count := a.Counts.Namespaces[namespace]; !count.Since.Equal(second) || !count.Changed {
+		t.Errorf("the period of the own count is %+v, want a change at %v", count, second)
 	}
 }
 
 func TestLimitsThatAReleaseSavedProtectFromAnEmptiedPolicyFile(t *testing.T) {
-	e := afterRunOfRelease(t)
-	pods := e.pods()
-	e.now = e.now.Add(40 * day)
-	e.want(e.runWithPolicy(""), exitIncomplete, pods...)
-	e.contains(e.log, "Postponed removals, because the file for --config has become empty")
+	for release := range releasedRuns {
+		t.Run(release, func(t *testing.T) {
+			e := afterRunOfRelease(t, release)
+			pods := e.pods()
+			e.now = e.now.Add(40 * day)
+			e.want(e.runWithPolicy(""), exitIncomplete, pods...)
+			e.contains(e.log, "Postponed removals, because the file for --config has become empty")
+		})
+	}
 }

@@ -7,14 +7,18 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/released"
 )
@@ -51,7 +55,7 @@ func TestDumpsOfReleasedNodeHandlersAreUploaded(t *testing.T) {
 // release has left the record of one crash, and an open collection of three more.
 func TestRepeatsOfReleasedNodeHandlersAreStored(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"21d51f4", "5eb836a2", "6252763b", "c900035f"} {
+	for _, release := range []string{"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e"} {
 		t.Run(release, func(t *testing.T) { checkRepeatsOfRelease(t, release) })
 	}
 }
@@ -129,6 +133,142 @@ func TestMemorySamplesAndUncheckedCoreOfReleaseAreUploaded(t *testing.T) {
 	last := v1alpha1.MemorySample{MillisecondsBeforeExit: 1511, Anonymous: 90 << 20}
 	if memory == nil || memory.Limit != 128<<20 || len(memory.Samples) != 14 || memory.Samples[13] != last {
 		t.Errorf("the first dump has the memory %+v, want a limit of 128 MiB and 14 samples up to %+v", memory, last)
+	}
+}
+
+// The release was killed while the store refused two heap dumps, a core from a volume, and the
+// record of an exit. Another exit waited for that core.
+func TestDumpsFromVolumesOfReleaseAreStoredWithTheirExits(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(released.ExtractFile(t, "69d4ad1e", "crashes.tar.gz"), "node")
+	store := "file://" + t.TempDir()
+	h := startWithDefaultNames(t, nil, "--store="+store, "--kubernetes=required", "--kubeconfig="+serveClusterOfRelease(t),
+		"--events=false", "--node-name=node-1", "--namespace-overrides-pod", "--capture-exits", "--capture-exit-logs",
+		"--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)
+	h.eventually(t, "nothing waits in the spool", func() bool {
+		return !slices.ContainsFunc([]string{"ready", "exits", "records"}, func(name string) bool {
+			waiting, err := os.ReadDir(filepath.Join(dir, ".spool", name))
+			must(t, err)
+			return len(waiting) > 0
+		})
+	})
+	must(t, h.terminate(t))
+
+	bucket := openStore(t, store)
+	var got []string
+	for _, d := range storagetest.Dumps(t, bucket) {
+		c := d.Spec.Capture
+		got = append(got, fmt.Sprintf("%s %s/%s format=%s snapshot=%t %d %.8s%s", d.Name, c.Volume, c.File, c.Format,
+			d.Spec.Process.Snapshot, d.Status.Size, d.Status.SHA256, loggedWithDump(t, bucket, d)))
+	}
+	want := []string{
+		"billing.app.20261230t120026z-556ebf6f98 dumps/java_pid1.hprof.gz format=hprof snapshot=true 4999213 e487680f",
+		"mail.app.20261230t120022z-6c4791e582 dumps/root.heapsnapshot format=heapsnapshot snapshot=true 981 8390cf64",
+		"search.app.20261230t120024z-7de167a935 dumps/core.1 format= snapshot=false 176128 33a6e4e2 stderr fatal: request 17 failed",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the dumps are %q, want %q", got, want)
+	}
+
+	got = nil
+	crashes := storage.NewCrashes(bucket)
+	for l, err := range crashes.ListUpTo(t.Context(), storage.Scope{}, "", 100) {
+		must(t, err)
+		text := fmt.Sprint(l.Record.Name, " ", l.Record.Status.Core.State)
+		if l.Record.Spec.Process.Exit != nil {
+			log, err := crashes.Log(t.Context(), l.Record)
+			must(t, err)
+			text += fmt.Sprint(" ", log.Lines)
+		}
+		got = append(got, text)
+	}
+	slices.Sort(got)
+	want = []string{
+		"billing.app.20261230t120026z-556ebf6f98 Stored",
+		"billing.app.20261230t120026z-5f00183208 Missing [Terminating due to java.lang.OutOfMemoryError: Java heap space]",
+		"mail.app.20261230t120022z-6c4791e582 Stored",
+		"search.app.20261230t120024z-7de167a935 Stored",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the crashes are %q, want %q", got, want)
+	}
+}
+
+// serveClusterOfRelease serves the namespaces of release 69d4ad1e and its failed pod search, and
+// returns the path of a kubeconfig.
+func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
+	t.Helper()
+	objects := map[string]string{
+		"/api/v1/namespaces/kube-system": `{"apiVersion": "v1", "kind": "Namespace",
+			"metadata": {"name": "kube-system", "uid": "941a4c0c-41da-4adf-a542-f4f7d57554c4"}}`,
+		"/api/v1/namespaces/promises-shop": `{"apiVersion": "v1", "kind": "Namespace",
+			"metadata": {"name": "promises-shop", "uid": "28cb6309-a993-4323-8f4d-38f132fc9b29",
+				"creationTimestamp": "2026-12-30T11:46:46Z", "labels": {"coredump.example.io/capture": "enabled"}}}`,
+		"/api/v1/pods": `{"apiVersion": "v1", "kind": "PodList", "metadata": {"resourceVersion": "1"}, "items": [{
+			"metadata": {"namespace": "promises-shop", "name": "search", "uid": "68346654-1175-4020-afa2-1b3de7de2192",
+				"creationTimestamp": "2026-12-30T12:00:08Z",
+				"annotations": {"coredump.example.io/capture": "disabled", "coredump.example.io/collect-volume": "dumps"}},
+			"spec": {"nodeName": "node-1", "restartPolicy": "Never", "containers": [{"name": "app"}]},
+			"status": {"phase": "Failed", "startTime": "2026-12-30T12:00:09Z", "containerStatuses": [{"name": "app",
+				"containerID": "containerd://4a74d766212862ef7de790e93952a35593704197c70716529e3f544aa1cec919",
+				"state": {"terminated": {"exitCode": 139, "reason": "Error",
+					"startedAt": "2026-12-30T12:00:21Z", "finishedAt": "2026-12-30T12:00:24Z"}}}]}}]}`,
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch object, found := objects[r.URL.Path]; {
+		case !found, r.URL.Query().Has("sendInitialEvents"): // the client then sends a list
+			http.NotFound(w, r)
+		case r.URL.Query().Has("watch"):
+			<-r.Context().Done()
+		default:
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, object)
+		}
+	}))
+	t.Cleanup(server.Close)
+	kubeconfig = filepath.Join(t.TempDir(), "kubeconfig")
+	must(t, os.WriteFile(kubeconfig, fmt.Appendf(nil, `{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}],
+		"clusters": [{"name": "c", "cluster": {"server": %q}}]}`, server.URL), 0o600))
+	return kubeconfig
+}
+
+// loggedWithDump returns the only line of the log of a dump, after its time. It returns "" if the
+// dump has no crash context.
+func loggedWithDump(t *testing.T, b storage.Bucket, d *v1alpha1.CoreDump) string {
+	t.Helper()
+	if d.Status.Context == nil {
+		return ""
+	}
+	r, err := storage.NewDumps(b).OpenContext(t.Context(), d)
+	must(t, err)
+	defer r.Close()
+	files, err := contextarchive.Decode(r)
+	must(t, err)
+	line := strings.TrimSpace(string(contextarchive.Find(files, contextarchive.LogFile)))
+	return line[max(strings.Index(line, " "), 0):]
+}
+
+// The release has marked core.7 as a copy for its pod, with an extended attribute.
+func TestCopyOfReleaseStaysOnTheNode(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(released.ExtractFile(t, "69d4ad1e", "crashes.tar.gz"), "node")
+	must(t, os.RemoveAll(filepath.Join(dir, ".spool")))
+	marked := filepath.Join(dir, "promises-shop", "web-0", "app", "core.7")
+	core, err := os.ReadFile(marked)
+	must(t, err)
+	must(t, os.WriteFile(filepath.Join(filepath.Dir(marked), "core.8"), core, 0o600)) // newer, and so uploaded later
+
+	store := "file://" + t.TempDir()
+	h := startWithDefaultNames(t, nil, "--store="+store, "--settle=10ms", dir)
+	h.eventually(t, "a core is uploaded", func() bool { return len(uploaded(t, store)) > 0 })
+	must(t, h.terminate(t))
+	for _, d := range storagetest.Dumps(t, openStore(t, store)) {
+		if file := d.Spec.Capture.File; filepath.Base(file) != "core.8" {
+			t.Errorf("%s is uploaded, want only core.8, which has no mark", file)
+		}
+	}
+	if _, err := os.Stat(marked); err != nil {
+		t.Errorf("the copy must stay: %v", err)
 	}
 }
 
