@@ -5,6 +5,7 @@ images:
 - {kind: FormerTag, path: metadata/name}
 - {kind: FormerTag2, path: metadata/name}
 - {kind: FormerTag3, path: metadata/name}
+- {kind: FormerTag4, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -19,6 +20,8 @@ nameReference:
 - kind: FormerTag2
   fieldSpecs: *images
 - kind: FormerTag3
+  fieldSpecs: *images
+- kind: FormerTag4
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images
