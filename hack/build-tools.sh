@@ -28,7 +28,8 @@
 #   hack/build-tools.sh delve          dlv, a debugger for Go programs
 #   hack/build-tools.sh corpus         the files of the image for test/corpus; needs apt and micromamba
 #   hack/build-tools.sh smallcorpus    those of them that make e2e needs; needs apt
-#   hack/build-tools.sh release        apiserver gc kubectl-coredump in a directory for each release; needs git
+#   hack/build-tools.sh release        the programs and the chart of the last release, in a directory with
+#                                      its name; needs git
 #   hack/build-tools.sh allreleases    the same, also for the older releases that CI does not run
 #   hack/build-tools.sh vm             the kernel and the disk for hack/vm/run.sh; needs root
 #   hack/build-tools.sh vm-VARIANT     the same for a variant of hack/vm/variants.sh
@@ -296,13 +297,15 @@ build_vm() {
 }
 
 # For compile, each release is the project. So its dependencies stay optimized, and remain valid in
-# the build cache after an update of go.mod.
+# the build cache after an update of go.mod. Its own packages have the flags of the Makefile, so
+# those that have not changed since the release are compiled only once.
 build_release() {
   local release commit
   while read -r release commit; do
     mkdir "$1/source"
     git -C "$here/.." archive "$commit" | tar -xC "$1/source"
-    (cd "$1/source" && here=$PWD/hack compile "$1/$release/" -gcflags=work=-dwarf=false ./cmd/{apiserver,gc,kubectl-coredump})
+    (cd "$1/source" && here=$PWD/hack compile "$1/$release/" -gcflags=work= ./cmd/...)
+    mv "$1/source/artifacts/helm/coredump" "$1/$release/chart"
     rm -rf "$1/source"
   done < <(cat commits "${@:2}")
 }

@@ -9,7 +9,8 @@
 #   runtimes  compilers, runtimes and debuggers that Debian lacks, for crashes in many languages
 #   cosign    cosign, for the rehearsal of a release
 #   kernels   Linux for emulated processors
-#   release   the programs of releases, unless COREDUMP_RELEASE_BIN has a directory for each
+#   release   the programs of the last release, or of more with RELEASES=all, unless
+#             COREDUMP_RELEASE_BIN has a directory for each
 #   corpus    the packages for test/corpus; smallcorpus: only those for make e2e
 #
 # Tests without their program are skipped. Source this script at the top of the repository.

@@ -64,10 +64,6 @@
 //
 //	COREDUMP_LATE=1 make e2e E2E=TestLateQuestions
 //
-// This command upgrades the chart from a checkout of a release, in which "make build" has run:
-//
-//	COREDUMP_UPGRADE_FROM=/path/to/checkout make e2e E2E=TestUpgradeFromRelease
-//
 // In "make e2e-vm", only the node runs in the virtual machine of hack/vm/run.sh, whose image of 1
 // GiB is built once from the apt sources of this machine. VM_TESTS in the Makefile selects the
 // tests, which must use onNode for the files and processes of the node. Package snapshots also

@@ -21,6 +21,7 @@ import (
 	"example.io/coredump/hack/images/image"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
 )
 
@@ -93,26 +94,25 @@ func TestHelmChart(t *testing.T) {
 	t.Run("mode none", f.testModeNone)
 }
 
-// TestUpgradeFromRelease installs the chart and the programs of a release, and upgrades them with
-// --reuse-values.
+// TestUpgradeFromRelease installs the chart and the programs of the last release, and upgrades them
+// with --reuse-values.
 func TestUpgradeFromRelease(t *testing.T) {
-	release := os.Getenv("COREDUMP_UPGRADE_FROM")
-	if release == "" {
-		t.Skip("SKIPPED, NOT PASSED: the upgrade runs only if COREDUMP_UPGRADE_FROM is a checkout of a release after make build")
-	}
-	const chart = "artifacts/helm/coredump"
+	programs := released.Programs(t, released.Last(t))
+	releasedChart := filepath.Join(programs, "chart")
 	f := &shared
+	step := stopwatch(t)
 	f.removeDeployment(t)
 	f.quickStartVolume(t, filepath.Join(dir, "upgrade"), "")
-	metadata := mustRun(t, f.helm, "show", "chart", filepath.Join(release, chart))
+	metadata := mustRun(t, f.helm, "show", "chart", releasedChart)
 	tag := regexp.MustCompile(`appVersion: (\S+)`).FindStringSubmatch(metadata)[1]
-	required.NoError(t, f.node.LoadPrograms(t.Context(), filepath.Join(release, "_output/bin"), tag))
+	required.NoError(t, f.node.LoadPrograms(t.Context(), programs, tag))
+	step("load the images of the release")
 	t.Cleanup(func() {
 		_, _ = f.cluster.Helm(context.WithoutCancel(t.Context()), f.helm, "uninstall", "coredump", "--wait")
 	})
-	deploy := func(repo, version, values string) {
+	deploy := func(chart, version, values string) {
 		t.Helper()
-		f.mustHelm(t, "upgrade", "--install", "coredump", filepath.Join(repo, chart), values, "--create-namespace", "--wait")
+		f.mustHelm(t, "upgrade", "--install", "coredump", chart, values, "--create-namespace", "--wait")
 		await(t, func(context.Context) error { // old pods end later
 			images := f.admin(t, "get", "pods", "-n", cluster.SystemNamespace, "-o=jsonpath={..spec.containers[*].image}",
 				"--selector=app.kubernetes.io/name in (coredump-nodehandler, coredump-apiserver)")
@@ -123,9 +123,10 @@ func TestUpgradeFromRelease(t *testing.T) {
 		})
 		f.awaitReady(t)
 		f.admin(t, "wait", "--for=condition=Available", "apiservice/v1alpha1.coredump.example.io", "--timeout=2m")
+		step("deploy " + version)
 	}
 
-	deploy(release, tag, "--set=image.registry="+image.Registry+
+	deploy(releasedChart, tag, "--set=image.registry="+image.Registry+
 		",quickStart.enabled=true,recommended=true,clusterName=test,nodehandler.extraArgs={"+minFree+"}")
 	ns := f.namespace(t, "upgrade")
 	user := f.user(t, ns)
@@ -134,16 +135,18 @@ func TestUpgradeFromRelease(t *testing.T) {
 		pod := f.create(t, pipe, crashing(ns, "before-"+size, "/crash", "-m", size))
 		downloads[pod] = f.extract(t, user, f.awaitDump(t, pipe, user, pod))
 	}
+	step("store and download dumps")
 
-	deploy(f.repo, image.Version, "--reuse-values")
+	deploy(filepath.Join(f.repo, "artifacts/helm/coredump"), image.Version, "--reuse-values")
 	f.checkPodSecurity(t) // runs the new gc
 	for pod, before := range downloads {
 		after := f.extract(t, user, f.awaitDump(t, pipe, user, pod))
-		t.Log(mustRun(t, "diff", "--recursive", "--report-identical-files", before, after))
+		mustRun(t, "diff", "--recursive", before, after)
 	}
 	d := f.awaitDump(t, pipe, user, f.create(t, pipe, crashing(ns, "after", "/crash", "-m", "8")))
 	checkStack(t, pipe, d)
 	checkCore(t, f.download(t, user, d), 8, 1)
+	step("read the old dumps and a new one")
 }
 
 // removeDeployment removes the remaining objects of an installation, and its namespace.

@@ -21,12 +21,13 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/corpus"
+	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
 )
 
 func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
-	releases := runnableReleases()
-	oldest := releasedPrograms(t, releases[len(releases)-1])
+	releases := released.Runnable(t)
+	oldest := released.Programs(t, releases[len(releases)-1])
 	f := newFixture(t, cluster.Options{})
 	ns := f.namespace(t, "downgrade")
 	stacks, err := corpus.ReadStacks("../corpus/testdata/5eb836a2.jsonl")
@@ -48,7 +49,7 @@ func TestServerAndGCOfReleaseWorkWithNewBucket(t *testing.T) {
 	counted := f.served(t, ns)
 	for _, name := range releases {
 		f.updateHistory(t)
-		f.switchPrograms(t, releasedPrograms(t, name))
+		f.switchPrograms(t, released.Programs(t, name))
 		check(name+" with a new history", counted, true)
 		f.updateHistory(t)
 		f.switchPrograms(t, f.bin)
@@ -150,26 +151,4 @@ func (f *fixture) served(t *testing.T, namespace string) served {
 		s.total += g.Status.Count
 	}
 	return s
-}
-
-// runnableReleases returns the releases in hack/external/release that the tests run, the newest
-// first.
-func runnableReleases() []string {
-	if os.Getenv("RELEASES") == "all" {
-		return []string{"c900035f", "6252763b", "5eb836a2", "21d51f4"}
-	}
-	return []string{"c900035f", "6252763b"}
-}
-
-// releasedPrograms returns the directory with the programs of a release; see required.Missing.
-func releasedPrograms(t *testing.T, release string) string {
-	t.Helper()
-	if !slices.Contains(runnableReleases(), release) {
-		t.Skipf("NOT TESTED: the programs of %s run only with make test-integration RELEASES=all", release)
-	}
-	dir := os.Getenv("COREDUMP_RELEASE_BIN")
-	if dir == "" {
-		required.Missing(t, "COREDUMP_RELEASE_BIN is not set: hack/build-tools.sh release")
-	}
-	return filepath.Join(dir, release)
 }

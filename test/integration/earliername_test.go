@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.io/coredump/test/corpus"
+	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
 )
 
@@ -19,7 +20,7 @@ import (
 func TestGroupNamesOfReleasedPluginAreFound(t *testing.T) {
 	f := &shared
 	old := *f
-	old.bin = releasedPrograms(t, "21d51f4")
+	old.bin = released.Programs(t, "21d51f4")
 	ns := f.namespace(t, "renamed")
 	alice := f.user(t, "renamed-alice", ns, "coredump-viewer")
 	stacks, err := corpus.ReadStacks("../corpus/testdata/5eb836a2.jsonl")

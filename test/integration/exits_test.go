@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/released"
 )
 
 // storeExits stores an exit of each kind, on a node that has recorded exits since a time.
@@ -63,8 +64,8 @@ func TestExitsHaveGroupsWithTheirOwnHistory(t *testing.T) {
 
 func TestProgramsOfReleaseWorkWithExits(t *testing.T) {
 	var all []string
-	for _, release := range slices.Backward(runnableReleases()) {
-		all = append(all, releasedPrograms(t, release))
+	for _, release := range slices.Backward(released.Runnable(t)) {
+		all = append(all, released.Programs(t, release))
 	}
 	f := newFixture(t, cluster.Options{})
 	ns := f.namespace(t, "exits")

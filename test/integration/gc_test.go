@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
 )
 
@@ -112,9 +113,27 @@ func TestDocumentedCommandRemovesAllCrashesOfAWorkload(t *testing.T) {
 	contains(t, out, "Removed 40 of 40 crashes")
 }
 
-// The release does not save its limit on the count, so that limit must lose its trust.
 func TestGCAlternatesWithTheRelease(t *testing.T) {
-	released := releasedPrograms(t, "c900035f")
+	// This release does not save its limit on the count, so that limit must lose its trust.
+	t.Run("c900035f", func(t *testing.T) {
+		checkAlternatingGC(t, released.Programs(t, "c900035f"),
+			[]string{"exitCode=1", " removed=0 ", " postponed=101 "},
+			[]string{"exitCode=1", " removed=1 ", " postponed=200 "},
+			[]string{"exitCode=1", " removed=0 ", " postponed=300 "})
+	})
+	t.Run("last", func(t *testing.T) {
+		checkAlternatingGC(t, released.Programs(t, released.Last(t)),
+			[]string{"exitCode=0", " removed=101 "},
+			[]string{"exitCode=0", " removed=100 "},
+			[]string{"exitCode=0", " removed=100 "})
+	})
+}
+
+// checkAlternatingGC runs gc of a release, the current gc and the release again, with limits that
+// were trusted before. A crash loop stores 100 dumps before each run. summaries contains the
+// expected parts of the output of each run.
+func checkAlternatingGC(t *testing.T, release string, summaries ...[]string) {
+	t.Helper()
 	dir := t.TempDir()
 	store := func(pod string, n, size int, age time.Duration) {
 		at := time.Now().Add(-age)
@@ -143,9 +162,9 @@ func TestGCAlternatesWithTheRelease(t *testing.T) {
 
 	store("loop", 100, 1, 2*time.Hour)
 	gc(shared.bin, "exitCode=0", " removed=75 ")
-	store("loop", 100, 1, time.Hour)
 	store("jvm", 1, 1000, (30*24+1)*time.Hour)
-	gc(released, "exitCode=1", " removed=0 ", " postponed=101 ")
-	gc(shared.bin, "exitCode=1", " removed=1 ", " postponed=100 ")
-	gc(released, "exitCode=1", " removed=0 ", " postponed=100 ")
+	for i, bin := range []string{release, shared.bin, release} {
+		store("loop", 100, 1, time.Hour-time.Duration(i)*time.Minute)
+		gc(bin, summaries[i]...)
+	}
 }

@@ -17,13 +17,21 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
 )
 
 // Release c900035f knows no formats, and takes a heap dump for a snapshot.
 func TestReleaseAndGCTreatHeapDumpsLikeCoresWithoutACrash(t *testing.T) {
-	release := releasedPrograms(t, "c900035f")
 	t.Parallel()
+	for _, release := range []string{"c900035f", released.Last(t)} {
+		t.Run(release, func(t *testing.T) { checkHeapDumps(t, released.Programs(t, release)) })
+	}
+}
+
+// checkHeapDumps checks the current programs, and those in the directory of a release.
+func checkHeapDumps(t *testing.T, release string) {
+	t.Helper()
 	f := newFixture(t, cluster.Options{})
 	current := f.bin
 	for _, programs := range []struct{ namespace, bin string }{{"current", current}, {"released", release}} {

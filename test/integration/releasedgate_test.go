@@ -21,12 +21,15 @@ import (
 	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/stacktrace/logtrace"
+	"example.io/coredump/test/released"
 )
 
 func TestGateOfReleasePassesWhatItPassed(t *testing.T) {
-	for release, rule := range map[string]frames.Rule{"5eb836a2": frames.Second, "6252763b": frames.Third, "c900035f": frames.Fourth} {
+	for release, rule := range map[string]frames.Rule{
+		"5eb836a2": frames.Second, "6252763b": frames.Third, "c900035f": frames.Fourth, "69d4ad1e": frames.Fourth,
+	} {
 		t.Run(release, func(t *testing.T) {
-			checkGate(t, filepath.Join(releasedPrograms(t, release), "kubectl-coredump"), rule)
+			checkGate(t, filepath.Join(released.Programs(t, release), "kubectl-coredump"), rule)
 		})
 	}
 }

@@ -25,7 +25,8 @@
 //	COREDUMP_RECORD_RELEASE=$PWD/test/released/NAME make test-integration test-unit
 //	git archive -o test/released/NAME/packages.tar.gz NAME go.mod go.sum pkg/apis pkg/generated
 //
-// Then append it to hack/external/release/commits, and move the first line to older-commits.
+// Then move the line of hack/external/release/commits to the end of older-commits, and write the
+// new release in its place.
 package released
 
 import (
