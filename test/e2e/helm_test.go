@@ -132,18 +132,21 @@ func TestUpgradeFromRelease(t *testing.T) {
 	user := f.user(t, ns)
 	downloads := map[*corev1.Pod]string{}
 	for _, size := range []string{"1", "8", "32"} {
-		pod := f.create(t, pipe, crashing(ns, "before-"+size, "/crash", "-m", size))
+		downloads[f.create(t, pipe, crashing(ns, "before-"+size, "/crash", "-m", size))] = ""
+	}
+	for pod := range downloads {
 		downloads[pod] = f.extract(t, user, f.awaitDump(t, pipe, user, pod))
 	}
 	step("store and download dumps")
 
 	deploy(filepath.Join(f.repo, "artifacts/helm/coredump"), image.Version, "--reuse-values")
+	later := f.create(t, pipe, crashing(ns, "after", "/crash", "-m", "8"))
 	f.checkPodSecurity(t) // runs the new gc
 	for pod, before := range downloads {
 		after := f.extract(t, user, f.awaitDump(t, pipe, user, pod))
 		mustRun(t, "diff", "--recursive", before, after)
 	}
-	d := f.awaitDump(t, pipe, user, f.create(t, pipe, crashing(ns, "after", "/crash", "-m", "8")))
+	d := f.awaitDump(t, pipe, user, later)
 	checkStack(t, pipe, d)
 	checkCore(t, f.download(t, user, d), 8, 1)
 	step("read the old dumps and a new one")
