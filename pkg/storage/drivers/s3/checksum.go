@@ -79,8 +79,8 @@ func (a algorithm) confirm(returned *string, sum string) error {
 	case returned == nil && a.sdk == "":
 		return nil // with KMS the ETag is not an MD5, but the store has verified Content-MD5
 	case returned == nil:
-		return fmt.Errorf("%w checksum=%s: the store does not support it; set another one of %s in the URL",
-			storage.ErrInvalid, a.name, strings.Join(Checksums(), ", "))
+		return fmt.Errorf("%w checksum=%s: the store does not support it; set checksum=md5 in the URL",
+			storage.ErrInvalid, a.name)
 	}
 	// Some stores omit the number of parts.
 	theirs, _, _ := strings.Cut(*returned, "-")

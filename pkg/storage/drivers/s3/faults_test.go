@@ -114,6 +114,16 @@ func TestUploadVerifiesReturnedChecksum(t *testing.T) {
 	}
 }
 
+// Ceph 18 ignores all checksums but md5.
+func TestUnsupportedChecksumAdvisesMD5(t *testing.T) {
+	f := openFaulty(t, nil)
+	f.ChangeResponses(func(resp *http.Response) { resp.Header.Del("X-Amz-Checksum-Crc64nvme") })
+	_, err := f.Put(t.Context(), "ns/key", strings.NewReader("core"), storage.PutOptions{})
+	if want := "set checksum=md5 in the URL"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Put returns %v, want the advice %q", err, want)
+	}
+}
+
 func TestDataChangedInStoreIsDetected(t *testing.T) {
 	f := openFaulty(t, nil)
 	for _, size := range []int{100, 6 * mib} {
