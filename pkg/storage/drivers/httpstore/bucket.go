@@ -92,7 +92,7 @@ func (b *Bucket) Do(ctx context.Context, op, key string, request func(name strin
 // Put implements storage.Bucket.
 func (b *Bucket) Put(ctx context.Context, key string, r io.Reader, opts storage.PutOptions) (obj storage.Object, err error) {
 	err = b.Do(ctx, "put", key, func(name string) error {
-		data, err := b.Uploader.Start(ctx, r, opts.MaxSize)
+		data, err := b.Uploader.Start(ctx, r, opts)
 		switch {
 		case err != nil:
 			return err

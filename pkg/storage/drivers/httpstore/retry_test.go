@@ -22,7 +22,7 @@ func TestUploadInPartsSurvivesOutage(t *testing.T) {
 			transfer.SetDefaults()
 			u := &Uploader{PartSize: mib, MaxPartSize: mib, MaxParts: 10, Concurrency: 2, FirstPause: transfer.FirstPause, RetryTimeout: transfer.RetryTimeout(),
 				Temporary: func(err error) bool { return errors.Is(err, storage.ErrUnavailable) }}
-			up, err := u.Start(t.Context(), bytes.NewReader(make([]byte, 3*mib+1)), 0)
+			up, err := u.Start(t.Context(), bytes.NewReader(make([]byte, 3*mib+1)), storage.PutOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -53,17 +53,20 @@ type Upload struct {
 	unused chan []byte
 }
 
-// Start reads the first part from r. maxSize is an upper bound of the length of r in bytes, or 0 if
-// it is unknown.
-func (u *Uploader) Start(ctx context.Context, r io.Reader, maxSize int64) (*Upload, error) {
-	size, concurrency := u.parts(maxSize)
+// Start reads the first part from r. With IfAbsent, that part has all data up to MaxSize, because
+// Ceph 18 ignores the condition of an upload in parts.
+func (u *Uploader) Start(ctx context.Context, r io.Reader, opts storage.PutOptions) (*Upload, error) {
+	size, concurrency := u.parts(opts.MaxSize)
+	if opts.IfAbsent {
+		size = max(size, opts.MaxSize+1) // a full part could be followed by more
+	}
 	if size > u.MaxPartSize {
 		return nil, u.errTooLong()
 	}
 	up := &Upload{uploader: u, src: &storage.SourceReader{Context: ctx, Reader: r}, size: size, concurrency: concurrency}
 	up.unused = make(chan []byte, concurrency+1)
 	var err error
-	up.First, up.More, err = up.readFirst(maxSize)
+	up.First, up.More, err = up.readFirst(opts.MaxSize)
 	return up, err
 }
 

@@ -33,7 +33,7 @@ func TestPartsRespectLimitsOfUploadAndMemory(t *testing.T) {
 			t.Errorf("for %d bytes: %d parts of %d, want those configured", maxSize, concurrency, size)
 		}
 	}
-	if _, err := u.Start(t.Context(), failingReader{}, 1<<63-1); !errors.Is(err, storage.ErrInvalid) {
+	if _, err := u.Start(t.Context(), failingReader{}, storage.PutOptions{MaxSize: 1<<63 - 1}); !errors.Is(err, storage.ErrInvalid) {
 		t.Errorf("got %v, want %v", err, storage.ErrInvalid)
 	}
 }
@@ -47,7 +47,7 @@ func TestConcurrencyLimitsPartsAndMemory(t *testing.T) {
 		const size, concurrency = 1 << 20, 2
 		u := &Uploader{PartSize: size, MaxPartSize: size, MaxParts: 10, Concurrency: concurrency}
 		data := bytes.NewReader(make([]byte, 8*size))
-		up, err := u.Start(t.Context(), data, 0)
+		up, err := u.Start(t.Context(), data, storage.PutOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -76,7 +76,7 @@ func TestConcurrencyLimitsPartsAndMemory(t *testing.T) {
 func TestUploadReusesItsBuffers(t *testing.T) {
 	const size, parts, concurrency = 1 << 20, 20, 2
 	u := &Uploader{PartSize: size, MaxPartSize: size, MaxParts: parts, Concurrency: concurrency}
-	up, err := u.Start(t.Context(), bytes.NewReader(make([]byte, parts*size)), 0)
+	up, err := u.Start(t.Context(), bytes.NewReader(make([]byte, parts*size)), storage.PutOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -175,6 +175,19 @@ func capture(t *testing.T) (endpoint string, requests func() []*http.Request) {
 	return server.URL, func() []*http.Request { mu.Lock(); defer mu.Unlock(); return seen }
 }
 
+// Ceph 18 ignores the condition of an upload in parts, and a history can be larger than a part.
+func TestConditionalUploadOfKnownSizeIsOneRequest(t *testing.T) {
+	endpoint, requests := capture(t)
+	b := open(t, Options{Bucket: "bucket", Endpoint: endpoint, PathStyle: true, Transfer: storagetest.Transfer()})
+	opts := storage.PutOptions{IfAbsent: true, MaxSize: 11 * mib}
+	if _, err := b.Put(t.Context(), "ns/large", storagetest.Stream(storagetest.Bytes(11*mib)), opts); err != nil {
+		t.Fatal(err)
+	}
+	if got := requests(); len(got) != 1 || got[0].Header.Get("If-None-Match") != "*" {
+		t.Errorf("Put sends %d requests, want one with If-None-Match", len(got))
+	}
+}
+
 func TestRequestsContainOptions(t *testing.T) {
 	(&storagetest.S3{}).SetenvOf(t, "access", "secret")
 	endpoint, requests := capture(t)
