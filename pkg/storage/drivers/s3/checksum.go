@@ -114,12 +114,18 @@ func md5OfETag(etag *string) *string {
 	return s
 }
 
-// anyChecksum returns the first checksum that the store has, in the order of algorithms.
+// anyChecksum returns the first checksum that the store has, in the order of algorithms. Ceph 20
+// can append the number of parts to a checksum of all bytes, which anyChecksum removes.
 func anyChecksum(sums ...*string) string {
 	for i, sum := range sums {
-		if sum != nil {
-			return algorithms[i].name + ":" + *sum
+		if sum == nil {
+			continue
 		}
+		text := algorithms[i].name + ":" + *sum
+		if algorithms[i].whole {
+			text, _, _ = strings.Cut(text, "-")
+		}
+		return text
 	}
 	return ""
 }

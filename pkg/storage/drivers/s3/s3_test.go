@@ -188,6 +188,21 @@ func TestConditionalUploadOfKnownSizeIsOneRequest(t *testing.T) {
 	}
 }
 
+// Ceph 20 appends the number of parts after an upload with a single part.
+func TestChecksumOfAllBytesHasNoNumberOfParts(t *testing.T) {
+	for header, want := range map[string]string{"Crc64nvme": "crc64nvme:AAAA", "Crc32c": "crc32c:AAAA-1"} {
+		b := answering(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("ETag", `"x-1"`)
+			w.Header().Set("Content-Length", "1")
+			w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
+			w.Header().Set("X-Amz-Checksum-"+header, "AAAA-1")
+		})
+		if got, err := b.Stat(t.Context(), "ns/key"); err != nil || got.Checksum != want {
+			t.Errorf("Stat returns the checksum %q, %v; want %q", got.Checksum, err, want)
+		}
+	}
+}
+
 func TestRequestsContainOptions(t *testing.T) {
 	(&storagetest.S3{}).SetenvOf(t, "access", "secret")
 	endpoint, requests := capture(t)
