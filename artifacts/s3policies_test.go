@@ -7,22 +7,27 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"k8s.io/apimachinery/pkg/util/diff"
 )
 
 // s3Policy is an IAM or bucket policy.
 type s3Policy struct {
 	Version   string
-	Statement []struct {
-		Sid       string
-		Effect    string
-		Principal map[string]string `json:",omitempty"`
-		Action    []string
-		Resource  string
-		Condition json.RawMessage `json:",omitempty"`
-	}
+	Statement []s3Statement
+}
+
+type s3Statement struct {
+	Sid                   string
+	Effect                string
+	Principal             map[string]string `json:",omitempty"`
+	Action                []string
+	Resource, NotResource string
+	Condition             json.RawMessage `json:",omitempty"`
 }
 
 func TestS3PoliciesAllowOnlyTheRequiredActions(t *testing.T) {
@@ -59,6 +64,33 @@ func TestS3PoliciesAllowOnlyTheRequiredActions(t *testing.T) {
 		if !equal(got, want[p]) || !equal(both, want[p]) {
 			t.Errorf("%s: allowed %v, by the bucket policy %v, want %v", p, got, both, want[p])
 		}
+	}
+}
+
+// The additional statements are only for Ceph. "make test-ceph" tests their effect.
+func TestPolicyForCephExtendsTheBucketPolicy(t *testing.T) {
+	const bucket, all = "arn:aws:s3:::BUCKET", "arn:aws:s3:::BUCKET/PREFIX/*"
+	user := func(name string) map[string]string { return map[string]string{"AWS": "arn:aws:iam:::user/" + name} }
+	want := read(t, "s3/bucket-policy.json")
+	for i, s := range want.Statement {
+		want.Statement[i].Principal = user(s.Principal["AWS"])
+	}
+	want.Statement = append(want.Statement,
+		// In Ceph, an object belongs to its uploader, which has all rights that no policy denies.
+		s3Statement{Sid: "NodeHandlerDenyReadingItsUploads", Effect: "Deny", Principal: user("coredump-nodehandler"),
+			Action: []string{"s3:GetObject"}, NotResource: all + ".json"},
+		// Requests with a version have their own actions. Ceph ignores a statement with NotAction.
+		s3Statement{Sid: "NodeHandlerDenyVersionsAndACLsOfItsUploads", Effect: "Deny", Principal: user("coredump-nodehandler"),
+			Action: []string{"s3:GetObject?*", "s3:PutObject?*", "s3:DeleteObject*"}, Resource: all},
+		// Ceph 18 checks DeleteObjects for the bucket, and then for each key.
+		s3Statement{Sid: "GCRemoveSeveralObjectsInOneRequest", Effect: "Allow", Principal: user("coredump-gc"),
+			Action: []string{"s3:DeleteObject"}, Resource: bucket},
+		// A backup needs the objects and their tags.
+		s3Statement{Sid: "OwnerAccessUploadsOfOthers", Effect: "Allow", Principal: user("OWNER"),
+			Action: []string{"s3:*"}, Resource: all},
+	)
+	if got := read(t, "s3/bucket-policy-ceph.json"); !reflect.DeepEqual(got, want) {
+		t.Errorf("the policy for Ceph (+) differs from the extended bucket policy (-):\n%s", diff.Diff(want, got))
 	}
 }
 
