@@ -148,6 +148,17 @@ test-race: install-deps ## Run unit tests of concurrent code with the race detec
 test-integration: install-deps build ## Test the programs with a Kubernetes control plane and an S3 server. RUN=NAME selects tests.
 	@. hack/test-env.sh release; $(GOTEST) -tags grpcnotrace,integration -count=1 -timeout 45m -run='$(RUN)' ./test/integration/...
 
+# Each server runs in the network namespace of the tests, which has only the loopback interface.
+.PHONY: test-ceph
+test-ceph: build ## Test the S3 driver, the policy, gc and a backup with Ceph RGW. Needs root. CEPH=trixie|unstable selects one suite of Debian.
+	@hack/install-deps.sh ceph
+	@failed=0; for suite in $(or $(CEPH),trixie unstable); do \
+		ceph=$$(hack/build-tools.sh ceph-$$suite); chroot "$$ceph/root" radosgw --version; \
+		COREDUMP_ALL_TESTS=1 COREDUMP_BIN='$(BIN)' COREDUMP_CEPH=$$ceph/serve.sh \
+			$(GOTEST) -tags grpcnotrace,ceph -count=1 -run='$(or $(RUN),Ceph)' \
+			-exec="unshare --net sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./test/policies || failed=1; \
+	done; exit $$failed
+
 # If the e2e tests cannot run, they are skipped. With COREDUMP_E2E=required, the default for root in
 # CI, they fail.
 export COREDUMP_E2E ?= $(if $(filter true,$(CI)),$(if $(filter 0,$(shell id -u)),required))

@@ -5,6 +5,8 @@
 #   hack/build-tools.sh controllers    the same, and kube-controller-manager; for the tests
 #   hack/build-tools.sh s3server       an S3 server (versitygw's gateway over a directory)
 #   hack/build-tools.sh minio          MinIO, another S3 server; needs micromamba
+#   hack/build-tools.sh ceph-trixie    Ceph RGW of Debian 13, another S3 server; needs root and Debian
+#   hack/build-tools.sh ceph-unstable  the same from Debian unstable, in the version of that day
 #   hack/build-tools.sh gcsserver      fake-gcs-server, an emulator of Google Cloud Storage
 #   hack/build-tools.sh rust           the Rust compiler; needs micromamba and gcc
 #   hack/build-tools.sh runtimes       versions of Node.js and Python, one directory for each file in
@@ -263,6 +265,9 @@ build_minio() {
   micromamba create --quiet --yes --prefix="$1" --file=environment.yaml >&2
 }
 
+build_ceph-trixie() { ./download.sh "$1" trixie >&2; }
+build_ceph-unstable() { ./download.sh "$1" unstable >&2; }
+
 # Without --no-deps, it would also install gcc, which is three times as large.
 build_rust() {
   local version=1.95.0
@@ -328,6 +333,7 @@ for name in "$@"; do
   aptruntime) build "$name" containerd ;;
   vm | vm-*) build "$name" ../vm/image ;;
   allreleases) build "$name" release ;;
+  ceph-*) build "$name" ceph ;;
   smallcorpus) build "$name" corpus ;;
   rust) build "$name" runtimes ;;
   *) build "$name" ;;

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs missing Debian packages for the tests, the checks, the benchmarks, the tests on a node
-# or on nested nodes, the soak or the virtual machine:
+# or on nested nodes, the soak, the virtual machine or Ceph:
 #
-#   hack/install-deps.sh [test] [verify] [bench] [node] [nested] [soak] [vm] [arm64]
+#   hack/install-deps.sh [test] [verify] [bench] [node] [nested] [soak] [vm] [arm64] [ceph]
 #
 # If it cannot install a package, for example without root, it prints the missing programs and
 # succeeds. Tests that need them are skipped, and checks fail.
@@ -67,6 +67,9 @@ mke2fs      e2fsprogs       vm      writes its disk
 ip          iproute2        vm      configures its network
 ssh         openssh-client  vm      runs commands in it
 aarch64-linux-gnu-g++ g++-aarch64-linux-gnu arm64 builds the programs that crash on ARM64
+mmdebstrap  mmdebstrap      ceph    unpacks Ceph
+ip          iproute2        ceph    configures the network namespace
+aws         awscli          ceph    applies the policy, and copies a backup
 '
 
 templates=/usr/share/prometheus/alertmanager

@@ -5,7 +5,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 failed=0
 CGO_ENABLED=1 go list ./... >/dev/null || failed=1 # plain "go test" has cgo, and rejects stray C files
 go run ./hack/imports || failed=1
-tags=grpcnotrace,integration,e2e,vm
+tags=grpcnotrace,integration,e2e,vm,ceph
 imports=$(go list -test -tags="$tags" -f '{{join .Imports "\n"}}' ./... | sort -u | tr '\n' ' ')
 go -C hack/tools test -vet=off ./lint || failed=1
 go -C hack/tools build -ldflags "-X 'main.imports=$imports'" -o ../../_output/tools/ ./lint

@@ -12,9 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
@@ -38,11 +35,7 @@ func TestPoliciesOfReleasesAllowCrashRecords(t *testing.T) {
 	for _, release := range released.Releases(t) {
 		t.Run(release, func(t *testing.T) {
 			document := cluster.Policy(string(released.Read(t, release, "bucket-policy.json")), bucket, prefix)
-			_, err := s.client(s.AccessKey, s.SecretKey).PutBucketPolicy(t.Context(),
-				&s3.PutBucketPolicyInput{Bucket: aws.String(bucket), Policy: &document})
-			if err != nil {
-				t.Fatal(err)
-			}
+			s.setPolicy(t, document)
 			s.crashes(t, strings.Contains(document, "/_gc/*"))
 		})
 	}

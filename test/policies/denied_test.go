@@ -5,6 +5,7 @@ package policies
 
 import (
 	"errors"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -33,7 +35,11 @@ func (s *store) deniesOthers(t *testing.T) {
 	restore := func() (upload string) { // what an allowed operation has changed
 		for _, key := range []string{body, record, foreign, archive, module, log, crash, unidentifiedCrash, unidentified + ".json",
 			unidentified + ".core.zst"} {
-			if _, err := root.PutObject(ctx, &s3.PutObjectInput{Bucket: aws.String(bucket), Key: aws.String(key), Body: strings.NewReader("{}")}); err != nil {
+			uploader := s.client(nodehandler, s.secret(nodehandler)) // Ceph grants rights to the uploader
+			if key == foreign {
+				uploader = root
+			}
+			if _, err := uploader.PutObject(ctx, &s3.PutObjectInput{Bucket: aws.String(bucket), Key: aws.String(key), Body: strings.NewReader("{}")}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -181,7 +187,12 @@ func (s *store) deniesOthers(t *testing.T) {
 	}
 }
 
+// denied reports whether the store has refused a request. Ceph can refuse an upload before it is
+// sent completely. The SDK then closes the connection, and knows only the status.
 func denied(err error) bool {
-	var api smithy.APIError
-	return errors.As(err, &api) && (api.ErrorCode() == "AccessDenied" || api.ErrorCode() == "InvalidAccessKeyId")
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
+		return api.ErrorCode() == "AccessDenied" || api.ErrorCode() == "InvalidAccessKeyId"
+	}
+	response, ok := errors.AsType[*smithyhttp.ResponseError](err)
+	return ok && response.HTTPStatusCode() == http.StatusForbidden
 }

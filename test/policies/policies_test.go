@@ -51,6 +51,8 @@ type store struct {
 	// uploads is the number of unfinished uploads of a key that the store lists. MinIO lists none
 	// below a prefix, but removes them itself after a day.
 	uploads int
+	// checksum is the parameter of the URL, or "" for the default.
+	checksum string
 }
 
 // servers start a store with the policies.
@@ -61,12 +63,18 @@ func start(t *testing.T, prefix string) *store {
 	t.Helper()
 	s := &store{prefix: prefix, uploads: 1, S3: storagetest.StartS3With(t, storagetest.S3Options{Users: secrets})}
 	s.URL(bucket) // creates the bucket
-	_, err := s.client(s.AccessKey, s.SecretKey).PutBucketPolicy(t.Context(), &s3.PutBucketPolicyInput{
-		Bucket: aws.String(bucket), Policy: aws.String(policy(t, "bucket-policy", prefix))})
+	s.setPolicy(t, policy(t, "bucket-policy", prefix))
+	return s
+}
+
+// setPolicy replaces the policy of the bucket.
+func (s *store) setPolicy(t *testing.T, document string) {
+	t.Helper()
+	_, err := s.client(s.AccessKey, s.SecretKey).PutBucketPolicy(t.Context(),
+		&s3.PutBucketPolicyInput{Bucket: aws.String(bucket), Policy: &document})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s
 }
 
 // startMinIO starts MinIO, which has a policy for each account.
@@ -109,7 +117,7 @@ func (s *store) as(t *testing.T, account string) *storage.Dumps {
 	s.SetenvOf(t, account, s.secret(account))
 	b, err := drivers3.Open(t.Context(), drivers3.Options{
 		Bucket: bucket, Prefix: strings.TrimSuffix(s.prefix, "/"), Endpoint: s.Endpoint, Region: "us-east-1", PathStyle: true,
-		Transfer: httpstore.Transfer{PartSize: 5 << 20},
+		Checksum: s.checksum, Transfer: httpstore.Transfer{PartSize: 5 << 20},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -117,24 +125,30 @@ func (s *store) as(t *testing.T, account string) *storage.Dumps {
 	return storage.NewDumps(b)
 }
 
+// prefixes contains the prefixes with which the policies are tested.
+var prefixes = map[string]string{"separate bucket": "", "shared bucket": "cluster/east/"}
+
 func TestPolicies(t *testing.T) {
-	const shared = "cluster/east/"
 	for server, start := range servers {
-		for name, prefix := range map[string]string{"separate bucket": "", "shared bucket": shared} {
-			t.Run(server+", "+name, func(t *testing.T) {
-				s := start(t, prefix)
-				t.Run("allow needed operations", func(t *testing.T) {
-					for _, size := range []int{1 << 10, 6 << 20} { // in one request, and in parts
-						s.job(t, bytes.Repeat([]byte("core"), size/4))
-					}
-					s.crashes(t, true)
-				})
-				if prefix == shared {
-					t.Run("deny lists outside of the prefix", s.deniesLists)
-					t.Run("deny", s.deniesOthers)
-				}
-			})
+		for name, prefix := range prefixes {
+			t.Run(server+", "+name, func(t *testing.T) { start(t, prefix).checkPolicies(t) })
 		}
+	}
+}
+
+// checkPolicies checks that each program can do its job. In a shared bucket, it also checks the
+// refusals.
+func (s *store) checkPolicies(t *testing.T) {
+	t.Helper()
+	t.Run("allow needed operations", func(t *testing.T) {
+		for _, size := range []int{1 << 10, 6 << 20} { // in one request, and in parts
+			s.job(t, bytes.Repeat([]byte("core"), size/4))
+		}
+		s.crashes(t, true)
+	})
+	if s.prefix != "" {
+		t.Run("deny lists outside of the prefix", s.deniesLists)
+		t.Run("deny", s.deniesOthers)
 	}
 }
 
