@@ -162,7 +162,7 @@ func TestWatchesFollowARunOfGC(t *testing.T) {
 		}
 		_, err := s.bucket.Delete(t.Context(), addToHistory(old))
 		required.NoError(t, err)
-		journal.Clear(t.Context(), s.bucket)
+		required.NoError(t, journal.Clear(t.Context(), s.bucket))
 		crashes.expects(in(2*promised), "DELETED "+old.Name())
 
 		// A crash follows while gc replaces the history again.

@@ -67,7 +67,9 @@ func (s *store) crashes(t *testing.T, history bool) {
 	if got := watched(t, index); !slices.Equal(got, []string{identified.Record()}) {
 		t.Errorf("apiserver finds %q in the journal of the node, want the identified crash", got)
 	}
-	journal.Clear(ctx, s.as(t, gc).Bucket())
+	if err := journal.Clear(ctx, s.as(t, gc).Bucket()); err != nil {
+		t.Errorf("gc must be able to remove the journals: %v", err)
+	}
 	b := s.as(t, apiserver).Bucket()
 	for obj, err := range b.List(ctx, journal.Prefix, "") {
 		t.Errorf("gc has left a journal: %+v, %v", obj, err)

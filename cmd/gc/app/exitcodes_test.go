@@ -5,10 +5,12 @@ package app
 
 import (
 	"context"
+	"crypto/rand"
 	"slices"
 	"testing"
 
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/journal"
 	"example.io/coredump/pkg/storage/storagetest"
 )
 
@@ -45,6 +47,15 @@ func TestExitCodes(t *testing.T) {
 			e.want(e.run("--max-age=30d", "--gone-namespace-grace=1d"), tc.code, tc.pods...)
 		})
 	}
+	t.Run("removals fail before a dump expires", func(t *testing.T) {
+		for fault, code := range map[error]int{storage.ErrDenied: exitIncomplete, storage.ErrUnavailable: exitDone} {
+			e := newEnvironment(t)
+			e.dump("a/new/main", day, 10)
+			e.put(journal.Prefix+rand.Text(), "{}", day)
+			e.fault = fails(fault, storagetest.OpDelete)
+			e.want(e.run("--max-age=30d"), code, "new")
+		}
+	})
 	t.Run("the store does not exist", func(t *testing.T) {
 		e := newEnvironment(t)
 		e.want(e.runContext(t.Context(), store+"/nonexistent"), exitUnavailable)

@@ -5,6 +5,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -49,7 +50,10 @@ type run struct {
 	sweep     retention.Sweep
 	result    retention.Result
 	skipped   []retention.Rule
-	code      int
+	// removalDenied is true if gc may not remove the journals. That shows a wrong policy of the
+	// store before the first dump expires.
+	removalDenied bool
+	code          int
 }
 
 // removeDumps plans and executes the removals. In a dry run, it prints the plan instead.
@@ -96,7 +100,10 @@ func (r *run) removeDumps(ctx context.Context, bucket storage.Bucket) (err error
 	if r.dryRun {
 		return printPlan(r.Out, r.plan)
 	}
-	journal.Clear(ctx, bucket)
+	if err := journal.Clear(ctx, bucket); err != nil {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to remove the journals of new records; clients that watch receive deletions later")
+		r.removalDenied = errors.Is(err, storage.ErrDenied)
+	}
 	return nil
 }
 
@@ -113,7 +120,7 @@ func (r *run) exitCode(ctx context.Context, err error) int {
 		return failureCode(ctx)
 	case len(r.skipped) > 0 || len(r.result.Failed) > 0 || len(r.plan.Postponed) > 0,
 		r.result.FailedCrashes.N > 0 || len(r.plan.Crashes.Postponed) > 0,
-		r.result.FailedLogs.N > 0 || len(r.plan.Logs.Postponed) > 0:
+		r.result.FailedLogs.N > 0 || len(r.plan.Logs.Postponed) > 0, r.removalDenied:
 		return exitIncomplete
 	}
 	return exitDone

@@ -5,10 +5,9 @@ package journal
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"time"
-
-	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -43,9 +42,9 @@ func list(ctx context.Context, b storage.Bucket) (journals []storage.Object, err
 }
 
 // Clear removes all journals. An Index lists the records again when a journal disappears. A Writer
-// creates its journal again with its next record. Clear only logs errors, because no record depends
-// on it.
-func Clear(ctx context.Context, b storage.Bucket) {
+// creates its journal again with its next record. After an error, clients that watch
+// receive deletions later.
+func Clear(ctx context.Context, b storage.Bucket) error {
 	journals, err := list(ctx, b)
 	var keys []string
 	for _, obj := range journals {
@@ -55,6 +54,7 @@ func Clear(ctx context.Context, b storage.Bucket) {
 		_, err = b.Delete(ctx, keys...)
 	}
 	if err != nil {
-		klog.FromContext(ctx).Error(err, "[coredump] Failed to remove the journals of new records; clients that watch receive deletions later", "key", Prefix)
+		return fmt.Errorf("remove the journals below %s: %w", Prefix, err)
 	}
+	return nil
 }

@@ -162,7 +162,7 @@ func TestClearRemovesOnlyJournals(t *testing.T) {
 	record := crashKey(0).Record()
 	f.put(NewWriter(f.store), record, "{}")
 	f.put(f.store, Prefix+"notes.txt", "of an administrator")
-	Clear(t.Context(), f.store)
+	required.NoError(t, Clear(t.Context(), f.store))
 	if got := f.store.Content(); len(got) != 2 || got[record] == "" || got[Prefix+"notes.txt"] == "" {
 		t.Errorf("the bucket contains %q, want the record and the notes", got)
 	}
