@@ -7,22 +7,19 @@
 // A Collector runs one goroutine for each pod with the annotation collect-volume, so no volume
 // delays another one. It polls, because fsnotify does not report that a file is closed. A file is
 // removed only after its entry is on the disk, or if it is the surplus of a crash loop; see
-// history.go.
+// loops.go.
 package collect
 
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/node/capture"
@@ -123,21 +120,9 @@ func (c *Collector) Run(ctx context.Context) {
 		}
 		previous = current
 		if listed {
-			c.removeHistories(requests)
+			removeHistories(c.Spool, requests)
 		}
 	}, podInterval)
-}
-
-// removeHistories removes the histories of all pods without a request.
-func (c *Collector) removeHistories(requests []identity.VolumeRequest) {
-	dir := filepath.Join(c.Spool.Path(), historyDir)
-	files, _ := os.ReadDir(dir) // the next call tries again
-	for _, f := range files {
-		owns := func(r identity.VolumeRequest) bool { return strings.Contains(f.Name(), r.Pod.PodUID) }
-		if !slices.ContainsFunc(requests, owns) {
-			_ = os.Remove(filepath.Join(dir, f.Name()))
-		}
-	}
 }
 
 // Collecting reports whether a core that a pod has written before a time can still reach the spool.
@@ -175,7 +160,7 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 	v := &dumpdir.Volume{Path: filepath.Join(c.Dir, r.Pod.PodUID, "volumes", "kubernetes.io~empty-dir", r.Volume), Settle: c.Settle}
 	defer v.Close()
 	w.volume = v
-	w.history = loadHistory(filepath.Join(c.Spool.Path(), historyDir, r.Pod.PodUID+".json"), c.started)
+	w.history = loadHistory(historyFile(c.Spool, r.Pod.PodUID), c.started)
 	lastFine := time.Now()
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -207,24 +192,6 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 		select {
 		case <-ctx.Done():
 		case <-time.After(scanPause + time.Duration(files)*pausePerFile):
-		}
-	}
-}
-
-// removeSurplus removes the refused dumps that those of later runs replace.
-func (w *watch) removeSurplus(ctx context.Context, r *identity.VolumeRequest) {
-	recent := w.history.last(maxRecent)
-	for i, d := range recent {
-		if !w.history.isSurplus(d, w.volume) {
-			continue
-		}
-		recent[i].Replaceable = false // after an error, until its next refusal
-		name, err := w.volume.Remove(d.Version)
-		log := klog.FromContext(ctx).WithValues("namespace", r.Pod.Namespace, "pod", r.Pod.Pod, "path", name)
-		if err != nil {
-			log.Error(err, "[coredump] Failed to remove a refused dump of a crash loop from its volume")
-		} else {
-			log.Info("[coredump] Removed a refused dump of a crash loop from its volume; the dump of a later run stays")
 		}
 	}
 }

@@ -59,7 +59,7 @@ func refusalOf(err error) refusal {
 // the next scan must try again.
 func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) {
 	log := klog.FromContext(ctx).WithValues("namespace", r.Pod.Namespace, "pod", r.Pod.Pod, "path", d.Name())
-	past := c.recall(ctx, w, r, d)
+	past := c.findOrAdd(ctx, w, r, d)
 	writer, err := c.Pods.VolumeWriter(ctx, r, d.Time())
 	if err != nil {
 		log.V(2).Info("Failed to confirm the settings of a pod; its dump waits in its volume", "err", err)
@@ -72,10 +72,11 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	if canceled || errors.Is(err, upload.ErrChanged) || refused.reason == spool.ReasonConcurrency {
 		return
 	}
-	reported := past.Refused == refused.reason
+	before := past
 	past.Refused = refused.reason
 	past.Replaceable = refused.ownLimit && !r.Shared
-	if err := w.history.update(past); err != nil {
+	w.history.update(past)
+	if err := w.history.save(); err != nil {
 		log.Error(err, "[coredump] Failed to save what became of a dump; its crash may count twice after a restart")
 	}
 	if err == nil {
@@ -84,7 +85,7 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 		}
 		log.Info("[coredump] Collected dump from a volume", "dump", dump.Entry, "name", dump.Name())
 		c.Collected()
-	} else if !reported {
+	} else if past != before {
 		dump.Outcome = &spool.Outcome{Suppressed: refused.reason, Error: refused.cause}
 		c.Reporter.FileRefused(ctx, dump, past.Replaceable)
 	}
@@ -95,20 +96,23 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	w.volume.Leave(d, retry)
 }
 
-// recall returns what the history has about a dump. It adds a new one at once, because the runtime
-// soon forgets its run. It then also corrects the run of the previous dump, because the status of
-// the pod may have been late.
-func (c *Collector) recall(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) pastDump {
-	if known := w.history.find(d.Version()); known != nil {
-		return *known
+// findOrAdd returns what the history has about a dump. It adds a new one at once, because the
+// runtime soon forgets its run.
+func (c *Collector) findOrAdd(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) pastDump {
+	h := w.history
+	if i := h.index(d.Version()); i >= 0 {
+		return h.Dumps[i]
 	}
-	if last := w.history.last(1); len(last) > 0 && last[0].Replaceable {
-		if run := c.Pods.VolumeRun(ctx, r, last[0].Time); run.ID != "" && run.ID != last[0].Run.ID {
-			last[0].Run = run
+	// The status of the pod may have been late at the previous dump.
+	if last := h.last(1); len(last) > 0 && last[0].Replaceable {
+		previous := last[0]
+		if run := c.Pods.VolumeRun(ctx, r, previous.Time); run.ID != "" && run.ID != previous.Run.ID {
+			previous.Run = run
+			h.update(previous)
 		}
 	}
 	past := pastDump{Version: d.Version(), Format: d.Format, Time: d.Time(), Run: c.Pods.VolumeRun(ctx, r, d.Time())}
-	w.history.add(past, w.volume.Has)
+	h.add(past, w.volume.Has)
 	return past
 }
 

@@ -6,15 +6,14 @@ package collect
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/node/dumpdir"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/util/atomicfile"
@@ -54,6 +53,22 @@ type pastDump struct {
 	Replaceable bool `json:"replaceable,omitempty"`
 }
 
+func historyFile(s *spool.Spool, podUID string) string {
+	return filepath.Join(s.Path(), historyDir, podUID+".json")
+}
+
+// removeHistories removes the histories of all pods without a request, and their temporary files.
+func removeHistories(s *spool.Spool, requests []identity.VolumeRequest) {
+	dir := filepath.Join(s.Path(), historyDir)
+	files, _ := os.ReadDir(dir) // the next call tries again
+	for _, f := range files {
+		owns := func(r identity.VolumeRequest) bool { return strings.Contains(f.Name(), r.Pod.PodUID) }
+		if !slices.ContainsFunc(requests, owns) {
+			_ = os.Remove(filepath.Join(dir, f.Name()))
+		}
+	}
+}
+
 // loadHistory reads a history. If the file is missing or damaged, the history begins at since.
 func loadHistory(file string, since time.Time) *history {
 	h := &history{file: file}
@@ -63,33 +78,36 @@ func loadHistory(file string, since time.Time) *history {
 	return h
 }
 
-// find returns the dump with a version, or nil. The result is valid until the next add.
-func (h *history) find(version string) *pastDump {
-	if i := slices.IndexFunc(h.Dumps, func(d pastDump) bool { return d.Version == version }); i >= 0 {
-		return &h.Dumps[i]
-	}
-	return nil
-}
-
-// update replaces a dump, and saves the history. After an error, the change is still kept in
-// memory.
-func (h *history) update(d pastDump) error {
-	if old := h.find(d.Version); old != nil && *old != d {
-		*old = d
-		h.unsaved = true
-	}
+// save writes the file if the history has changed. After an error, the next call tries again.
+func (h *history) save() error {
 	if !h.unsaved {
 		return nil
 	}
 	data, err := json.Marshal(h)
 	if err == nil {
-		err = errors.Join(os.MkdirAll(filepath.Dir(h.file), 0o700), atomicfile.WriteUnsynced(h.file, bytes.NewReader(data), 0o600))
+		err = os.MkdirAll(filepath.Dir(h.file), 0o700)
+	}
+	if err == nil {
+		err = atomicfile.WriteUnsynced(h.file, bytes.NewReader(data), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("save the list of dumps in a volume: %w", err)
 	}
 	h.unsaved = false
 	return nil
+}
+
+// index returns the position of a version in Dumps, or -1.
+func (h *history) index(version string) int {
+	return slices.IndexFunc(h.Dumps, func(d pastDump) bool { return d.Version == version })
+}
+
+// update replaces the dump with the same version.
+func (h *history) update(d pastDump) {
+	if i := h.index(d.Version); i >= 0 && h.Dumps[i] != d {
+		h.Dumps[i] = d
+		h.unsaved = true
+	}
 }
 
 // add adds a dump. It forgets the dumps before the recent ones, unless they are still in the
@@ -110,41 +128,5 @@ func (h *history) add(d pastDump, inVolume func(version string) bool) {
 	h.Dumps = append(kept, recent...)
 }
 
-// last returns up to n of the newest dumps, oldest first.
+// last returns up to n of the newest dumps, oldest first. The caller must not change them.
 func (h *history) last(n int) []pastDump { return h.Dumps[max(len(h.Dumps)-n, 0):] }
-
-// isOnly reports whether a dump is known to be the only one of its format from the start of its run
-// until a time.
-func (h *history) isOnly(d pastDump, until time.Time) bool {
-	return d.Run.Started.After(h.Since) && !slices.ContainsFunc(h.Dumps, func(other pastDump) bool {
-		inRun := !other.Time.Before(d.Run.Started) && !other.Time.After(until)
-		return inRun && other.Format == d.Format && other.Version != d.Version
-	})
-}
-
-// location returns the crash location of a dump for the limit for repeats, or "" if that limit does
-// not apply. It applies to the first heap dump of each run after a restart. Further dumps of a run
-// are probably requests of a user, and the stack of a core is not known yet.
-func (h *history) location(d pastDump) string {
-	if d.Run.Restarted && h.isOnly(d, d.Time) {
-		return string(d.Format)
-	}
-	return ""
-}
-
-// isSurplus reports whether a refused dump must leave its volume, because the refused dump of a
-// later run waits there in its place. The rule is in docs/reference/volumes.md.
-func (h *history) isSurplus(d pastDump, v *dumpdir.Volume) bool {
-	if !d.Replaceable || !v.Has(d.Version) {
-		return false
-	}
-	later := slices.DeleteFunc(slices.Clone(h.last(maxRecent)), func(other pastDump) bool {
-		return other.Format != d.Format || other.Run.ID == d.Run.ID || !other.Run.Started.After(d.Time)
-	})
-	waits := func(other pastDump) bool { return other.Refused.RetryAfter() > 0 && v.Has(other.Version) }
-	if !slices.ContainsFunc(later, waits) {
-		return false
-	}
-	ended := later[0].Run.Started
-	return v.HandledUntil(ended) && h.isOnly(d, ended)
-}

@@ -62,6 +62,8 @@ const (
 //	fileStored   It is in the store.                  none
 //	fileLost     The pool has not stored it.          none, but the scans can find it again
 //
+// If the pool is full, a file without a join is lost instead of offered.
+//
 // The only timer is that of fileNew. The attempts of an exit check verdictWait and collectWait, and
 // those of the upload check holdTime. No state is saved: after a restart, each file is new, and
 // exits.Join shows which exit it belongs to.
@@ -106,7 +108,7 @@ func (h *Handler) OfferFile(d File) bool {
 	f := &coreFile{File: d, handler: h, found: time.Now()}
 	wait := exitWait - time.Since(duration.Later(d.Changed(), h.started)).Abs()
 	switch {
-	case h.opts.Exits == nil:
+	case h.opts.Exits == nil: // no exit can claim it
 	case h.opts.Exits.IsJoined(d.ID()):
 		return false
 	case wait > 0 && h.opts.LacksCores():
@@ -152,7 +154,7 @@ func (c *coreFiles) offerNew(f *coreFile) {
 // stays claimed. The caller holds c.mu.
 func (c *coreFiles) offer(f *coreFile) fileState {
 	switch {
-	case f.state >= fileOffered:
+	case f.state != fileNew && f.state != fileClaimed: // it has been offered before
 	case f.handler.opts.Offer(f):
 		f.state = fileOffered
 	case f.joined == nil:
@@ -163,15 +165,15 @@ func (c *coreFiles) offer(f *coreFile) fileState {
 
 // remove forgets a file, which is lost unless it is stored. The caller holds c.mu.
 func (c *coreFiles) remove(f *coreFile) {
-	c.close(f)
+	c.endHold(f)
 	delete(c.byID, f.ID())
 	if f.state != fileStored {
 		f.state = fileLost
 	}
 }
 
-// close ends the hold of a file. The caller holds c.mu.
-func (c *coreFiles) close(f *coreFile) {
+// endHold ends the hold of a file. The caller holds c.mu.
+func (c *coreFiles) endHold(f *coreFile) {
 	f.File.Release()
 	c.held = slices.DeleteFunc(c.held, func(other *coreFile) bool { return other == f })
 }
@@ -215,7 +217,7 @@ func (f *coreFile) Open() (*upload.Opened, error) {
 	o, err := f.File.Open()
 	if files := &f.handler.files; time.Since(f.found) > holdTime {
 		files.mu.Lock()
-		files.close(f)
+		files.endHold(f)
 		files.mu.Unlock()
 	}
 	if err != nil {

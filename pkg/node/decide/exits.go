@@ -41,7 +41,7 @@ func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
 		conclude(e.Join.Verdict)
 	}
 	return func(ctx context.Context) error {
-		h.reserveFiles(ctx, j)
+		h.claimBeforeVerdict(ctx, j)
 		if verdict.Needs != "" {
 			v, err := h.collect(ctx, j)
 			if err != nil {

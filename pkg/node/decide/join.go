@@ -6,7 +6,6 @@ package decide
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"slices"
 	"syscall"
@@ -52,13 +51,20 @@ const (
 // errJoined ends the steps of an exit after its core file has been stored.
 var errJoined = errors.New("the record of a core file describes the exit")
 
-// claims are the core files of an exit that is not joined yet, or has just been restored.
+// claims are the core files that an exit has claimed, but not offered yet. An exit has these
+// states:
+//
+//	state     its job                         it ends
+//	claiming  has claims without verdictTime  with the verdict, or after verdictWait with a file
+//	deciding  has claims with verdictTime     when no file can follow, or after collectWait
+//	joined    has an exits.Join, no claims    when its file is stored or lost
+//	alone     has neither                     with its own record
 type claims struct {
 	files []*coreFile
 	// searched is true if the dump directory has been searched.
 	searched bool
-	// concluded is the time at which the exit reached joinCoreFile with its verdict, or zero.
-	concluded time.Time
+	// verdictTime is the time at which the exit reached joinCoreFile with its verdict, or zero.
+	verdictTime time.Time
 }
 
 // newClaims returns nil if no core file can explain an exit.
@@ -72,10 +78,10 @@ func newClaims(e *exits.Exit) *claims {
 // dumpsCore reports whether an exit code stands for a signal that dumps core.
 func dumpsCore(code int32) bool { return crash.IsFault(code) || code == 128+int32(syscall.SIGQUIT) }
 
-// reserveFiles claims files while an exit waits for its verdict, and offers those that have waited
-// too long.
-func (h *Handler) reserveFiles(ctx context.Context, j *job) {
-	if j.claims == nil || !j.claims.concluded.IsZero() {
+// claimBeforeVerdict claims files while an exit waits for its verdict, and offers those that have
+// waited too long.
+func (h *Handler) claimBeforeVerdict(ctx context.Context, j *job) {
+	if j.claims == nil || !j.claims.verdictTime.IsZero() {
 		return
 	}
 	_ = h.claimFiles(ctx, j) // joinCoreFile tries again
@@ -90,7 +96,8 @@ func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
 	e := j.Exit
 	from := duration.Later(e.Created, e.Finished.Add(-exitWait))
 	wanted := func(id string, finished time.Time) bool {
-		free := !h.opts.Exits.IsJoined(id) || e.Join != nil && e.Join.File == id
+		own := e.Join != nil && e.Join.FileID == id
+		free := own || !h.opts.Exits.IsJoined(id)
 		return free && !finished.Before(from) && !finished.After(e.Finished)
 	}
 	claim := func(d File, finished time.Time) {
@@ -102,7 +109,9 @@ func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
 	if h.opts.Files != nil && !j.claims.searched {
 		var last []*dumpdir.Dump
 		container := dumpdir.PathIdentity{Namespace: e.Namespace, Pod: e.Pod, Container: e.Name}
-		last, err = h.opts.Files.HoldLast(ctx, container, filesOfProcess, func(d *dumpdir.Dump) bool { return wanted(d.ID(), d.Changed()) })
+		last, err = h.opts.Files.HoldLast(ctx, container, filesOfProcess, func(d *dumpdir.Dump) bool {
+			return wanted(d.ID(), d.Changed())
+		})
 		j.claims.searched = err == nil
 		for _, d := range last {
 			claim(d, d.Changed())
@@ -137,20 +146,21 @@ func (j *job) offerClaims() {
 // core is stored, and errJoined afterwards. It returns nil if the exit needs its own record.
 func (h *Handler) joinCoreFile(ctx context.Context, j *job) error {
 	if c := j.claims; c != nil {
-		if c.concluded.IsZero() {
-			c.concluded = time.Now()
+		if c.verdictTime.IsZero() {
+			c.verdictTime = time.Now()
 		}
 		// In this order, a core cannot be missed.
 		collecting := j.Exit.Join == nil && h.opts.Collecting != nil && h.opts.Collecting(j.Exit.PodUID, j.Exit.Finished)
 		incomplete := h.claimFiles(ctx, j) != nil || collecting
-		if incomplete && time.Since(c.concluded) < collectWait {
+		if incomplete && time.Since(c.verdictTime) < collectWait {
 			return exits.ErrWaiting
 		}
 		slices.SortStableFunc(c.files, func(a, b *coreFile) int { return a.finished.Compare(b.finished) })
 		if j.Exit.Join == nil && len(c.files) > 0 {
 			last := c.files[len(c.files)-1]
-			if err := h.join(j, last); err != nil {
-				klog.FromContext(ctx).Error(err, "[coredump] Failed to record a core file and its exit as one crash", "dump", last.Path())
+			if err := h.join(ctx, j, last); err != nil {
+				klog.FromContext(ctx).Error(err, "[coredump] Failed to join a core file with its exit; recording both",
+					"dump", last.Path())
 			}
 		}
 		h.applyJoin(j)
@@ -160,7 +170,7 @@ func (h *Handler) joinCoreFile(ctx context.Context, j *job) error {
 }
 
 // join joins an exit with a file that explains it, and records and reports their crash.
-func (h *Handler) join(j *job, f *coreFile) error {
+func (h *Handler) join(ctx context.Context, j *job, f *coreFile) error {
 	o, err := f.File.Open()
 	if err != nil {
 		return err
@@ -184,12 +194,13 @@ func (h *Handler) join(j *job, f *coreFile) error {
 		p.Memory = &v1alpha1.CrashMemory{Limit: j.Exit.MemoryLimit, Samples: usage.Samples}
 	}
 	j.Exit.Identity = j.pod // with its confirmed settings
-	if err := h.opts.Exits.Join(j.Exit, exits.Join{File: f.ID(), ID: o.ID, Record: o.Record, Verdict: j.Verdict}); err != nil {
+	join := exits.Join{FileID: f.ID(), DumpID: o.ID, Record: o.Record, Verdict: j.Verdict}
+	if err := h.opts.Exits.Join(j.Exit, join); err != nil {
 		return err
 	}
 	h.opts.Reporter.FileFound(joined)
 	if err := h.opts.Recorder.AddFile(joined); err != nil {
-		return fmt.Errorf("%w; the upload records it", err)
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to record a crash before its upload", "dump", f.Path())
 	}
 	return nil
 }
@@ -216,11 +227,11 @@ func (h *Handler) applyJoin(j *job) {
 		return
 	}
 	for _, f := range j.claims.files {
-		if f.ID() != join.File {
+		if f.ID() != join.FileID {
 			f.duplicate = f.hasProcess(&join.Record.Spec.Process)
 			continue
 		}
-		f.joined = publish.NewFile(join.ID, join.Record)
+		f.joined = publish.NewFile(join.DumpID, join.Record)
 		f.joined.LogTrace = j.LogTrace
 		f.joined.Log = h.opts.Recorder.LogOf(j.Crash)
 		f.exit = j.Entry
@@ -254,7 +265,7 @@ func (h *Handler) awaitCore(ctx context.Context, j *job) error {
 		case fileLost:
 		}
 	}
-	lost := publish.NewFile(join.ID, join.Record)
+	lost := publish.NewFile(join.DumpID, join.Record)
 	lost.Outcome = &spool.Outcome{Suppressed: spool.ReasonFileChanged}
 	if err := h.opts.Recorder.AddFile(lost); err != nil {
 		klog.FromContext(ctx).Error(err, "[coredump] Failed to record that a core file is lost", "name", lost.Name())

@@ -121,9 +121,10 @@ func (h *Handler) locate(s *session, load func(*spool.Entry) (*stacktrace.Report
 	return err == nil
 }
 
-// locationOf returns the crash location for the limit for repeats. If the node collects the heap
-// dumps of a pod, each full heap has the same one. Any function can allocate last, so the cores of
-// such a loop would otherwise take all places that its heap dumps leave to other crashes.
+// locationOf returns the crash location for the limit for repeats. If a pod requests the
+// collection of its heap dumps, each full heap has the same one. Any function can allocate last, so
+// the cores of such a loop would otherwise take all places that its heap dumps leave to other
+// crashes.
 func (s *session) locationOf(r *stacktrace.Report) string {
 	collects := s.container.Annotations[coredump.CollectVolumeAnnotation] != ""
 	if collects && crash.KindOf(corefile.SignalName(int(s.signal)), crash.Summary(r.Crash, r)) == v1alpha1.ErrorHeapFull {

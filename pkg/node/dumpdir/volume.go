@@ -49,9 +49,9 @@ type Volume struct {
 	closed map[string]closedFile
 	// names contains the name of each file of the last scan by its version.
 	names map[string]string
-	// crowded is true if the last scan has used all places, so that it may have skipped a dump.
-	// partial is true if it has not read all names.
-	crowded, partial bool
+	// allPlacesUsed is true if the last scan has used all places, so that it may have skipped a
+	// dump. partial is true if it has not read all names.
+	allPlacesUsed, partial bool
 }
 
 // closedFile is a file that is not a dump, was refused, or was closed to make room for a new dump.
@@ -74,7 +74,7 @@ type VolumeFile struct {
 // Scan opens the new dumps, and returns the number of names that it has read. copies is the value
 // of podcopy.Annotation of the pod. After an error, the open dumps remain usable.
 func (v *Volume) Scan(copies string) (int, error) {
-	v.crowded = false
+	v.allPlacesUsed = false
 	v.partial = true
 	root, err := v.open()
 	if err != nil {
@@ -99,7 +99,7 @@ func (v *Volume) Scan(copies string) (int, error) {
 			f.Close()
 		}
 	}
-	v.crowded = len(v.held) == maxHeld
+	v.allPlacesUsed = len(v.held) == maxHeld
 	v.partial = len(names) == MaxVolumeFiles
 	return len(names), nil
 }
@@ -170,38 +170,41 @@ func (v *Volume) Finished() (finished []*VolumeFile) {
 
 // Held returns the number of open dumps, and whether a core is among them or may wait for a place.
 func (v *Volume) Held() (n int, core bool) {
-	return len(v.held), v.crowded || slices.ContainsFunc(v.held, func(d *VolumeFile) bool { return d.Format == "" })
+	return len(v.held), v.allPlacesUsed || slices.ContainsFunc(v.held, func(d *VolumeFile) bool { return d.Format == "" })
 }
 
 // HandledUntil reports whether all dumps that were finished before a time have been passed to
 // Leave. It returns false in doubt. The time must precede the last scan.
 func (v *Volume) HandledUntil(t time.Time) bool {
-	return !v.crowded && !v.partial && !slices.ContainsFunc(v.held, func(d *VolumeFile) bool { return d.Time().Before(t) })
+	return !v.allPlacesUsed && !v.partial && !slices.ContainsFunc(v.held, func(d *VolumeFile) bool { return d.Time().Before(t) })
 }
 
 // Has reports whether the last scan has found a file with a VolumeFile.Version.
 func (v *Volume) Has(version string) bool { return v.names[version] != "" }
 
-// Remove removes the closed dump with a VolumeFile.Version, and returns its name like
-// VolumeFile.Name. It returns upload.ErrChanged if the file has changed since Leave, or is open.
-func (v *Volume) Remove(version string) (string, error) {
+// Name returns the name of the file with a version, like VolumeFile.Name.
+func (v *Volume) Name(version string) string { return printable(v.names[version]) }
+
+// Remove removes the closed dump with a version. It returns upload.ErrChanged if the file has
+// changed since Leave, or is open for writing.
+func (v *Volume) Remove(version string) error {
 	name := v.names[version]
 	root, err := v.open()
 	if err != nil {
-		return printable(name), err
+		return err
 	}
 	defer root.dir.Close()
 	f, err := root.Open(name)
 	if err != nil {
-		return printable(name), err
+		return err
 	}
 	defer f.Close()
 	now := stateOf(&f.stat)
 	if now.version() != version || now != v.closed[name].state || f.hasWriter() == writerOpen {
-		return printable(name), upload.ErrChanged
+		return upload.ErrChanged
 	}
 	delete(v.names, version)
-	return printable(name), f.Remove()
+	return f.Remove()
 }
 
 // Leave closes a dump. If its file remains, scans ignore it until it changes, or until the time

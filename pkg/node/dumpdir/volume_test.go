@@ -70,7 +70,7 @@ func TestVolumeRemovesOnlyAnUnchangedDump(t *testing.T) {
 			must(t, change(file))
 			want = upload.ErrChanged
 		}
-		_, err := v.Remove(version)
+		err := v.Remove(version)
 		if _, missing := os.Stat(file); !errors.Is(err, want) || (missing == nil) != (want != nil) {
 			t.Errorf("%s: Remove = %v, and Stat = %v; want the error %v, and the file only with an error", name, err, missing, want)
 		}

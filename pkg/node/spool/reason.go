@@ -37,8 +37,8 @@ const (
 	ReasonDamaged     Reason = "damaged"      // only files in volumes
 )
 
-// reasonTexts is the only place with the wording of the reasons. Events, the status of a CoreDump,
-// and kubectl-coredump print it.
+// reasonTexts has the wording of the reasons, which only this file defines. Events, the status of a
+// CoreDump, and kubectl-coredump print it.
 var reasonTexts = map[Reason]string{
 	ReasonKilled:      "the process ended during the dump, usually because it was killed (by a liveness probe, the end of the grace period or the OOM killer)",
 	ReasonInterrupted: "the kernel interrupted the dump (because of a completed io_uring request, a debugger or a frozen container)",
@@ -70,6 +70,14 @@ func (r Reason) Text() string {
 		return text
 	}
 	return string(r)
+}
+
+// FileText is like Text for a file in a volume, which has no stack trace.
+func (r Reason) FileText() string {
+	if r == ReasonRepeated {
+		return "the workload reached its hourly limit for heap dumps of a crash loop"
+	}
+	return r.Text()
 }
 
 // RetryAfter returns the pause before the next attempt for a file that was refused for the reason,

@@ -107,7 +107,8 @@ func (a *Admitter) Admit(p Pod) *Decision {
 	} else {
 		a.keep(d, workload, namespace)
 		d.location = p.Location
-		if d.traced = p.Location != ""; d.traced {
+		d.traced = p.Location != ""
+		if d.traced {
 			workload.countLocation(p.Location, a.config.MaxPerLocation)
 		} else {
 			workload.unknown++

@@ -13,16 +13,16 @@ import (
 // Join says that an exit and a core file are one crash, which has been reported. It has all that a
 // later node handler needs to finish that crash.
 type Join struct {
-	// File is the ID of the file on the node, and ID its ID in the store.
-	File string `json:"file"`
-	ID   string `json:"id"`
+	// FileID identifies the file on the node, and DumpID its dump in the store.
+	FileID string `json:"fileID"`
+	DumpID string `json:"dumpID"`
 	// Record is the record of the core before its upload. It must not change.
 	Record *v1alpha1.CoreDump `json:"record"`
 	// Verdict is the final verdict about the exit.
 	Verdict podexit.Verdict `json:"verdict"`
 }
 
-// Join marks an exit as joined, and saves it at once. Only its Attempt may call Join.
+// Join marks an exit as joined, and tries to save it at once. Only its Attempt may call Join.
 //
 // A joined exit waits as long as the store is unavailable, so it does not count for maxPending.
 // Instead, Join returns an error if the namespace already has that many joined exits.
@@ -31,7 +31,7 @@ func (w *Watcher) Join(e *Exit, j Join) error {
 		return fmt.Errorf("%d exits of the namespace already wait for the upload of their cores", maxPending)
 	}
 	e.Join = &j
-	w.joins.Store(j.File, e.Namespace)
+	w.joins.Store(j.FileID, e.Namespace)
 	_ = w.keep(&pending{Exit: e}) // each attempt tries again
 	return nil
 }

@@ -56,7 +56,7 @@ func TestJoinedExitsAreLimitedAndLeaveRoomForOthers(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*interval)
 			w.Run(ctx, func(e *Exit) Attempt {
 				return func(context.Context) error {
-					if e.Join == nil && w.Join(e, Join{File: e.ContainerID}) != nil {
+					if e.Join == nil && w.Join(e, Join{FileID: e.ContainerID}) != nil {
 						recorded.Add(1)
 						return nil
 					}

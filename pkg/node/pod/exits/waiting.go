@@ -49,7 +49,7 @@ func (w *Watcher) keep(p *pending) error {
 // discard removes the file of an exit that is finished.
 func (w *Watcher) discard(e *Exit) error {
 	if e.Join != nil {
-		w.joins.Delete(e.Join.File)
+		w.joins.Delete(e.Join.FileID)
 	}
 	if err := os.Remove(w.fileOf(e)); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -69,7 +69,7 @@ func (w *Watcher) restore() (all []*Exit) {
 		if valid := err == nil && json.Unmarshal(data, e) == nil && w.fileOf(e) == file; valid && !w.isFinished(e) {
 			all = append(all, e)
 			if e.Join != nil {
-				w.joins.Store(e.Join.File, e.Namespace)
+				w.joins.Store(e.Join.FileID, e.Namespace)
 			}
 		} else {
 			_ = os.Remove(file) // the next start tries again

@@ -77,7 +77,7 @@ type Watcher struct {
 	eventWarning rate.Sometimes
 	// listed is the last list of the containers.
 	listed atomic.Pointer[[]Container]
-	// joins contains the namespace of each joined exit by Join.File.
+	// joins contains the namespace of each joined exit by Join.FileID.
 	joins sync.Map
 }
 

@@ -59,7 +59,8 @@ func (s *Sources) identify(ctx context.Context, c *Container, crash time.Time) e
 	c.NamespaceUID = ns.at(crash).UID
 	if p != nil {
 		k.addContainer(ctx, c, p)
-		c.ContainerID = s.runDuring(ctx, p, c.Container, crash, crash.Add(time.Second-1)).ID
+		endOfSecond := crash.Add(time.Second - time.Nanosecond)
+		c.ContainerID = s.runDuring(ctx, p, c.Container, crash, endOfSecond).ID
 	}
 	return nil
 }

@@ -12,7 +12,6 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/publish"
-	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -66,14 +65,6 @@ func kindOf(c *publish.Crash) string {
 	return "core dump"
 }
 
-// whyRefused describes the reason for which a dump stays in its volume.
-func whyRefused(c *publish.Crash) string {
-	if c.Suppressed() == spool.ReasonRepeated { // the file has no stack trace
-		return "the workload reached its hourly limit for heap dumps of a crash loop"
-	}
-	return c.Suppressed().Text()
-}
-
 // fileRefused returns the note of the Event CoreDumpFileRefused.
 func fileRefused(c *publish.Crash, replaceable bool) string {
 	stays := "It stays there."
@@ -87,7 +78,7 @@ func fileRefused(c *publish.Crash, replaceable bool) string {
 	case c.Suppressed().RetryAfter() > 0:
 		next = "The node tries again later."
 	}
-	return note(describe(c)+" is not collected: "+whyRefused(c)+".", stays, next)
+	return note(describe(c)+" is not collected: "+c.Suppressed().FileText()+".", stays, next)
 }
 
 // captured returns the note of the Event CoreDumpCaptured.

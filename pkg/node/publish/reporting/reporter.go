@@ -118,7 +118,7 @@ func (r *Reporter) FileRefused(ctx context.Context, c *publish.Crash, replaceabl
 	suppressedTotal.WithLabelValues(namespaceLabel(c), knownReason(c.Outcome.Suppressed, suppressedReasons)).Inc()
 	r.emit(podReference(c.Container), settingReference(c.Container, c.Meta.Collected.File), FileRefused, fileRefused(c, replaceable))
 	if r.allowLine() {
-		logger(ctx, c).Info("[coredump] Left a dump in its volume", "path", c.Meta.Collected.File, "reason", whyRefused(c),
+		logger(ctx, c).Info("[coredump] Left a dump in its volume", "path", c.Meta.Collected.File, "reason", c.Suppressed().FileText(),
 			"err", c.Outcome.Error)
 	}
 }

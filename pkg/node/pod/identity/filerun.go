@@ -18,7 +18,7 @@ const runTimeout = 2 * time.Second
 type RunStart struct {
 	// ID has the format of the pod status, such as containerd://3f1c….
 	ID string `json:"id"`
-	// Started can be up to a second too early.
+	// Started is the creation of the run at the runtime, or the second of its start in the status.
 	Started time.Time `json:"started"`
 	// Restarted is true if the container has had an earlier run.
 	Restarted bool `json:"restarted,omitempty"`
@@ -56,7 +56,9 @@ func (c *CRI) lastInstances(ctx context.Context, podUID, name string, until time
 	defer cancel()
 	ofPod := &runtimeapi.ContainerFilter{LabelSelector: map[string]string{labelPodUID: podUID}}
 	runs, _ := c.runs(ctx, ofPod) // the status of the pod is enough
-	runs = slices.DeleteFunc(runs, func(r Run) bool { return r.PodUID != podUID || r.Name != name || r.Created.After(until) })
+	runs = slices.DeleteFunc(runs, func(r Run) bool {
+		return r.PodUID != podUID || r.Name != name || r.Created.After(until)
+	})
 	slices.SortFunc(runs, func(a, b Run) int { return b.Created.Compare(a.Created) })
 	_, scheme := c.get()
 	for _, r := range runs[:min(len(runs), 2)] {

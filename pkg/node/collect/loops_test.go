@@ -247,7 +247,7 @@ func TestForgottenDumpMakesItsRunUnknown(t *testing.T) {
 		d := pastDump{Version: fmt.Sprint(i), Time: run.Started.Add(time.Duration(i+1) * time.Second), Run: run}
 		h.add(d, inVolume)
 	}
-	if second := *h.find("1"); h.find("0") != nil || h.isOnly(second, second.Time) {
+	if second := h.Dumps[h.index("1")]; h.index("0") >= 0 || h.isOnly(second, second.Time) {
 		t.Errorf("the history is %+v, want that it forgets the first dump, but does not take the second for the first", h)
 	}
 }
@@ -296,6 +296,19 @@ func TestRefusedCoreIsNotAnotherCrashAfterARestart(t *testing.T) {
 	})
 }
 
+func TestEventAnnouncesThatARefusedDumpCanNowBeRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		useUpNamespace(n)
+		n.play(t, "run core1")
+		n.useUpHour()
+		n.runFor(t, 5*time.Minute)
+		if len(n.events) != 2 {
+			t.Errorf("the Events are %q, want one for the limit of the namespace, and one for that of the workload", n.events)
+		}
+	})
+}
+
 func TestRestartRepeatsNoRefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
@@ -330,7 +343,7 @@ func TestHistoryIsBoundedAndEndsWithItsPod(t *testing.T) {
 			n.play(t, fmt.Sprint("run core", i))
 		}
 		n.expectNames(t, "", fmt.Sprint("core-unknown core", maxRecent+9))
-		file := filepath.Join(n.Spool.Path(), historyDir, "uid.json")
+		file := historyFile(n.Spool, "uid")
 		if h := loadHistory(file, time.Time{}); len(h.Dumps) != maxRecent+1 {
 			t.Errorf("the history has %d dumps, want the %d recent ones and the old one in the volume", len(h.Dumps), maxRecent)
 		}
