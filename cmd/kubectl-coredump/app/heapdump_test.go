@@ -217,3 +217,18 @@ func TestInfoRecommendsNoSettingThatThePodHas(t *testing.T) {
 		}
 	}
 }
+
+func TestInfoQuotesWhyTheCoreOfAnExitStaysInItsVolume(t *testing.T) {
+	for file, want := range map[string]string{"core.1": "An Event of the pod says: core.1", "a.hprof": "must mount the dump directory"} {
+		c := clustertest.New(t, Command)
+		exit := endOrders(c, clustertest.Death{Code: 139, Reason: "Error"}, "")
+		exit.Status.Core.Reason = "not-capturing"
+		c.Events = []corev1.Event{{
+			ObjectMeta: clustertest.Meta("event", time.Hour), InvolvedObject: corev1.ObjectReference{UID: types.UID(exit.Spec.PodUID)},
+			Reason: coredump.FileRefusedReason, Message: file + " in the volume dumps is not collected",
+		}}
+		for _, target := range []string{"orders", "group/" + crashgroup.Name(exit)} {
+			c.Expect(0, []string{want}, "info", target)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -37,6 +38,7 @@ func (r Reader) Crash(ctx context.Context, c cluster.Record) (e explain.Explanat
 	var parts sync.WaitGroup
 	parts.Go(func() {
 		e = r.inquiry().Crash(ctx, c)
+		r.setRefusedCore(ctx, &e, c.PodCrash)
 		r.setHeapDump(ctx, &e, c.PodCrash)
 	})
 	parts.Go(func() { readiness = r.readiness(ctx, own.Workload()) })
@@ -64,6 +66,7 @@ func (r Reader) Group(ctx context.Context, g *v1alpha1.CrashGroup, crashes []v1a
 		e.SetLog(r.GroupLog(ctx, crashes), g.Namespace, g.Status.NewestCrash)
 	}
 	if len(crashes) > 0 {
+		r.setRefusedCore(ctx, &e, &crashes[0])
 		r.setHeapDump(ctx, &e, &crashes[0])
 	}
 	e.Extent[0] += r.readiness(ctx, g.Spec.Workload)
@@ -110,6 +113,17 @@ func (r Reader) setRollout(ctx context.Context, e *explain.Explanation, g *v1alp
 	if r.Local {
 		e.ChangeCause = r.ChangeCause(ctx, g)
 	}
+}
+
+// setRefusedCore says why an exit has no core, if the node has left that core in its volume.
+func (r Reader) setRefusedCore(ctx context.Context, e *explain.Explanation, c *v1alpha1.PodCrash) {
+	if c.Status.Core.Reason != crash.ReasonNotCapturing {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	events, _ := r.PodEvents(ctx, c.Namespace, c.Spec.PodUID) // the general advice remains
+	e.SetRefusedCore(events)
 }
 
 // setHeapDump adds the heap dump of a crash to an explanation that has its log. After a full heap

@@ -6,7 +6,11 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -69,6 +73,21 @@ func workerNote(p *v1alpha1.Process) string {
 // advice returns Explanation.Advice.
 func advice(c *v1alpha1.PodCrash) []string { return nonEmpty(text.ExitAdvice(c), evidenceAdvice(c)) }
 
+// notCapturing is the advice for crash.ReasonNotCapturing.
+const notCapturing = "This record has no core. In mode file, the container must mount the dump directory, and a core " +
+	"can also be a separate crash. In other modes, an Event of the node says why."
+
+// SetRefusedCore replaces the general advice about a missing core if the Events of the pod show
+// that the node has refused a core in its volume.
+func (e *Explanation) SetRefusedCore(events []corev1.Event) {
+	refusal := newestMessage(events, func(e corev1.Event) bool {
+		return e.Reason == coredump.FileRefusedReason && strings.HasPrefix(e.Message, "core") // the name of the file
+	})
+	if i := slices.Index(e.Advice, notCapturing); i >= 0 && refusal != "" {
+		e.Advice[i] = "This record has no core. An Event of the pod says: " + refusal
+	}
+}
+
 // evidenceAdvice says how to get what the record lacks to explain an end, or returns "".
 func evidenceAdvice(c *v1alpha1.PodCrash) string {
 	switch p := &c.Spec.Process; {
@@ -76,8 +95,7 @@ func evidenceAdvice(c *v1alpha1.PodCrash) string {
 	case c.Status.Core.Reason == crash.ReasonModeNone:
 		return modeAdvice(c)
 	case c.Status.Core.Reason == crash.ReasonNotCapturing:
-		return "This record has no core. In mode file, the container must mount the dump directory, and a core " +
-			"can also be a separate crash. In other modes, an Event of the node says why."
+		return notCapturing
 	case CanHang(p.Exit) && p.LastSnapshot == "":
 		return fmt.Sprintf("For a snapshot before the kill, the pod needs the annotation %s: %s,unready "+
 			"and a readiness probe that fails earlier.", coredump.SnapshotAnnotation, c.Spec.ContainerName)

@@ -130,15 +130,24 @@ func (h *HeapRuntime) Advice(log []byte, pod *corev1.Pod) []string {
 // VolumeProblem quotes the newest Event of a pod that says why the node has left a dump in its
 // volume, or returns "".
 func VolumeProblem(events []corev1.Event) string {
-	events = slices.DeleteFunc(slices.Clone(events), func(e corev1.Event) bool {
+	problem := newestMessage(events, func(e corev1.Event) bool {
 		invalid := e.Reason == coredump.InvalidSettingReason && strings.Contains(e.Message, coredump.CollectVolumeAnnotation)
-		return !invalid && e.Reason != coredump.FileRefusedReason
+		return invalid || e.Reason == coredump.FileRefusedReason
 	})
+	if problem == "" {
+		return ""
+	}
+	return "No heap dump of this crash was found. An Event of the pod says: " + problem
+}
+
+// newestMessage returns the escaped message of the newest wanted Event, or "".
+func newestMessage(events []corev1.Event, wanted func(corev1.Event) bool) string {
+	events = slices.DeleteFunc(slices.Clone(events), func(e corev1.Event) bool { return !wanted(e) })
 	if len(events) == 0 {
 		return ""
 	}
 	newest := slices.MaxFunc(events, func(a, b corev1.Event) int { return a.EventTime.Compare(b.EventTime.Time) })
-	return "No heap dump of this crash was found. An Event of the pod says: " + safetext.Line(newest.Message, 1024)
+	return safetext.Line(newest.Message, 1024)
 }
 
 // CanFollowFullHeap reports whether a crash is a kill that a full heap can cause. The program can
