@@ -173,7 +173,7 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 	sampler := o.newSampler(ctx, watcher)
 	volumes := &collect.Collector{
 		Dir: o.kubeletPods, Settle: o.files.Settle, Config: &o.capture, Node: pods.Node, Pods: pods, Spool: dumps,
-		Admitter: admitter, Reporter: reporter, LacksCores: kernel.LacksCores,
+		Admitter: admitter, Reporter: reporter, LacksCores: kernel.LacksCores, RecordsExits: watcher != nil,
 	}
 	crashes := decide.New(decide.Options{
 		Spool: dumps, Node: pods.Node, Resolver: pods.resolver, ClusterUID: pods.ClusterUID, Admitter: admitter, Gather: gatherer.Gather,

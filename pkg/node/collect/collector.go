@@ -71,6 +71,8 @@ type Collector struct {
 	// LacksCores reports whether the kernel passes no crashes to the node handler. Otherwise a core
 	// in a volume is a second dump of a process, and no further crash.
 	LacksCores func() bool
+	// RecordsExits is true if a container that fails without a core gets a record.
+	RecordsExits bool
 	// Collected is called after each new entry. It must not block.
 	Collected func()
 

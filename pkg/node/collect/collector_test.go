@@ -71,7 +71,7 @@ func newNode(t *testing.T) *node {
 	n.Collector = &Collector{
 		Dir: required.MemoryDir(t), Settle: settle, Config: &config, Pods: n, Spool: s, Reporter: n,
 		Admitter:   admission.New(limits),
-		LacksCores: func() bool { return true }, Collected: func() {},
+		LacksCores: func() bool { return true }, RecordsExits: true, Collected: func() {},
 	}
 	n.dir = filepath.Join(n.Dir, "uid/volumes/kubernetes.io~empty-dir/dumps")
 	must(t, os.MkdirAll(n.dir, 0o700))
@@ -470,7 +470,7 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 				must(t, err)
 				file := v.Finished()[0]
 				request := new(n.request())
-				dump := n.describe(request, request.Pod, file, pastDump{})
+				dump := n.describe(request, request.Pod, file, false)
 				if finished {
 					must(t, n.admit(t.Context(), &history{}, pastDump{}, dump, file))
 				} else {

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/dumpdir"
+	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/publish/upload"
@@ -65,7 +66,9 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 		log.V(2).Info("Failed to confirm the settings of a pod; its dump waits in its volume", "err", err)
 		return
 	}
-	dump := c.describe(r, writer, d, past)
+	writer.ContainerID = past.Run.ID
+	isCrash := d.Format == "" && c.LacksCores() && !c.isCounted(ctx, r, past)
+	dump := c.describe(r, writer, d, isCrash)
 	err = c.admit(ctx, w.history, past, dump, d)
 	refused := refusalOf(err)
 	canceled := err != nil && ctx.Err() != nil
@@ -74,7 +77,10 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	}
 	before := past
 	past.Refused = refused.reason
-	past.Replaceable = refused.ownLimit && !r.Shared
+	past.Replaceable = refused.ownLimit && !r.Shared && d.Name() == past.Name
+	if past.Refused != "" && before.Refused == "" {
+		past.Flawed = c.isFlawed(dump, d)
+	}
 	w.history.update(past)
 	if err := w.history.save(); err != nil {
 		log.Error(err, "[coredump] Failed to save what became of a dump; its crash may count twice after a restart")
@@ -85,7 +91,7 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 		}
 		log.Info("[coredump] Collected dump from a volume", "dump", dump.Entry, "name", dump.Name())
 		c.Collected()
-	} else if past != before {
+	} else if past.Refused != before.Refused || past.Replaceable != before.Replaceable {
 		dump.Outcome = &spool.Outcome{Suppressed: refused.reason, Error: refused.cause}
 		c.Reporter.FileRefused(ctx, dump, past.Replaceable)
 	}
@@ -111,17 +117,32 @@ func (c *Collector) findOrAdd(ctx context.Context, w *watch, r *identity.VolumeR
 			h.update(previous)
 		}
 	}
-	past := pastDump{Version: d.Version(), Format: d.Format, Time: d.Time(), Run: c.Pods.VolumeRun(ctx, r, d.Time())}
+	past := pastDump{Version: d.Version(), Format: d.Format, Time: d.Time(), Name: d.Name()}
+	past.Run = c.Pods.VolumeRun(ctx, r, past.Time)
 	h.add(past, w.volume.Has)
 	return past
 }
 
+// isCounted reports whether an exit has counted the crash of a core while that core was refused. It
+// returns true in doubt.
+func (c *Collector) isCounted(ctx context.Context, r *identity.VolumeRequest, core pastDump) bool {
+	if core.Refused == "" || !c.RecordsExits {
+		return false
+	}
+	continued := core.Run.ID != "" && c.Pods.VolumeRun(ctx, r, core.Time.Add(exits.JoinTime)).ID == core.Run.ID
+	return !continued
+}
+
+// isFlawed returns pastDump.Flawed.
+func (c *Collector) isFlawed(dump *publish.Crash, d *dumpdir.VolumeFile) bool {
+	length, _ := d.Size()
+	ofPod := c.Admitter.Limits(dump.Container.AdmissionPod()).MaxSize
+	return d.LacksEnd() || length > min(ofPod, c.Config.MaxSize)
+}
+
 // describe returns the metadata that a dump has before its copy.
-func (c *Collector) describe(r *identity.VolumeRequest, writer identity.Container, d *dumpdir.VolumeFile, past pastDump) *publish.Crash {
+func (c *Collector) describe(r *identity.VolumeRequest, writer identity.Container, d *dumpdir.VolumeFile, isCrash bool) *publish.Crash {
 	writer.Node = c.Node
-	writer.ContainerID = past.Run.ID
-	// After a refusal, the exit of the container has already been counted.
-	isCrash := d.Format == "" && c.LacksCores() && past.Refused == ""
 	dump := &publish.Crash{Container: writer, Meta: &spool.Meta{
 		Mode: string(v1alpha1.CaptureFile), CrashTime: d.Time().UnixNano(), UID: -1, GID: -1, Verified: true, Handler: c.Config.Version,
 		Exe: writer.Container, Snapshot: !isCrash,

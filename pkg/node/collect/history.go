@@ -39,18 +39,22 @@ type history struct {
 	Dumps []pastDump `json:"dumps"`
 }
 
-// pastDump is one version of a file. Its first fields are those of dumpdir.VolumeFile.
+// pastDump is one version of a file. Its first fields are those of dumpdir.VolumeFile when it was
+// new.
 type pastDump struct {
 	Version string              `json:"version"`
 	Format  v1alpha1.DumpFormat `json:"format,omitempty"`
 	Time    time.Time           `json:"time"`
+	Name    string              `json:"name"`
 	// Run is the run that has written the file, or zero if that is unknown.
 	Run identity.RunStart `json:"run,omitzero"`
 	// Refused is the reason of the last refusal, or "" if the dump is new or was collected.
 	Refused spool.Reason `json:"refused,omitempty"`
-	// Replaceable is true if a limit of the workload itself has refused the dump, and no other
-	// container can have written it.
+	// Replaceable is true if a limit of the workload itself has refused the dump, no other
+	// container can have written it, and its owner has not renamed it.
 	Replaceable bool `json:"replaceable,omitempty"`
+	// Flawed is true if the refused dump is known to lack its end, or to exceed the size limit.
+	Flawed bool `json:"flawed,omitempty"`
 }
 
 func historyFile(s *spool.Spool, podUID string) string {

@@ -44,8 +44,11 @@ func (h *history) isSurplus(d pastDump, v *dumpdir.Volume) bool {
 	later := slices.DeleteFunc(slices.Clone(h.last(maxRecent)), func(other pastDump) bool {
 		return other.Format != d.Format || other.Run.ID == d.Run.ID || !other.Run.Started.After(d.Time)
 	})
-	waits := func(other pastDump) bool { return other.Refused.RetryAfter() > 0 && v.Has(other.Version) }
-	if !slices.ContainsFunc(later, waits) {
+	replaces := func(other pastDump) bool {
+		worse := other.Flawed && !d.Flawed
+		return other.Refused.RetryAfter() > 0 && v.Has(other.Version) && !worse
+	}
+	if !slices.ContainsFunc(later, replaces) {
 		return false
 	}
 	ended := later[0].Run.Started

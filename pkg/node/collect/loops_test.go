@@ -282,18 +282,64 @@ func TestWaitingDumpAsksForItsRunOnce(t *testing.T) {
 	})
 }
 
-func TestRefusedCoreIsNotAnotherCrashAfterARestart(t *testing.T) {
+func TestCrashOfARefusedCoreCountsOnce(t *testing.T) {
+	for name, test := range map[string]struct {
+		steps        string
+		recordsExits bool
+		want         string
+	}{
+		"exit":                    {"run core1 run", true, "core1"},
+		"unknown run":             {"core1", true, "core1"},
+		"container has continued": {"run core1", true, "core1!"},
+		"exits are not recorded":  {"run core1 run", false, "core1!"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode(t)
+				n.RecordsExits = test.recordsExits
+				n.useUpHour()
+				n.play(t, test.steps)
+				n.restart()
+				n.unlisted.Store(true)
+				n.runFor(t, time.Hour)
+				n.unlisted.Store(false)
+				n.runFor(t, 2*podInterval)
+				n.expectNames(t, test.want, "")
+			})
+		})
+	}
+}
+
+func TestRenamedDumpStays(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
 		n.useUpHour()
-		n.play(t, "core1")
-		n.restart()
-		n.unlisted.Store(true)
-		n.runFor(t, time.Hour)
-		n.unlisted.Store(false)
-		n.runFor(t, 2*podInterval)
-		n.expectNames(t, "core1", "")
+		n.play(t, "run a.hprof")
+		must(t, os.Rename(filepath.Join(n.dir, "a.hprof"), filepath.Join(n.dir, "keep.hprof")))
+		n.play(t, "run a.hprof restart run b.hprof")
+		n.expectNames(t, "", "b.hprof keep.hprof")
 	})
+}
+
+func TestWorseDumpReplacesOnlyItsEquals(t *testing.T) {
+	for name, content := range map[string]string{"cut": hprof[:200], "too large": hprof + hprof} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode(t)
+				n.useUpHour()
+				n.Config.MaxSize = int64(len(hprof))
+				n.play(t, "run a.hprof")
+				for _, file := range []string{"b.hprof", "c.hprof"} {
+					n.play(t, "run")
+					n.write(t, file, content)
+					n.runFor(t, 2*settle)
+				}
+				n.expectNames(t, "", "a.hprof c.hprof")
+				n.play(t, "run d.hprof")
+				n.expectNames(t, "", "d.hprof")
+			})
+		})
+	}
 }
 
 func TestEventAnnouncesThatARefusedDumpCanNowBeRemoved(t *testing.T) {

@@ -345,6 +345,19 @@ func TestCoreFileThatIsLostDuringARestartDoesNotHideItsExit(t *testing.T) {
 	})
 }
 
+func TestExitWithADamagedJoinBeginsAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "core", coreWith(11))
+		n.storeDown.Store(true)
+		n.runFor(t, promised)
+		damaged := strings.Replace(n.waitingFiles(t), `"record":`, `"other":`, 1)
+		must(t, os.WriteFile(filepath.Join(n.spool.Path(), "exits", n.runtime.runs[0].ContainerID+".json"), []byte(damaged), 0o600))
+		n.storeDown.Store(false)
+		n.runFor(t, time.Minute)
+		n.expect(t, "core Stored, log")
+	})
+}
+
 func TestJoinedExitWaitsForTheListOfPodsAfterARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFileNode(t, "core", coreWith(11))

@@ -36,8 +36,8 @@ import (
 // After a restart, a joined exit claims its files again, and continues at 4.
 
 const (
-	// exitWait is the time within which a container must end after it has finished a core file.
-	exitWait = 10 * time.Second
+	// exitWait is the time for which a new core file waits for an exit.
+	exitWait = exits.JoinTime
 	// verdictWait is the longest time for which a core file waits for the verdict about an exit,
 	// which needs the API server.
 	verdictWait = time.Minute
@@ -94,7 +94,7 @@ func (h *Handler) claimBeforeVerdict(ctx context.Context, j *job) {
 // an error, a later call can find further ones.
 func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
 	e := j.Exit
-	from := duration.Later(e.Created, e.Finished.Add(-exitWait))
+	from := duration.Later(e.Created, e.Finished.Add(-exits.JoinTime))
 	wanted := func(id string, finished time.Time) bool {
 		own := e.Join != nil && e.Join.FileID == id
 		free := own || !h.opts.Exits.IsJoined(id)

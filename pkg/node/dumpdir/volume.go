@@ -279,6 +279,10 @@ func (d *VolumeFile) Time() time.Time {
 // Size returns the length of the dump and the disk usage of its file, in bytes. A compressed heap
 // dump states no length, so it has the length of its file.
 func (d *VolumeFile) Size() (length, used int64) {
+	if d.codec == storage.CodecZstd {
+		zstdWindow.Lock()
+		defer zstdWindow.Unlock()
+	}
 	i, _ := probe(d.file) // Content reports damage
 	return i.length(d.file), min(d.file.stat.Size, d.file.stat.Blocks*512)
 }
@@ -301,6 +305,10 @@ func (d *VolumeFile) IsComplete(r io.ReaderAt, size int64) bool {
 	}
 	return hasEnd(d.Format, r, size)
 }
+
+// LacksEnd reports whether the file is known to be incomplete. Only a copy shows that for a
+// compressed one.
+func (d *VolumeFile) LacksEnd() bool { return !d.seen.complete }
 
 // Settled notes that a copy of the file is incomplete, and reports whether the file has already
 // waited like an incomplete one. Otherwise, Finished returns it again after that time.

@@ -5,10 +5,15 @@ package exits
 
 import (
 	"fmt"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/podexit"
 )
+
+// JoinTime is the time within which a container must end after it has finished a core file, so that
+// both are one crash.
+const JoinTime = 10 * time.Second
 
 // Join says that an exit and a core file are one crash, which has been reported. It has all that a
 // later node handler needs to finish that crash.
@@ -20,6 +25,14 @@ type Join struct {
 	Record *v1alpha1.CoreDump `json:"record"`
 	// Verdict is the final verdict about the exit.
 	Verdict podexit.Verdict `json:"verdict"`
+}
+
+// hasDamagedJoin reports whether a saved exit is joined, but lacks a part of its crash.
+func (e *Exit) hasDamagedJoin() bool {
+	if e.Join == nil {
+		return false
+	}
+	return e.Join.Record == nil || e.Status == nil || e.Log == nil
 }
 
 // Join marks an exit as joined, and tries to save it at once. Only its Attempt may call Join.

@@ -16,6 +16,8 @@ import (
 
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/test/required"
@@ -56,7 +58,9 @@ func TestJoinedExitsAreLimitedAndLeaveRoomForOthers(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*interval)
 			w.Run(ctx, func(e *Exit) Attempt {
 				return func(context.Context) error {
-					if e.Join == nil && w.Join(e, Join{FileID: e.ContainerID}) != nil {
+					e.Status = &podexit.Status{}
+					e.Log = &podexit.Log{}
+					if e.Join == nil && w.Join(e, Join{FileID: e.ContainerID, Record: &v1alpha1.CoreDump{}}) != nil {
 						recorded.Add(1)
 						return nil
 					}

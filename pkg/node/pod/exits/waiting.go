@@ -66,7 +66,8 @@ func (w *Watcher) restore() (all []*Exit) {
 		file := filepath.Join(dir, f.Name())
 		data, err := os.ReadFile(file)
 		e := &Exit{}
-		if valid := err == nil && json.Unmarshal(data, e) == nil && w.fileOf(e) == file; valid && !w.isFinished(e) {
+		valid := err == nil && json.Unmarshal(data, e) == nil && w.fileOf(e) == file && !e.hasDamagedJoin()
+		if valid && !w.isFinished(e) {
 			all = append(all, e)
 			if e.Join != nil {
 				w.joins.Store(e.Join.FileID, e.Namespace)

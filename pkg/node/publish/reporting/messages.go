@@ -74,7 +74,8 @@ func fileRefused(c *publish.Crash, replaceable bool) string {
 	next := "Remove it, or touch it to try again."
 	switch {
 	case replaceable:
-		next = "The node tries again later, but can remove the file if it also refuses the dump of a later run."
+		next = "The node tries again later, but can remove the file if it also refuses the dump of a later run. " +
+			"Rename the file to prevent that."
 	case c.Suppressed().RetryAfter() > 0:
 		next = "The node tries again later."
 	}

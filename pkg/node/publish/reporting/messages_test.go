@@ -134,7 +134,7 @@ func TestRefusalSaysWhatBecomesOfTheFile(t *testing.T) {
 		replaceable bool
 		want        string
 	}{
-		{spool.ReasonRepeated, true, "heap dumps of a crash loop. It stays there. " + retry + ", but can remove the file if it also refuses the dump of a later run."},
+		{spool.ReasonRepeated, true, "heap dumps of a crash loop. It stays there. " + retry + ", but can remove the file if it also refuses the dump of a later run. Rename the file to prevent that."},
 		{spool.ReasonRateLimit, false, "hourly limit. It stays there. " + retry + "."},
 		{spool.ReasonWriteError, false, retry + "."},
 		{spool.ReasonDamaged, false, "the compressed data is damaged. It stays there. Remove it, or touch it to try again."},
