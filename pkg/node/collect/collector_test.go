@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -48,13 +49,13 @@ const settle = 10 * time.Second
 type node struct {
 	*Collector
 	dir                        string // of the volume
-	annotations                map[string]string
 	deleted, unlisted, apiDown atomic.Bool
 	shared                     bool
 	stop                       func()
 
-	mu     sync.Mutex
-	events []string
+	mu          sync.Mutex
+	annotations map[string]string
+	events      []string
 	// runs are the known runs of the container, oldest first.
 	runs        []identity.RunStart
 	runRequests int
@@ -78,9 +79,17 @@ func newNode(t *testing.T) *node {
 	return n
 }
 
+func (n *node) annotate(key, value string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.annotations[key] = value
+}
+
 func (n *node) request() identity.VolumeRequest {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	r := identity.VolumeRequest{Running: true, Pod: identity.Container{
-		Namespace: "shop", NamespaceUID: "u", Pod: "orders", PodUID: "uid", Container: "app", Verified: true, Annotations: n.annotations,
+		Namespace: "shop", NamespaceUID: "u", Pod: "orders", PodUID: "uid", Container: "app", Verified: true, Annotations: maps.Clone(n.annotations),
 	}}
 	r.Volume = "dumps"
 	r.Shared = n.shared
@@ -110,7 +119,7 @@ func (n *node) VolumeWriter(_ context.Context, r *identity.VolumeRequest, _ time
 	if n.apiDown.Load() {
 		return r.Pod, identity.ErrUnavailable
 	}
-	return r.Pod, nil
+	return n.request().Pod, nil
 }
 
 func (n *node) InvalidSettings(_ context.Context, _ identity.Container, settings []admission.InvalidSetting) {
@@ -135,7 +144,7 @@ func (n *node) write(t *testing.T, name, content string) {
 }
 
 func (n *node) useUpHour() {
-	n.annotations[admission.KeyMaxPerHour] = "1"
+	n.annotate(admission.KeyMaxPerHour, "1")
 	n.Admitter.Count(n.request().Pod.AdmissionPod(), spool.Outcome{Size: 1})
 }
 
@@ -266,7 +275,7 @@ func TestCoreIsNoCrashIfTheKernelDumpsToo(t *testing.T) {
 func TestOtherFilesStay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
-		n.annotations[podcopy.Annotation] = "/dumps/core-%p"
+		n.annotate(podcopy.Annotation, "/dumps/core-%p")
 		must(t, os.Mkdir(filepath.Join(n.dir, "below"), 0o700))
 		for name, content := range map[string]string{
 			"core-7": core, "program": core, "a.hprof": "text", "empty.hprof": "", "a.hprof.p0": hprof[31:], "below/a.hprof": hprof,
@@ -376,7 +385,7 @@ func TestDumpWaitsForItsWriterAndForAFreeCapture(t *testing.T) {
 }
 
 func TestRefusedDumpStaysAndCountsOnce(t *testing.T) {
-	annotate := func(key, value string) func(*node) { return func(n *node) { n.annotations[key] = value } }
+	annotate := func(key, value string) func(*node) { return func(n *node) { n.annotate(key, value) } }
 	for name, test := range map[string]struct {
 		file   string
 		change func(*node)

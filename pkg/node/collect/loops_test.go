@@ -135,7 +135,7 @@ func TestRefusedDumpIsRemovedOnlyAsTheSurplusOfALoop(t *testing.T) {
 		"two dumps of a run":     {hourly, "run core1 core2 run core3 run core4", "core1 core2 core4"},
 		"unknown run":            {hourly, "core1 run core2", "core1 core2"},
 		"second writer":          {also(func(n *node) { n.shared = true }), two, "core1 core2"},
-		"opt-out":                {also(func(n *node) { n.annotations[admission.KeyCapture] = "disabled" }), two, "core1 core2"},
+		"opt-out":                {also(func(n *node) { n.annotate(admission.KeyCapture, "disabled") }), two, "core1 core2"},
 		"size limit":             {func(n *node) { n.Config.MaxSize = 100 }, two, "core1 core2"},
 		"full disk":              {func(n *node) { n.Config.MaxBytes = 1000 }, two, "core1 core2"},
 		"limit of the namespace": {useUpNamespace, two, "core1 core2"},
@@ -161,7 +161,7 @@ func TestRefusedDumpStaysIfItsRunHasAnotherDump(t *testing.T) {
 	t.Run("collected before a restart", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := newNode(t)
-			n.annotations[admission.KeyMaxPerHour] = "1"
+			n.annotate(admission.KeyMaxPerHour, "1")
 			n.play(t, "run core1 restart core2 restart run core3")
 			n.expectNames(t, "core1!", "core2 core3")
 		})
@@ -209,10 +209,12 @@ func TestRefusedDumpStaysUnlessALaterOneWaits(t *testing.T) {
 		left  string
 	}{
 		"damaged": {func(t *testing.T, n *node) {
-			n.annotations[admission.KeyMaxPerHour] = "2"
+			n.annotate(admission.KeyMaxPerHour, "2")
 			n.write(t, "b.hprof", flipped(zipped(hprof), 50_000))
 		}, "a.hprof b.hprof"},
 		"unknown run": {func(t *testing.T, n *node) {
+			n.mu.Lock()
+			defer n.mu.Unlock()
 			n.runs = nil
 			n.write(t, "b.hprof", hprof)
 		}, "a.hprof b.hprof"},
