@@ -30,6 +30,7 @@
 #   hack/build-tools.sh delve          dlv, a debugger for Go programs
 #   hack/build-tools.sh corpus         the files of the image for test/corpus; needs apt and micromamba
 #   hack/build-tools.sh smallcorpus    those of them that make e2e needs; needs apt
+#   hack/build-tools.sh moreruntimes   the files of an image with .NET and Erlang; needs apt and micromamba
 #   hack/build-tools.sh release        the programs and the chart of the last release, in a directory with
 #                                      its name; needs git
 #   hack/build-tools.sh allreleases    the same, also for the older releases that CI does not run
@@ -297,6 +298,10 @@ build_smallcorpus() {
   ./build.sh "$1" small >&2
 }
 
+build_moreruntimes() {
+  ./build.sh "$1" runtimes >&2
+}
+
 build_vm() {
   unshare --mount --pid --kill-child --mount-proc ./build.sh "$@" >&2
 }
@@ -334,7 +339,7 @@ for name in "$@"; do
   vm | vm-*) build "$name" ../vm/image ;;
   allreleases) build "$name" release ;;
   ceph-*) build "$name" ceph ;;
-  smallcorpus) build "$name" corpus ;;
+  smallcorpus | moreruntimes) build "$name" corpus ;;
   rust) build "$name" runtimes ;;
   *) build "$name" ;;
   esac

@@ -11,7 +11,8 @@
 #   kernels   Linux for emulated processors
 #   release   the programs of the last release, or of more with RELEASES=all, unless
 #             COREDUMP_RELEASE_BIN has a directory for each
-#   corpus    the packages for test/corpus; smallcorpus: only those for make e2e
+#   corpus    the packages for test/corpus; smallcorpus: only those for make e2e, and with
+#             RUNTIMES=all also .NET and Erlang
 #
 # Tests without their program are skipped. Source this script at the top of the repository.
 export COREDUMP_ALL_TESTS=1 # see test/required
@@ -77,7 +78,8 @@ for programs in "$@"; do
   corpus | smallcorpus)
     if grep -qs bookworm /etc/os-release; then # other versions of the programs have other bugs
       COREDUMP_CORPUS=$(hack/build-tools.sh "$programs")/root.tar
-      export COREDUMP_CORPUS
+      if [ "${RUNTIMES:-}" = all ]; then COREDUMP_MORE_RUNTIMES=$(hack/build-tools.sh moreruntimes)/root.tar; fi
+      export COREDUMP_CORPUS COREDUMP_MORE_RUNTIMES
     fi
     ;;
   runtimes)

@@ -24,6 +24,11 @@ const (
 	shellImage = "registry.example.com/shell:1"
 	// poolImage contains /pool (crash/pool.c).
 	poolImage = "registry.example.com/pool:1"
+	// runtimesImage contains erl and dotnet with the program payDLL. Only "make e2e RUNTIMES=all"
+	// builds it; other runs skip the tests that load it.
+	runtimesImage = "registry.example.com/runtimes:1"
+	dotnet        = "/opt/conda/lib/dotnet/dotnet"
+	payDLL        = "/opt/app/Pay.dll"
 	// imageFiles contains the programs of other images.
 	imageFiles = "testdata/images/"
 )
@@ -33,6 +38,7 @@ var images = map[string]func(*testing.T) image.Image{
 	shellImage:                                 buildShell,
 	"registry.example.com/shell:2":             buildShell,
 	poolImage:                                  buildPool,
+	runtimesImage:                              buildRuntimes,
 	toolImage:                                  buildDebugger,
 	"registry.example.com/reports-base:1":      buildDebian,
 	"registry.example.com/user/cart:3.0.0":     buildCart,
@@ -99,6 +105,14 @@ func buildDebian(t *testing.T) image.Image {
 		required.Missing(t, "the image needs the packages of Debian 12")
 	}
 	return image.Image{Archive: packages, Files: map[string]string{"usr/local/bin/nginx": imageFiles + "nginx"}}
+}
+
+func buildRuntimes(t *testing.T) image.Image {
+	packages := os.Getenv("COREDUMP_MORE_RUNTIMES")
+	if packages == "" {
+		t.Skip("runs only with RUNTIMES=all, which downloads .NET and Erlang")
+	}
+	return image.Image{Archive: packages, Entrypoint: []string{"sh"}}
 }
 
 func buildCart(t *testing.T) image.Image {

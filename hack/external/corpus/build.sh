@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Writes the files of the image for test/corpus to DESTINATION/root.tar:
 #
-#   build.sh DESTINATION small   the packages in small.txt, for make e2e
-#   build.sh DESTINATION all     also those in debian.txt and conda.yaml, for make corpus
+#   build.sh DESTINATION small      the packages in small.txt, for make e2e
+#   build.sh DESTINATION all        also those in debian.txt and conda.yaml, for make corpus
+#   build.sh DESTINATION runtimes   only .NET and runtimes.txt, for make e2e RUNTIMES=all
 #
 # The packages are unpacked, not installed, so none of their scripts runs. Call it through
 # hack/build-tools.sh, which keeps the result.
@@ -29,15 +30,18 @@ debian() {
   printf '%s\n' root:x:0: app:x:1000: nogroup:x:65534: >"$root/etc/group"
 }
 
-# conda: installs conda.yaml in /opt/conda, and compiles the programs in Java and C# into /opt/app.
+# conda ARGUMENT...: installs packages in /opt/conda, with .NET among them, and compiles the
+# programs in C# into /opt/app.
 conda() {
-  local conda=$root/opt/conda app=$root/opt/app
+  local conda=$root/opt/conda app=$root/opt/app source
   local dotnet=$conda/lib/dotnet
-  micromamba create --quiet --yes --prefix="$conda" --relocate-prefix=/opt/conda --file=conda.yaml
-  "$conda/bin/javac" -g -XDignore.symbol.file -Xlint:-removal -d "$app" App.java
-  DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 "$dotnet/dotnet" "$dotnet"/sdk/*/Roslyn/bincore/csc.dll -nologo -out:"$app/App.dll" \
-    -r:"$(echo "$dotnet"/shared/Microsoft.NETCore.App/*/System.Private.CoreLib.dll)" App.cs
-  echo '{"runtimeOptions":{"framework":{"name":"Microsoft.NETCore.App","version":"8.0.0"}}}' >"$app/App.runtimeconfig.json"
+  micromamba create --quiet --yes --prefix="$conda" --relocate-prefix=/opt/conda "$@"
+  mkdir "$app"
+  for source in *.cs; do
+    DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 "$dotnet/dotnet" "$dotnet"/sdk/*/Roslyn/bincore/csc.dll -nologo -out:"$app/${source%.cs}.dll" \
+      -r:"$(echo "$dotnet"/shared/Microsoft.NETCore.App/*/System.Private.CoreLib.dll)" "$source"
+    echo '{"runtimeOptions":{"framework":{"name":"Microsoft.NETCore.App","version":"8.0.0"}}}' >"$app/${source%.cs}.runtimeconfig.json"
+  done
   # The node imports the image in each run, so it contains nothing that only compilers need.
   rm -rf "${conda:?}"/{include,share,lib/*.a,lib/node_modules,lib/jvm/{jmods,lib/src.zip,lib/server/classes_*}} \
     "${dotnet:?}"/{sdk,packs,templates,shared/Microsoft.AspNetCore.App}
@@ -46,6 +50,7 @@ conda() {
 # applications: adds the programs that use frameworks and libraries to /opt/app.
 applications() {
   local app=$root/opt/app
+  "$root/opt/conda/bin/javac" -g -XDignore.symbol.file -Xlint:-removal -d "$app" App.java
   "$root/opt/conda/bin/javac" -g -proc:none -cp "$root/usr/share/java/*" -d "$app" Probe.java Shop.java Site.java
   gcc -O2 -s -shared -fPIC -idirafter "$root/usr/include" -o "$app/login.so" login.c
   g++ -O2 -g --sysroot="$root" -o "$app/stock" stock.cc -lglog -lyaml-cpp -Wl,--no-as-needed -l:libtcmalloc_minimal.so.4 -pthread
@@ -61,11 +66,14 @@ applications() {
 
 if [ "$2" = small ]; then
   debian small.txt
+elif [ "$2" = runtimes ]; then
+  debian runtimes.txt
+  conda --channel=conda-forge "$(grep -o 'dotnet-sdk=[0-9.]*' conda.yaml)"
 else
   debian small.txt debian.txt
   (cd "$root"/usr/lib/*-linux-gnu && ln -s blas/libblas.so.3 lapack/liblapack.so.3 .) # as update-alternatives would
   rm -f "$root"/usr/lib/*/lib{LLVM,z3}* # large, and never loaded
-  conda
+  conda --file=conda.yaml
   applications
 fi
 tar -c -f "$dest/root.tar" -C "$root" --owner=0 --group=0 .
