@@ -41,7 +41,7 @@ func (d *Downloader) metered(m *fetch.Meter) fetch.Options {
 
 // ToFile downloads a dump to a directory and returns the path of the file.
 func (d *Downloader) ToFile(ctx context.Context, dump *v1alpha1.CoreDump, dir string) (string, error) {
-	name, err := fileName(dump)
+	name, suffix, err := fileName(dump)
 	if err != nil {
 		return "", err
 	}
@@ -66,7 +66,7 @@ func (d *Downloader) ToFile(ctx context.Context, dump *v1alpha1.CoreDump, dir st
 	meter := &fetch.Meter{}
 	o := d.metered(meter)
 	o.Name = name
-	o.Extension = path.Ext(crash.HeapDumpFile(dump.Spec.Capture))
+	o.Extension = suffix
 	stop := d.App.ShowProgress("", meter)
 	file, err := fetch.File(ctx, object, content, root, o)
 	stop()
@@ -93,17 +93,17 @@ func (d *Downloader) ToStream(ctx context.Context, dump *v1alpha1.CoreDump, out 
 	return d.Explain(ctx, err, "", false)
 }
 
-// fileName returns the name of the downloaded file without its suffix. The crashed process can
-// choose the name of its executable, so unusual characters in it are replaced.
-func fileName(d *v1alpha1.CoreDump) (string, error) {
+// fileName returns the two parts of the name of the downloaded file. The suffix of a core is empty.
+// The crashed process can choose the name of its executable, so unusual characters are replaced.
+func fileName(d *v1alpha1.CoreDump) (name, suffix string, err error) {
 	key, err := storage.ParseName(d.Namespace, d.Name)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
-	if file := crash.HeapDumpFile(d.Spec.Capture); file != "" {
-		return key.Container + "-" + key.ID + "-" + strings.TrimSuffix(file, path.Ext(file)), nil
+	if file := crash.DumpFileName(d.Spec.Capture); file != "" {
+		return key.Container + "-" + key.ID, "-" + file, nil
 	}
-	return key.Container + "-" + fileWord(path.Base(d.Spec.Process.Executable), 64) + "-" + key.ID, nil
+	return key.Container + "-" + fileWord(path.Base(d.Spec.Process.Executable), 64) + "-" + key.ID, "", nil
 }
 
 // contentOf returns the expected content of a download, and its format. Dumps that are stored as

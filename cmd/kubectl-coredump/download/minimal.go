@@ -21,7 +21,7 @@ import (
 // toMinimalFile writes the parts of a core that stack traces need to a file in a directory, and
 // returns its path. It never replaces a file.
 func (d *Downloader) toMinimalFile(ctx context.Context, dump *v1alpha1.CoreDump, dir string) (path string, err error) {
-	name, err := fileName(dump)
+	name, _, err := fileName(dump)
 	if err != nil {
 		return "", err
 	}

@@ -14,7 +14,6 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/explain"
 )
 
 // waitForCores waits until the selected cores are uploaded, and returns an error if one of them
@@ -42,7 +41,7 @@ func waitForCores(ctx context.Context, s *cluster.Session, t cluster.Target, tim
 func waitForCore(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) error {
 	if c.Status.Core.State == v1alpha1.CorePending {
 		fmt.Fprintf(s.App.ErrOut, "waiting for the %s of %s%s\n",
-			explain.DumpNoun(c), c.Name, cli.Enclose(" (", cluster.CoreSize(c.Status.Core), ")"))
+			c.Spec.DumpKind(), c.Name, cli.Enclose(" (", cluster.CoreSize(c.Status.Core), ")"))
 	}
 	err := s.App.Poll(ctx, s.App.PollInterval, func(ctx context.Context) (uploaded bool, err error) {
 		if c.Status.Core.State == v1alpha1.CorePending {
@@ -56,7 +55,7 @@ func waitForCore(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) 
 	})
 	switch {
 	case errors.Is(err, cli.ErrTimeout):
-		return cli.NotFoundf("the %s of %s is not uploaded yet", explain.DumpNoun(c), c.Name)
+		return cli.NotFoundf("the %s of %s is not uploaded yet", c.Spec.DumpKind(), c.Name)
 	case err == nil && c.Status.Core.State == v1alpha1.CoreMissing:
 		return s.NoCoreError(ctx, c)
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/answer"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
@@ -39,8 +40,10 @@ func (d describer) answer(a *answer.Answer, namespace string, all bool) {
 		d.lines(e.Unread)
 	case all:
 		d.all(a.Record, e)
-	case a.Record.Spec.Capture.Format != "":
+	case a.Record.Spec.DumpKind() == v1alpha1.KindHeapDump:
 		short("Heap dump", a.Record.Name)
+	case a.Record.Spec.DumpKind() == v1alpha1.KindFile:
+		short("File", a.Record.Name)
 	case a.Record.Spec.Process.Snapshot:
 		short("Snapshot", a.Record.Name)
 	default:

@@ -3,9 +3,13 @@
 
 package coredump
 
-// CollectVolumeAnnotation of a pod names one of its emptyDir volumes. The node collects and removes
-// the heap dumps and cores in that volume.
+// CollectVolumeAnnotation of a pod names one of its emptyDir volumes, or a directory in one by its
+// absolute path in the container. The node collects and removes the heap dumps and cores there.
 const CollectVolumeAnnotation = GroupName + "/collect-volume"
+
+// CollectFilesAnnotation of a pod lists patterns of file names. The node also collects and removes
+// the files that match one, in the directory of CollectVolumeAnnotation.
+const CollectFilesAnnotation = GroupName + "/collect-files"
 
 // Reasons of the Events of a pod that say why a dump stays in its volume.
 const (

@@ -98,7 +98,7 @@ func signal(p v1alpha1.Process) string {
 }
 
 // Reason returns the first error of a process in words, or else its signal. For a heap dump, it
-// returns the format.
+// returns the format, and for a file its name.
 func Reason(spec *v1alpha1.CoreDumpSpec, s *v1alpha1.CrashSummary) string {
 	p := spec.Process
 	if p.Snapshot && p.SignalName != "" { // the core of the kernel has the same error
@@ -110,7 +110,7 @@ func Reason(spec *v1alpha1.CoreDumpSpec, s *v1alpha1.CrashSummary) string {
 	if p.Remark() != "" { // no error of the program
 		return signal(p)
 	}
-	return cmp.Or(crash.HeapDumpKind(spec.Capture), crash.ReasonOf(p.SignalName, s), signal(p))
+	return cmp.Or(crash.DumpLabel(spec.Capture), crash.ReasonOf(p.SignalName, s), signal(p))
 }
 
 func core(c podCrash) any {

@@ -172,7 +172,7 @@ func schema_pkg_apis_coredump_v1alpha1_Capture(ref common.ReferenceCallback) com
 					},
 					"format": {
 						SchemaProps: spec.SchemaProps{
-							Description: "format is empty for a core. For a heap dump, it is hprof (Java) or heapsnapshot (Node.js). The fields about the core then describe that file without its compression. A heap dump has no summary, and is marked as a snapshot, because it is no crash.",
+							Description: "format is empty for a core. For a heap dump, it is hprof (Java) or heapsnapshot (Node.js). The fields about the core then describe that file without its compression. For any other file of a pod, it is file, and they describe the file as it is. Heap dumps and files have no summary, and are marked as snapshots, because they are not crashes.",
 							Type:        []string{"string"},
 							Format:      "",
 						},

@@ -68,7 +68,8 @@ func (s *Session) findDumps(ctx context.Context, t Target) (dumps []v1alpha1.Cor
 		return nil, s.NoCoreError(ctx, c)
 	case !c.LastTime().After(dumps[0].Spec.Process.Time.Time):
 	case c.Spec.Process.Exit != nil && explain.IsHeapDumpOf(&dumps[0].Spec, c): // the same crash
-	case c.Spec.Capture.Format != "":
+	case c.Spec.DumpKind() == v1alpha1.KindFile: // it is less important than the dumps
+	case c.Spec.DumpKind() == v1alpha1.KindHeapDump:
 		fmt.Fprintln(s.App.ErrOut, "warning: "+cli.Lines(s.noCore(c)))
 	default:
 		fmt.Fprintf(s.App.ErrOut, "warning: %s crashed again, but %s\n", cmp.Or(cli.Enclose("pod ", t.Pod, ""), t.Name(), "a pod"), cli.Lines(s.noCore(c)))
@@ -152,10 +153,10 @@ func (s *Session) NoCoreError(ctx context.Context, c *v1alpha1.PodCrash) error {
 func (s *Session) noCore(c *v1alpha1.PodCrash) string {
 	core := c.Status.Core
 	if core.State == v1alpha1.CoreMissing {
-		return c.Name + " has no " + explain.DumpNoun(c) + cli.Enclose(": ", cmp.Or(core.Message, core.Reason), "")
+		return c.Name + " has no " + string(c.Spec.DumpKind()) + cli.Enclose(": ", cmp.Or(core.Message, core.Reason), "")
 	}
 	return fmt.Sprintf("the %s of %s is not uploaded yet%s\nTo wait for it, run kubectl coredump download %s %s --wait",
-		explain.DumpNoun(c), c.Name, cli.Enclose(" (", CoreSize(core), ")"), c.Name, s.App.Scope(c.Namespace))
+		c.Spec.DumpKind(), c.Name, cli.Enclose(" (", CoreSize(core), ")"), c.Name, s.App.Scope(c.Namespace))
 }
 
 // otherDumps returns lines with the newest dumps of a group, or "" if it finds none.

@@ -44,7 +44,7 @@ func (s *Session) StoredHeapDump(ctx context.Context, c *v1alpha1.PodCrash) (*v1
 		t = Target{Pod: c.Spec.PodName}
 	}
 	dumps, err := s.ListDumps(ctx, c.Namespace, t.Options())
-	dumps = slices.DeleteFunc(dumps, isCore)
+	dumps = slices.DeleteFunc(dumps, func(r Record) bool { return r.Spec.DumpKind() != v1alpha1.KindHeapDump })
 	if err != nil || len(dumps) == 0 {
 		return nil, err
 	}
@@ -78,11 +78,11 @@ func (s *Session) HeapDumpAdvice(ctx context.Context, c *v1alpha1.PodCrash, log 
 	return heap.Advice(log, pod)
 }
 
-func isCore(r Record) bool { return r.Spec.Capture.Format == "" }
+func isCore(r Record) bool { return r.Spec.DumpKind() == v1alpha1.KindCore }
 
 // heapDumpError reports that a command needs a core, and says how to open a heap dump.
 func (s *Session) heapDumpError(d *v1alpha1.PodCrash) error {
-	return cli.NotFoundf("%s is a %s, not a core%s", d.Name, cli.Line(crash.HeapDumpKind(d.Spec.Capture)), s.heapDumpLines(d))
+	return cli.NotFoundf("%s is a %s, not a core%s", d.Name, cli.Line(crash.DumpLabel(d.Spec.Capture)), s.heapDumpLines(d))
 }
 
 // heapDumpHint returns heapDumpLines for the run of an exit, or "" if it finds no heap dump.

@@ -105,8 +105,11 @@ func (c Command) Sentence(scope string) string {
 
 // OfCrash explains a crash or a snapshot. A record without a name is the end of a run.
 func OfCrash(c *v1alpha1.PodCrash) Explanation {
-	if c.Spec.Capture.Format != "" {
+	switch c.Spec.DumpKind() {
+	case v1alpha1.KindHeapDump:
 		return ofHeapDump(c)
+	case v1alpha1.KindFile:
+		return ofFile(c)
 	}
 	p := &c.Spec.Process
 	s := cmp.Or(c.Status.Summary, &v1alpha1.CrashSummary{})

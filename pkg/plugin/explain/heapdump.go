@@ -32,12 +32,17 @@ func HeapTools(c v1alpha1.Capture) string {
 }
 
 // IsHeapDumpOf reports whether a dump is a heap dump from the run of a crash, or of its repeats.
-// The times decide, because release 0.4.0 has stored some dumps with the ID of the previous run.
 func IsHeapDumpOf(dump *v1alpha1.CoreDumpSpec, c *v1alpha1.PodCrash) bool {
+	return dump.DumpKind() == v1alpha1.KindHeapDump && isFromRun(dump, c)
+}
+
+// isFromRun reports whether a dump was written during the run of a crash, or of its repeats. The
+// times decide, because release 0.4.0 has stored some dumps with the ID of the previous run.
+func isFromRun(dump *v1alpha1.CoreDumpSpec, c *v1alpha1.PodCrash) bool {
 	written := dump.Process.Time.Time
 	sameID := dump.ContainerID != "" && dump.ContainerID == c.Spec.ContainerID
 	switch exit := c.Spec.Process.Exit; {
-	case dump.Capture.Format == "", dump.PodUID != c.Spec.PodUID, dump.ContainerName != c.Spec.ContainerName:
+	case dump.PodUID != c.Spec.PodUID, dump.ContainerName != c.Spec.ContainerName:
 		return false
 	case written.After(c.LastTime()):
 		return false
@@ -48,11 +53,11 @@ func IsHeapDumpOf(dump *v1alpha1.CoreDumpSpec, c *v1alpha1.PodCrash) bool {
 	}
 }
 
-// DownloadHeapDump returns the command that downloads a heap dump. It returns the zero value for a
-// core, and if the file is not kept.
+// DownloadHeapDump returns the command that downloads a heap dump. It returns the zero value for
+// other kinds, and if the file is not kept.
 func DownloadHeapDump(d *v1alpha1.PodCrash) Command {
 	state := d.Status.Core.State
-	if d.Spec.Capture.Format == "" || state == v1alpha1.CoreMissing || !IsCrashName(d.Namespace, d.Name) {
+	if d.Spec.DumpKind() != v1alpha1.KindHeapDump || state == v1alpha1.CoreMissing || !IsCrashName(d.Namespace, d.Name) {
 		return Command{}
 	}
 	c := Command{"To download the heap dump", "download " + d.Name}
@@ -60,14 +65,6 @@ func DownloadHeapDump(d *v1alpha1.PodCrash) Command {
 		c.Arguments += " --wait"
 	}
 	return c
-}
-
-// DumpNoun returns "core" or "heap dump".
-func DumpNoun(c *v1alpha1.PodCrash) string {
-	if c.Spec.Capture.Format != "" {
-		return "heap dump"
-	}
-	return "core"
 }
 
 // HeapRuntime is a runtime that can write a heap dump when its heap is full.
@@ -172,7 +169,7 @@ func (e *Explanation) SetHeapDump(dump, c *v1alpha1.PodCrash, now time.Time) {
 
 // truncatedHeapNote returns a sentence if a record is a truncated heap dump, or "".
 func truncatedHeapNote(d *v1alpha1.PodCrash) string {
-	if s := d.Status.Core; d.Spec.Capture.Format != "" && s.State == v1alpha1.CoreStored && s.Message != "" {
+	if s := d.Status.Core; d.Spec.DumpKind() == v1alpha1.KindHeapDump && s.State == v1alpha1.CoreStored && s.Message != "" {
 		return "The heap dump is truncated: " + s.Message + "."
 	}
 	return ""

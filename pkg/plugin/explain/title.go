@@ -17,8 +17,11 @@ import (
 func Title(c *v1alpha1.PodCrash) string {
 	p := &c.Spec.Process
 	s := c.Status.Summary
-	if f := c.Spec.Capture; f.Format != "" {
-		return crash.HeapDumpKind(f) + ", " + fileInVolume(f)
+	switch f := c.Spec.Capture; f.Format.Kind() {
+	case v1alpha1.KindHeapDump:
+		return crash.DumpLabel(f) + ", " + fileOrigin(f)
+	case v1alpha1.KindFile:
+		return string(v1alpha1.KindFile) + " " + fileOrigin(f)
 	}
 	if s != nil && p.Snapshot {
 		return cmp.Or(s.HangTitle, crash.Text(p.SignalName, s))
@@ -26,7 +29,13 @@ func Title(c *v1alpha1.PodCrash) string {
 	return cmp.Or(crash.Text(p.SignalName, s), crash.Reason(c))
 }
 
-func fileInVolume(c v1alpha1.Capture) string { return c.File + " from the volume " + c.Volume }
+// fileOrigin returns the name of the file of a dump, and where the pod wrote it.
+func fileOrigin(c v1alpha1.Capture) string {
+	if c.Volume == "" {
+		return c.File + " from the dump directory"
+	}
+	return c.File + " from the volume " + c.Volume
+}
 
 // GroupTitle returns Explanation.Title of a group.
 func GroupTitle(g *v1alpha1.CrashGroup) string {
@@ -46,8 +55,10 @@ func crashHeading(c *v1alpha1.PodCrash) (heading, location string) {
 	p := &c.Spec.Process
 	s := cmp.Or(c.Status.Summary, &v1alpha1.CrashSummary{})
 	switch {
+	case c.Spec.DumpKind() != v1alpha1.KindCore:
+		return crash.DumpLabel(c.Spec.Capture), fileOrigin(c.Spec.Capture)
 	case p.Snapshot && c.Spec.Capture.Volume != "":
-		return cmp.Or(crash.HeapDumpKind(c.Spec.Capture), crash.CrashedIn(s), "Snapshot"), fileInVolume(c.Spec.Capture)
+		return cmp.Or(crash.CrashedIn(s), "Snapshot"), fileOrigin(c.Spec.Capture)
 	case p.Snapshot:
 		return cmp.Or(crash.CrashedIn(s), "Snapshot"), "snapshot of a running process"
 	case crash.LacksStack(s.Frames):

@@ -30,7 +30,7 @@ func (d Dump) validate() error {
 type Options struct {
 	// Name is the name of the files without their suffixes. The caller ensures that it is valid.
 	Name string
-	// Extension follows the name. The default is .core.
+	// Extension follows the name, as in .hprof or -hs_err.log. The default is .core.
 	Extension string
 	// KeepCompressed keeps the object as it is, with the further suffix .zst. It is verified too.
 	KeepCompressed bool

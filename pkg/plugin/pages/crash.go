@@ -50,7 +50,7 @@ func (v View) Crash(e explain.Explanation, c *v1alpha1.PodCrash, files []context
 	if stacks != nil {
 		stacks = all(stacks, el("p", nil, copyStacks(s)))
 	}
-	if p.Exit == nil && c.Spec.Capture.Format == "" {
+	if p.Exit == nil && c.Spec.DumpKind() == v1alpha1.KindCore {
 		debug = all(heading("Debug"), v.commands(c.Namespace, e.Dump, missing))
 		if e.Dump != "" && e.Dump != c.Name {
 			debug = all(debug, class("p", "dim", text("This dump is from another crash of the group.")))
@@ -130,7 +130,7 @@ func fields(c *v1alpha1.PodCrash) node {
 		architecture = summary.Architecture
 	}
 	process := explain.ExitFields(&s.Process)
-	if process == nil && s.Capture.Format == "" {
+	if process == nil && s.DumpKind() == v1alpha1.KindCore {
 		process = [][2]string{
 			{"Program", s.Process.Executable}, {"Thread", s.Process.Comm}, {"Fault address", address}, {"Architecture", architecture}, {"Core", size},
 		}

@@ -28,7 +28,7 @@ type Snapshots struct {
 func (s Snapshots) matching(filter string) Snapshots {
 	s.Items = slices.DeleteFunc(slices.Clone(s.Items), func(c v1alpha1.PodCrash) bool {
 		return !containsWords(filter, "snapshots", c.Namespace, c.Name, c.Workload(), c.Spec.Image, c.Spec.NodeName,
-			c.Spec.Process.Executable, crash.CrashedIn(c.Status.Summary), hangText(&c), crash.HeapDumpKind(c.Spec.Capture))
+			c.Spec.Process.Executable, crash.CrashedIn(c.Status.Summary), hangText(&c), crash.DumpLabel(c.Spec.Capture))
 	})
 	return s
 }
@@ -48,7 +48,7 @@ func (v View) snapshots(s Snapshots) node {
 	}
 	return class("div", "snapshots", heading("Snapshots and heap dumps"),
 		el("table", nil, each(shown, func(c v1alpha1.PodCrash) node {
-			title := cmp.Or(crash.HeapDumpKind(c.Spec.Capture), crash.CrashedIn(c.Status.Summary), "Snapshot")
+			title := cmp.Or(crash.DumpLabel(c.Spec.Capture), crash.CrashedIn(c.Status.Summary), "Snapshot")
 			return el("tr", nil,
 				cell(v.link(CrashPath(c.Namespace, c.Name), shorten(title)), el("small", nil, text(hangText(&c)))),
 				cell(text(shorten(c.Spec.PodName)), el("small", nil, text(c.Namespace))),

@@ -145,7 +145,7 @@ func (r *Run) IsKnownBy(c *v1alpha1.PodCrash) bool {
 	exit := c.Spec.Process.Exit
 	sameRun := c.Spec.ContainerID != "" && path.Base(c.Spec.ContainerID) == path.Base(r.ID)
 	switch {
-	case c.Spec.Capture.Format != "": // the program often ends in the second of its heap dump
+	case c.Spec.DumpKind() != v1alpha1.KindCore: // the program often ends in the second of that dump
 		since = since.Add(time.Second)
 	case c.Spec.Process.Snapshot:
 	case sameRun && exit != nil && exit.Ending != v1alpha1.EndingWorkerKilled, sameRun && exit == nil && r.EndsLike(c):

@@ -82,7 +82,7 @@ func (r *PresignREST) Create(
 		Status: v1alpha1.PresignedURLStatus{
 			URL: url, Expires: expires,
 			Codec: d.Status.Codec, StoredSize: d.Status.StoredSize, Checksum: d.Status.Checksum,
-			Size: d.Status.Size, SHA256: d.Status.SHA256, File: crash.HeapDumpFile(d.Spec.Capture),
+			Size: d.Status.Size, SHA256: d.Status.SHA256, File: crash.DumpFileName(d.Spec.Capture),
 		},
 	}, nil
 }

@@ -104,7 +104,7 @@ func (t *transfer) prepareCore(ctx context.Context, records []*v1alpha1.CoreDump
 	if err != nil {
 		return content{}, err
 	}
-	if file := crash.HeapDumpFile(r.Spec.Capture); file != "" {
+	if file := crash.DumpFileName(r.Spec.Capture); file != "" {
 		t.file = file + path.Ext(f.Name)
 	}
 	newArchive := tarball.Single

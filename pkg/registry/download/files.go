@@ -44,7 +44,7 @@ func (s *Server) files(parts []part) ([]tarball.File, error) {
 	contexts := &contextReader{checker: s.contexts}
 	for i, name := range tarball.Names(cores) {
 		p := parts[i]
-		if file := crash.HeapDumpFile(p.record.Spec.Capture); file != "" {
+		if file := crash.DumpFileName(p.record.Spec.Capture); file != "" {
 			name = path.Join(cores[i].Container, cores[i].ID, file) // each run of a JVM uses the same name
 		}
 		if p.coreError == "" {

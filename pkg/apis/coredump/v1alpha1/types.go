@@ -189,7 +189,7 @@ const (
 	IdentityUnknown Identity = "unknown"
 )
 
-// DumpFormat is the format of a dump that is no core.
+// DumpFormat is the format of a dump that is not a core.
 type DumpFormat string
 
 const (
@@ -197,6 +197,8 @@ const (
 	FormatHPROF DumpFormat = "hprof"
 	// FormatHeapSnapshot is a heap snapshot of Node.js.
 	FormatHeapSnapshot DumpFormat = "heapsnapshot"
+	// FormatFile is any other file. It is stored as the pod wrote it.
+	FormatFile DumpFormat = "file"
 )
 
 // Capture describes how a dump was captured.
@@ -222,8 +224,9 @@ type Capture struct {
 	// +optional
 	Volume string `json:"volume,omitempty"`
 	// format is empty for a core. For a heap dump, it is hprof (Java) or heapsnapshot (Node.js).
-	// The fields about the core then describe that file without its compression. A heap dump has no
-	// summary, and is marked as a snapshot, because it is no crash.
+	// The fields about the core then describe that file without its compression. For any other file
+	// of a pod, it is file, and they describe the file as it is. Heap dumps and files have no
+	// summary, and are marked as snapshots, because they are not crashes.
 	// +optional
 	Format DumpFormat `json:"format,omitempty"`
 }
