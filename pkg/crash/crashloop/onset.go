@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/timeline"
 )
 
@@ -27,7 +28,7 @@ type Onset struct {
 	// Pods contains the sorted names of the pods that have failed in the episode, by revision.
 	Pods map[string][]string
 	// Failing contains the revisions in which the container has failed repeatedly, in any group,
-	// from just before the episode on.
+	// from just before the episode on. It also contains those with an earlier loop of the group.
 	Failing map[string]bool
 	// Later contains the beginning of the failures in each further revision, even without a loop.
 	Later map[string]*Onset
@@ -55,7 +56,7 @@ func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 	if e == nil {
 		return nil
 	}
-	o := h.onsetOf(e, e.Series[0])
+	o := h.onsetOf(g, e, e.Series[0])
 	if e.Cut && g.Status.FirstTime.Time.Before(o.Time) && !o.extend(g) {
 		return nil
 	}
@@ -65,15 +66,15 @@ func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 			f := s.First()
 			isNew := f.Revision() != o.Revision && o.Later[f.Revision()] == nil
 			if isNew && f.Time.After(o.Time) && !f.Time.After(by) {
-				o.Later[f.Revision()] = h.onsetOf(episode, s)
+				o.Later[f.Revision()] = h.onsetOf(g, episode, s)
 			}
 		}
 	}
 	return o
 }
 
-// onsetOf returns the onset of an episode as if it had begun with one of its series.
-func (h *History) onsetOf(e *Episode, s *Series) *Onset {
+// onsetOf returns the onset of an episode of a group as if it had begun with one of its series.
+func (h *History) onsetOf(g *v1alpha1.CrashGroup, e *Episode, s *Series) *Onset {
 	first := s.First()
 	o := &Onset{
 		Time: first.Time, Revision: first.Revision(), PodStart: first.PodStart(), FromStart: h.fromStart(s),
@@ -84,8 +85,15 @@ func (h *History) onsetOf(e *Episode, s *Series) *Onset {
 			o.OldestPod = false
 		}
 		sameContainer := other.First().Record.Spec.ContainerName == first.Record.Spec.ContainerName
-		if len(other.Failures) > 1 && sameContainer && other.overdue().After(o.Time) {
+		stillFails := len(other.Failures) > 1 && sameContainer && other.overdue().After(o.Time)
+		if stillFails || other.Loops(g.Name) {
 			o.Failing[other.First().Revision()] = true
+		}
+	}
+	for _, v := range g.Status.Versions { // before the records, only the average pause shows a loop
+		frequent := v.Count >= timeline.LoopFailures && v.LastTime.Sub(v.FirstTime.Time)/time.Duration(v.Count-1) < crash.LoopEndsAfter
+		if frequent && v.FirstTime.Time.Before(h.since) {
+			o.Failing[v.Revision] = true
 		}
 	}
 	return o
