@@ -37,7 +37,7 @@ receivers:
       {{ with .CommonAnnotations.log }}log: {{ . }}
       {{ end }}{{ .CommonAnnotations.description }}
       {{- else -}}
-      {{ range .Alerts }}{{ .Annotations.summary }}
+      {{ range .Alerts }}{{ .StartsAt.UTC.Format "Jan 2 15:04 MST" }}: {{ .Annotations.summary }}
       {{ with .Annotations.log }}  log: {{ . }}
       {{ end }}{{ end }}{{ with .CommonAnnotations.rollout }}{{ . }}
       {{ end }}kubectl coredump info -n {{ .CommonLabels.namespace }}

@@ -5,6 +5,7 @@ package notify
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -160,6 +161,21 @@ func TestNoRollbackToAVersionThatHasJustFailedTwice(t *testing.T) {
 	}
 }
 
+func TestNoRollbackToAVersionWithTheSameLoopBeforeAPause(t *testing.T) {
+	for _, pause := range []time.Duration{20 * time.Minute, 12 * time.Hour} {
+		s := newShop(t)
+		s.rollOut("1.1.0")
+		s.loop(time.Second, 8, "checkout")
+		s.wait(pause) // without pods
+		s.messages = nil
+		s.rollOut("1.2.0")
+		s.loop(time.Second, 3, "checkout")
+		if got := fmt.Sprint(s.messages); !strings.Contains(got, "1.1.0, has failed repeatedly too") || strings.Contains(got, "undo") {
+			t.Errorf("after a pause of %v, the messages are %s, want no rollback to 1.1.0", pause, got)
+		}
+	}
+}
+
 func TestLoopIsReportedMinutesAfterTheFirstCrashOfItsGroup(t *testing.T) {
 	s := newShop(t)
 	s.crash("total", 1, time.Minute)
@@ -276,10 +292,11 @@ func TestChatGetsOneMessageForEachOutageAndBadRollout(t *testing.T) {
 	s.loop(10*time.Minute, 3, services...)
 	want := "#shop Crashes in shop\n```"
 	for _, name := range services {
-		want += "Crash loop in shop/" + name + ": exit code 3\n  log: cannot connect to database\n"
+		want += "TIME: Crash loop in shop/" + name + ": exit code 3\n  log: cannot connect to database\n"
 	}
 	want += "kubectl coredump info -n shop``` "
 	sorted := func(text string) []string {
+		text = regexp.MustCompile(`\w{3} \d+ \d\d:\d\d UTC`).ReplaceAllString(text, "TIME")
 		return slices.Sorted(strings.Lines(strings.ReplaceAll(text, "```", "\n")))
 	}
 	if got := await(1); !slices.Equal(sorted(got), sorted(want)) {
