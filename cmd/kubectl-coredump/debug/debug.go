@@ -62,7 +62,8 @@ needs Python. Only delve can open a goroutine that waits. debug also prints the 
 function, so that you can select them in lldb.
 
 Arguments after -- go to the debugger. It then opens at the innermost frame of the thread that
-received the last signal, unless the only arguments are -tui, -quiet or --interpreter=NAME.
+received the last signal, unless the only arguments are -tui, -quiet, --interpreter=NAME, or -d or
+--directory with a directory of the sources. Commands on standard input begin at the function.
 
 By default, the debugger runs on your machine and reads only the parts of the core that it needs. It
 uses the executable and the libraries with the build IDs of the crash. debug searches for them in

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
 	"strconv"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -30,16 +29,29 @@ var (
 // example a function that has ended with a jump.
 const maxPlaces = 3
 
-// interfaceOption matches the arguments of gdb that select its interface, and run no commands.
-var interfaceOption = regexp.MustCompile(`^--?(tui|q|quiet|(i|interpreter)=\w+)$`)
+// setupOption matches the arguments of gdb that select its interface or its sources, and run no
+// commands. The value of directoryOption is the next argument.
+var (
+	setupOption     = regexp.MustCompile(`^--?(tui|q|quiet|(i|interpreter)=\w+|(d|directory)=.*)$`)
+	directoryOption = regexp.MustCompile(`^--?(d|directory)$`)
+)
 
-// findOrigin returns the thread and the frame at which the debugger opens, and prints them. It
-// returns the zero value if the user has passed arguments, because scripts expect the frame that
-// the debugger selects.
-func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.CoreDump) crash.Origin {
-	if slices.ContainsFunc(o.debuggerArgs, func(a string) bool { return !interfaceOption.MatchString(a) }) {
-		return crash.Origin{}
+// canRunCommands reports whether the arguments of a debugger can be those of a script.
+func canRunCommands(args []string) bool {
+	for i := 0; i < len(args); i++ {
+		if directoryOption.MatchString(args[i]) {
+			i++
+		} else if !setupOption.MatchString(args[i]) {
+			return true
+		}
 	}
+	return false
+}
+
+// findOrigin prints the thread and the frame that info names, and returns them if the debugger
+// opens there. It returns the zero value for a script, which expects the frame that the debugger
+// selects.
+func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.CoreDump) crash.Origin {
 	c := dump.PodCrash().DeepCopy()
 	paths := o.symbolPaths
 	if o.executable != "" {
@@ -52,12 +64,19 @@ func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.Co
 		resolver.Crash(ctx, c)
 	}
 	origin := crash.OriginOf(c.Status.Summary)
+	isScript := canRunCommands(o.debuggerArgs)
 	if len(origin.Frames) > 0 {
 		thread := fmt.Sprintf("the thread with ID %d", origin.Thread)
 		if origin.Goroutine != 0 {
 			thread = fmt.Sprintf("goroutine %d", origin.Goroutine)
 		}
 		fmt.Fprintf(w, "The function that info names is %s, in %s.\n", cli.Line(crash.FormatFrame(&origin.Frames[0])), thread)
+		if isScript && o.debugger != "lldb" {
+			fmt.Fprintln(w, "With these arguments, the debugger opens at the innermost frame. To begin at that function, pipe the commands into debug.")
+		}
+	}
+	if isScript {
+		return crash.Origin{}
 	}
 	return origin
 }

@@ -47,7 +47,9 @@ func TestGDBOpensInTheThreadWithTheFirstError(t *testing.T) {
 	want := []string{"info names is convert at ", `$1 = 0x`, `"CHF"`}
 	open(c, want)
 	open(c, want, "--dir="+c.Dir)
-	open(c, []string{"[Current thread is 1 ", `No symbol "currency"`}, "--", "-ex", "thread")
+	open(c, want, "--", "-d", c.Dir, "--directory="+c.Dir, "-q")
+	script := []string{want[0], "pipe the commands into debug", "[Current thread is 1 ", `No symbol "currency"`}
+	open(c, script, "--", "-d", c.Dir, "-ex", "thread")
 }
 
 func TestGDBSpeaksItsMachineInterface(t *testing.T) {
