@@ -8,10 +8,12 @@ package download
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/fetch"
@@ -143,6 +145,10 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		if _, err := fmt.Fprintln(s.App.Out, path); err != nil {
 			return err
 		}
+	}
+	if i := slices.IndexFunc(dumps, func(d v1alpha1.CoreDump) bool { return d.Spec.DumpKind() == v1alpha1.KindCore }); i >= 0 {
+		fmt.Fprintf(s.App.ErrOut, "To open it with its executable and libraries, run kubectl coredump debug %s %s\n",
+			dumps[i].Name, s.App.Scope(s.Namespace))
 	}
 	return nil
 }

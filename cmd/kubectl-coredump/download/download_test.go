@@ -115,6 +115,7 @@ func TestDownloadProgressFitsTheTerminal(t *testing.T) {
 	d := c.Dump("checkout", time.Hour, make([]byte, 100_000))
 	c.Expect(0, []string{"100%"}, "download", d.Name, "-o", c.Dir)
 	_, lines, _ := strings.Cut(c.Err.String(), "\n")
+	lines, _, _ = strings.Cut(lines, "To open it")
 	for line := range strings.FieldsFuncSeq(lines, func(r rune) bool { return r == '\r' || r == '\n' }) {
 		if len(line) >= c.TerminalWidth {
 			t.Errorf("%q has %d columns", line, len(line))
