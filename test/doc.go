@@ -62,7 +62,8 @@
 //
 //	COREDUMP_ROUNDS=24 make e2e E2E=TestQuickDeaths
 //
-// This command checks that info prints the same answer throughout five crash loops:
+// This command checks that info prints the same answer throughout several loops. A subtest can
+// follow the name, as in TestLateQuestions/evictions:
 //
 //	COREDUMP_LATE=1 make e2e E2E=TestLateQuestions
 //

@@ -11,9 +11,11 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -49,6 +51,9 @@ metadata: {name: %[1]s}
 spec: {selector: {app: %[1]s}, ports: [{port: 5432}]}
 `
 
+// lateClient is a script that fails to reach the Service db.
+const lateClient = `echo "FATAL dial tcp db:5432: connect: connection refused"; exit 1`
+
 // lateClaims matches the cause, the link, the core and the advice in the output of info.
 var lateClaims = regexp.MustCompile(`(?m)\A[^,\n]*|^Behind it, \S+|^(core:|Changed in|To return|To debug|To see why|Next step|Could not).*`)
 
@@ -69,7 +74,8 @@ func TestLateQuestionsGetTheSameAnswer(t *testing.T) {
 		"shell":   {`sh -c "kill -SEGV \$$$$"; exit $?`, "To debug it"},
 		"memory":  {"exec /grow leak", "out of memory"},
 		"rollout": {`[ "$MODE" ] && echo FATAL unknown mode && exit 1; : >/dev/shm/ready; exec sleep 9999`, "--to-revision=1"},
-		"outage":  {`echo "FATAL dial tcp db:5432: connect: connection refused"; exit 1`, "Behind it, deployment/db"},
+		"outage":  {lateClient, "Behind it, deployment/db"},
+		"group":   {lateClient, "Behind it, deployment/db"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -79,14 +85,18 @@ func TestLateQuestionsGetTheSameAnswer(t *testing.T) {
 			case "rollout":
 				f.admin(t, "rollout", "status", "-n", ns, "deployment/app")
 				f.admin(t, "set", "env", "-n", ns, "deployment/app", "MODE=lvie")
-			case "outage":
+			case "outage", "group":
 				f.apply(t, fmt.Sprintf(lateWorkload, "db", "echo FATAL No space left on device; exit 1"), "-n", ns)
 			}
 			var first string
 			for i := range 20 {
 				restarts := f.awaitRestartsOfApp(t, ns, 4+i/2)
 				newest := f.newestCore(t, ns)
-				out, errs, _ := f.runPlugin(t, f.cluster.Admin, "info", "deployment/app", "-n", ns)
+				target := "deployment/app"
+				if name == "group" {
+					target = "group/" + f.groupOfApp(t, ns)
+				}
+				out, errs, _ := f.runPlugin(t, f.cluster.Admin, "info", target, "-n", ns)
 				claims := strings.Join(lateClaims.FindAllString(out, -1), "\n")
 				if core := lateCore.FindStringSubmatch(claims); name == "shell" && core != nil {
 					// The stack of a shell does not show its script, so a node cannot recognize a
@@ -104,6 +114,85 @@ func TestLateQuestionsGetTheSameAnswer(t *testing.T) {
 			}
 		})
 	}
+	t.Run("new-core", f.askAfterANewCore)
+	t.Run("evictions", f.askBetweenEvictions)
+}
+
+// askAfterANewCore lets an old loop keep another core, as it does in each hour. The repeats after
+// that core wait on the node.
+func (f *fixture) askAfterANewCore(t *testing.T) {
+	t.Parallel()
+	const limit = "coredump.example.io/max-per-hour="
+	ns := f.namespace(t, "late-new-core")
+	f.admin(t, "label", "namespace", ns, limit+"1")
+	f.apply(t, fmt.Sprintf(lateWorkload, "app", "exec /crash"), "-n", ns)
+	restarts := f.awaitRestartsOfApp(t, ns, 8)
+	old := f.newestCore(t, ns)
+	f.admin(t, "label", "--overwrite", "namespace", ns, limit+"2")
+	for i := range 20 {
+		f.awaitRestartsOfApp(t, ns, restarts+1+i/2)
+		f.expectCause(t, ns, "deployment/app: null pointer in crash_here", i == 19)
+	}
+	if f.newestCore(t, ns) == old {
+		t.Errorf("the newest core is still %q, want another one after the higher limit", old)
+	}
+}
+
+// askBetweenEvictions asks from the second to the fifth eviction, also while the next pod is ready.
+func (f *fixture) askBetweenEvictions(t *testing.T) {
+	t.Parallel()
+	ns := f.namespace(t, "late-evictions")
+	manifest := strings.Replace(fmt.Sprintf(lateWorkload, "app", ": >/dev/shm/ready; printf %2000000s x >/data/litter; exec sleep 9999"),
+		"        resources:", "        volumeMounts: [{name: data, mountPath: /data}]\n        resources:", 1)
+	manifest = strings.Replace(manifest, "      containers:", "      volumes: [{name: data, emptyDir: {sizeLimit: 1Mi}}]\n      containers:", 1)
+	f.apply(t, manifest, "-n", ns)
+	for evicted := 2; evicted <= 5; evicted++ {
+		for _, ready := range []bool{false, true} {
+			await(t, func(ctx context.Context) error {
+				list, err := f.client(t).CoreV1().Pods(ns).List(ctx, metav1.ListOptions{})
+				if err != nil {
+					return err
+				}
+				failed := 0
+				serves := false
+				for _, p := range list.Items {
+					if p.Status.Phase == corev1.PodFailed {
+						failed++
+					}
+					serves = serves || len(p.Status.ContainerStatuses) > 0 && p.Status.ContainerStatuses[0].Ready
+				}
+				if failed < evicted || ready && !serves {
+					return fmt.Errorf("%d pods have failed, and one is ready: %t; want %d and %t", failed, serves, evicted, ready)
+				}
+				return nil
+			})
+			f.expectCause(t, ns, "deployment/app: [^\n]*evicted", evicted == 5)
+		}
+	}
+}
+
+// expectCause checks that the overview and the answer about deployment/app begin with a cause, and
+// print no warning.
+func (f *fixture) expectCause(t *testing.T, namespace, cause string, log bool) {
+	for name, beginning := range map[string]string{"": `1 of 1 workload .*\n\n`, "deployment/app": ""} {
+		out, errs, _ := f.runPlugin(t, f.cluster.Admin, strings.Fields("info "+name+" -n "+namespace)...)
+		if !regexp.MustCompile(`\A`+beginning+cause).MatchString(out) || errs != "" {
+			t.Errorf("info %s prints\n%s%s\nwant no warning, and first %q", name, errs, out, beginning+cause)
+		} else if log {
+			t.Logf("info %s:\n%s", name, out)
+		}
+	}
+}
+
+// groupOfApp returns the crash group of the newest record of deployment/app.
+func (f *fixture) groupOfApp(t *testing.T, namespace string) string {
+	crashes, err := f.selectCrashes(t.Context(), f.cluster.Admin, namespace, "")
+	required.NoError(t, err)
+	i := slices.IndexFunc(crashes, func(c v1alpha1.PodCrash) bool { return c.Status.Workload == "deployment/app" })
+	if i < 0 {
+		t.Fatal("deployment/app has no record, want one after its restarts")
+	}
+	return crashes[i].Status.Group
 }
 
 // newestCore returns the name of the newest stored core of the pod in a namespace, or "".

@@ -4,6 +4,7 @@
 package app
 
 import (
+	"encoding/json"
 	"net/http"
 	"path"
 	"regexp"
@@ -218,6 +219,37 @@ func TestPodWithoutARecordShowsTheChangeOfItsWorkload(t *testing.T) {
 		u.Old.Status.Conditions[0].LastTransitionTime.Time = clustertest.Now
 		if c.Expect(4, nil, "info", "pod/"+u.Old.Name); strings.Contains(c.Out.String(), "1.1.0") {
 			t.Errorf("info about an old pod in the phase %s prints\n%swant no change", u.Old.Status.Phase, &c.Out)
+		}
+	}
+}
+
+func TestGroupHasTheLinkOfItsWorkloadWhileThatFailsWithItsCrash(t *testing.T) {
+	const cause = "statefulset/warehouse: exit code 1, 6 restarts"
+	c := clustertest.New(t, Command)
+	c.Replay("edited-database")
+	c.Run("info", "deploy/billing", "--facts")
+	var end v1alpha1.PodCrash
+	if err := json.Unmarshal(c.Out.Bytes(), &end); err != nil {
+		t.Fatal(err)
+	}
+	record := c.Exit(end.Spec.PodName, time.Minute, "")
+	record.Labels = end.Labels
+	record.Spec = end.Spec
+	record.Status.Summary = end.Status.Summary
+	record.Status.Workload = end.Status.Workload
+	current := "group/" + crashgroup.Name(record)
+	other := c.Exit("billing-0", time.Hour, "")
+	other.Labels = end.Labels
+	other.Spec.Owner = end.Spec.Owner
+	for _, command := range formats {
+		code := c.Run(append(strings.Fields(command), "group/"+crashgroup.Name(other))...)
+		if code != 0 || strings.Contains(c.Out.String(), "warehouse") {
+			t.Errorf("%s prints for another group\n%swant no link", command, &c.Out)
+		}
+		c.Run(append(strings.Fields(command), current)...)
+		hasAddress := strings.Contains(c.Out.String(), "Service db")
+		if !strings.Contains(c.Out.String(), cause) || hasAddress != strings.HasPrefix(command, "info") {
+			t.Errorf("%s prints\n%swant %q, and the address from the log only in info", command, &c.Out, cause)
 		}
 	}
 }

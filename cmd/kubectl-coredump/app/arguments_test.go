@@ -23,7 +23,7 @@ func TestNamesInTheFormatOfKubectl(t *testing.T) {
 	}
 	c.Expect(2, []string{"invalid name"}, "info", "service/checkout")
 	c.Expect(2, []string{"invalid name"}, "info", "coredump/checkout")
-	c.Expect(4, []string{"has no recorded crashes"}, "info", "pod/"+d.Name)
+	c.Expect(4, []string{"no pod, workload or stored crash is named"}, "info", "pod/"+d.Name)
 }
 
 func TestIncompleteCommandLines(t *testing.T) {

@@ -84,6 +84,29 @@ func TestCommandsForCoresSkipHeapDumps(t *testing.T) {
 	}
 }
 
+func TestHeapDumpLeadsToItsCrash(t *testing.T) {
+	c := clustertest.New(t, Command)
+	crash := endOrders(c, fullJavaHeap, "").Name
+	fullJavaHeap.Record(c.Crash("orders", time.Minute, clustertest.Limited))
+	heap := c.HeapDump("orders", time.Hour+time.Second, nil).Name
+	c.Expect(0, []string{"To see its crash, run kubectl coredump info " + crash}, "info", heap)
+	if c.Run("report", heap); !strings.Contains(c.Out.String(), "<dt>Its crash</dt><dd><b>"+crash) {
+		t.Errorf("the page must name the crash %s:\n%s", crash, &c.Out)
+	}
+}
+
+func TestOnlyTheDownloadOfACorePointsToDebug(t *testing.T) {
+	c := clustertest.New(t, Command)
+	core := c.Dump("pay", time.Hour, []byte("core")).Name
+	c.HeapDump("orders", time.Hour, []byte("heap"))
+	for pod, want := range map[string]bool{"pay": true, "orders": false} {
+		c.Expect(0, nil, "download", pod, "-o", c.Dir)
+		if strings.Contains(c.Err.String(), "coredump debug ") != want || want && !strings.Contains(c.Err.String(), "debug "+core) {
+			t.Errorf("download %s writes %q to standard error, want the command debug: %t", pod, &c.Err, want)
+		}
+	}
+}
+
 func TestHeapDumpDoesNotHideACrash(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.HeapDump("orders", time.Minute, nil)

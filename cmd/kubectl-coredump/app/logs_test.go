@@ -68,9 +68,8 @@ func TestCommandsSayWhyALogIsMissing(t *testing.T) {
 func TestPodWithoutARecordMayHaveBeenThinnedOut(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Exit("import-1", time.Hour, "FATAL")
-	for _, command := range []string{"logs", "info"} {
-		c.Expect(4, []string{"has no recorded crashes", "thinned out"}, command, "import-30")
-	}
+	c.Expect(4, []string{"has no recorded crashes", "thinned out"}, "logs", "import-30")
+	c.Expect(4, []string{"stored crash is named import-30", "its crash groups can remain"}, "info", "import-30")
 }
 
 func TestLogOfADumpNeedsThePermissionToDownload(t *testing.T) {

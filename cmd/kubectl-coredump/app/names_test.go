@@ -91,7 +91,7 @@ func TestAllCommandsAcceptAllNames(t *testing.T) {
 			c.Expect(3, []string{"cannot create pods"}, "debug", name, "--debugger-image=gdb", "--", "-batch")
 		}
 		c.Expect(4, []string{"deployment/cart in namespace shop has no core dumps", "list --group -n shop"}, "download", "deploy/cart")
-		c.Expect(4, []string{"deployment/cart in namespace shop has no recorded crashes"}, "info", "deploy/cart")
+		c.Expect(4, []string{"no pod, workload or stored crash is named deploy/cart in namespace shop"}, "info", "deploy/cart")
 		c.Expect(4, []string{"deployment/cart in namespace shop has no core dumps"}, "info", "deploy/cart", "-o", "json")
 		c.Expect(4, []string{"selector app=none in namespace shop has no recorded crashes"}, "info", "-l", "app=none")
 		for _, args := range [][]string{{"download", ""}, {"download", "-l", " "}, {"info", "deploy/"}, {"info", "/quotes"}, {"info", "group/$(x)"}, {"info", "svc/quotes"}} {
@@ -138,7 +138,7 @@ func TestGateChecksTheWorkloadOfASelector(t *testing.T) {
 
 func TestANameThatIsAPodMeansThePod(t *testing.T) {
 	eachServer(t, func(t *testing.T, c afterIncident) {
-		c.Expect(4, []string{"pod quotes in namespace shop has no recorded crashes"}, "info", "pod/quotes")
+		c.Expect(4, []string{"is named pod/quotes"}, "info", "pod/quotes")
 		c.Pods["quotes"] = &corev1.Pod{}
 		c.Expect(4, []string{"pod quotes in namespace shop has no recorded crashes"}, "info", "quotes")
 		delete(c.Pods, "quotes")

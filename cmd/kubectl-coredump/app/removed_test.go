@@ -19,9 +19,8 @@ func TestCommandsSayThatRecordsCanBeRemoved(t *testing.T) {
 	gone := c.Crashes[0]
 	c.GroupOf(&gone).Status.Count = 576
 	c.Crashes = c.Crashes[1:]
-	for _, name := range []string{"gone", gone.Name} {
-		c.Expect(4, []string{"can be removed after some hours", "list --group -n shop"}, "info", name)
-	}
+	c.Expect(4, []string{"can be removed after some hours", "list --group -n shop"}, "info", gone.Name)
+	c.Expect(4, []string{"its crash groups can remain", "list --group -n shop"}, "info", "gone")
 	for _, args := range [][]string{{"list"}, {"list", "--group", "a"}, {"list", "--group", "gone"}, {"list", "--group", "--facts", "-lapp=a"}} {
 		c.Expect(0, []string{"count only the stored records"}, args...)
 	}

@@ -19,6 +19,9 @@ import (
 func (d describer) answer(a *answer.Answer, namespace string, all bool) {
 	e := &a.Explanation
 	before := present(e.Present)
+	if before != nil && (a.Run != nil || a.Record.PodCrash != nil) {
+		before = append(before, "")
+	}
 	d.raw(before)
 	short := func(kind, name string) {
 		heapDump := safe(e.HeapDump.Sentence(d.app.Scope(namespace)))
@@ -31,9 +34,12 @@ func (d describer) answer(a *answer.Answer, namespace string, all bool) {
 		d.group(a.Group, e)
 	case a.Group != nil:
 		short("Group", a.Group.Name)
+	case a.Healthy != "" && !all:
+		d.lines(a.Healthy, e.Unread)
 	case a.Run != nil:
 		for _, other := range a.Others {
 			d.run(&other, &other.Explanation, namespace, all, len(before))
+			fmt.Fprintln(d.w)
 		}
 		d.run(a.Run, e, namespace, all, len(before))
 	case a.Record.PodCrash == nil:
@@ -51,7 +57,7 @@ func (d describer) answer(a *answer.Answer, namespace string, all bool) {
 	}
 }
 
-// present returns the lines of Explanation.Present and an empty one, or none for nil.
+// present returns the lines of Explanation.Present, or none for nil.
 func present(e *explain.Explanation) []string {
 	if e == nil {
 		return nil
@@ -60,10 +66,10 @@ func present(e *explain.Explanation) []string {
 	for _, text := range slices.Concat(e.Notes, changeLines(e), safe(e.Advice...), safe(e.WayBack())) {
 		lines = append(lines, "  "+text)
 	}
-	return append(lines, "")
+	return lines
 }
 
-// run writes the explanation of a run, and an empty line. The caller writes reserved lines.
+// run writes the explanation of a run. The caller writes reserved lines.
 func (d describer) run(r *inquiry.Run, e *explain.Explanation, namespace string, all bool, reserved int) {
 	if all && r.Record != nil {
 		d.why(e)
@@ -84,5 +90,4 @@ func (d describer) run(r *inquiry.Run, e *explain.Explanation, namespace string,
 			d.lines("  - " + text)
 		}
 	}
-	fmt.Fprintln(d.w)
 }

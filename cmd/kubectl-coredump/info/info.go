@@ -96,6 +96,11 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	o.filter.OnlyDumps = o.output.OnlyDumps()
 	reader := answer.Reader{Session: s, Symbols: resolver, Private: true, Local: true, OnlyObjects: o.filter.OnlyDumps}
 	a, missing := reader.Read(ctx, o.filter, args...)
+	if a == nil && o.filter.OnlyDumps && cli.APIMissing(missing) {
+		code := s.App.PrintError(ctx, missing)
+		fmt.Fprintln(s.App.ErrOut, answer.OnlyDumpsHint)
+		return cli.Exit(code)
+	}
 	if a == nil {
 		return missing
 	}
@@ -124,6 +129,7 @@ func (o *options) print(s *cluster.Session, a *answer.Answer) error {
 		d := describer{s.App.ErrOut, s.App, s.Now()}
 		d.lines("warning: a container has ended after this record")
 		d.run(a.Later, &a.Later.Explanation, s.Namespace, false, 0)
+		fmt.Fprintln(d.w)
 	}
 	switch {
 	case o.output.Facts:

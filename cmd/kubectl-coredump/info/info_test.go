@@ -27,7 +27,7 @@ func TestInfo(t *testing.T) {
 		"97.7Ki (100000 bytes)", d.Status.SHA256, "(60m ago)", "app=checkout",
 		"\nTo see it in the browser, run kubectl coredump ui " + d.Name + " -n shop\n"}, "info", "--all", "checkout")
 	c.Expect(0, []string{`"kind": "CoreDump"`}, "info", d.Name, "-o", "json")
-	c.Expect(4, []string{"pod missing in namespace shop has no recorded crashes", "kubectl describe pod missing -n shop"}, "info", "missing")
+	c.Expect(4, []string{"stored crash is named missing"}, "info", "missing")
 	c.Expect(4, []string{"not found"}, "info", "missing.app.20261121t031500z-0123456789")
 	c.Expect(2, []string{"invalid name"}, "info", "../secret")
 	c.Expect(2, []string{`--output must be one of json, yaml, jsonpath=`}, "info", "checkout", "-o", "name")

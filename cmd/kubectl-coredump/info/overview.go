@@ -75,10 +75,11 @@ func moreCommand(a *cli.App, o *now.Overview) string {
 	return ""
 }
 
-// lastDay returns a line about the records of the last day, or "" if they are unknown.
+// lastDay returns a line about the records of the last day, or "" if they are unknown. Below a
+// failure, their absence is not worth a line.
 func lastDay(a *cli.App, o *now.Overview) string {
 	switch {
-	case o.LastDay == nil:
+	case o.LastDay == nil, o.LastDay.Groups == 0 && o.Failing > 0:
 		return ""
 	case o.LastDay.Groups == 0:
 		return "No crash is recorded for the last day.\n"

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/cli"
@@ -44,7 +45,9 @@ func (d describer) short(e *explain.Explanation, reserved int) {
 	head := d.head(e)
 	memory := memorySection(e.Memory)
 	free := maxLines - reserved - len(head) - len(safe(e.WayBack()))
-	if memory.height() > free {
+	if e.Hang != "" && e.Memory != nil && len(e.Memory.Holders) == 0 { // the reading of a snapshot has found nothing
+		memory = section{}
+	} else if memory.height() > free || isFlat(e.Memory) {
 		memory.lines = memory.lines[len(chart(e.Memory)):]
 	}
 	free -= memory.height()
@@ -67,7 +70,11 @@ func (d describer) short(e *explain.Explanation, reserved int) {
 
 // head returns the lines before the sections, safe for a terminal.
 func (d describer) head(e *explain.Explanation) []string {
-	title := cli.Enclose("", cmp.Or(e.Relation, e.Subject), ": ") + e.Title + cli.Enclose(", ", e.SinceStart, "")
+	title := cli.Enclose("", cmp.Or(e.Relation, e.Subject), ": ") + e.Title
+	stackShowsStart := len(e.Stacks) > 0 && strings.HasPrefix(e.SinceStart, "less than")
+	if !stackShowsStart {
+		title += cli.Enclose(", ", e.SinceStart, "")
+	}
 	log := e.Log.Short()
 	lines := slices.Concat(safe(title, e.Hang), log.Why, safe(log.Note), safe(e.Notes...), safe(e.Extent...))
 	details := safe(cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""))
@@ -76,15 +83,18 @@ func (d describer) head(e *explain.Explanation) []string {
 
 // stackSection returns at most n lines of a stack, from the function with the bug on.
 func stackSection(s explain.Stack, n int) section {
-	lines := safe(crash.FormatFrames(s.Frames)...)
+	own, start := crash.SplitStart(s.Frames)
+	lines := safe(crash.FormatFrames(own)...)
 	if n > 2 {
 		lines = append(safe(s.Fault), lines...)
 	}
 	switch {
 	case n < 2:
 		lines = nil
-	case len(lines) > n:
-		lines = append(lines[:n-1], "... "+words.Count(len(lines)-n+1, "more frame"))
+	case len(lines)+min(len(start), 1) > n:
+		lines = append(lines[:n-1], "... "+words.Count(len(lines)+len(start)-n+1, "more frame"))
+	case len(start) > 0:
+		lines = append(lines, "... "+words.Count(len(start), "frame")+" that start the thread")
 	}
 	if len(s.Reporting) > 0 && s.Fault == "" {
 		s.Title += ", without the functions that report the error"
@@ -175,6 +185,16 @@ func memorySection(e *memory.Explanation) section {
 		lines = append(lines, fmt.Sprintf("%11s  %s", memory.MiB(h.Bytes), cli.Line(h.Text)))
 	}
 	return section{"Memory", append(lines, safe(cli.Enclose("Next step: ", e.Next, ""))...)}
+}
+
+// isFlat reports whether the memory has hardly changed, and was not near a limit. e can be nil.
+func isFlat(e *memory.Explanation) bool {
+	if e == nil {
+		return false
+	}
+	peak := e.Curve.Peak()
+	nearLimit := e.Limit > 0 && peak >= e.Limit/2
+	return !nearLimit && !slices.ContainsFunc(e.Curve, func(s v1alpha1.MemorySample) bool { return memory.Used(s) < peak/10*9 })
 }
 
 // chart draws the curve up to its limit. Each column shows the newest sample until its time.

@@ -83,7 +83,7 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 		r, err = s.FindRecord(ctx, t)
 	}
 	if t.Crash+t.Group == "" && cli.ExitCode(ctx, err) != cli.ExitUsage {
-		if end := podstate.LastEnd(s.Runs(ctx, o.filter, args...)); end != nil && end.Follows(r.PodCrash) {
+		if end := podstate.LastEnd(s.Runs(ctx, o.filter, args...)); end != nil && end.Follows(r.PodCrash, s.Now()) {
 			text, podErr := s.RunLog(ctx, end, end.EndTime())
 			note := fmt.Sprintf("This is the log of the last end of container %s in pod %s. No record of it was found.",
 				end.Container, end.Pod.Name)

@@ -56,7 +56,7 @@ func TestReport(t *testing.T) {
 			t.Errorf("the report requests parts of the dump: %s", request)
 		}
 	}
-	c.Expect(4, []string{"pod missing in namespace shop has no recorded crashes"}, "report", "missing")
+	c.Expect(4, []string{"stored crash is named missing"}, "report", "missing")
 	c.Expect(2, []string{"--output must be one of folded, html, markdown, pprof, not \"pdf\""}, "report", "cart", "-o", "pdf")
 	c.Expect(4, []string{"the stacks of " + stored.Name + " are unknown"}, "report", "cart", "-o", "folded")
 	c.TerminalWidth = 80

@@ -28,9 +28,6 @@ import (
 // to find them, but only the histories to find the groups.
 const snapshotTimeout = 3 * time.Second
 
-// presentTimeout limits how long the first page waits for pods and their logs.
-const presentTimeout = 5 * time.Second
-
 // shownFiles are the files of a crash context that pages show, in their order.
 var shownFiles = []string{contextarchive.PodFile, contextarchive.ContainerFile}
 
@@ -73,13 +70,11 @@ func (d *data) logLines(ctx context.Context, groups []v1alpha1.CrashGroup) map[s
 
 // Present implements pages.Cluster. A page about one workload or selector has no overview.
 func (d *data) Present(ctx context.Context, groups []v1alpha1.CrashGroup) pages.Present {
-	ctx, cancel := context.WithTimeout(ctx, presentTimeout)
-	defer cancel()
 	o, err := now.ReadWithGroups(ctx, d.Session, d.scope, groups)
 	if err != nil {
 		return pages.Present{Problem: "What fails now is unknown: " + cli.Message(err)}
 	}
-	p := pages.Present{Recovered: o.Runs}
+	p := pages.Present{Recovered: func(g *v1alpha1.CrashGroup) bool { return o.RecoveredFrom(g, d.Now()) }}
 	if d.target.Name()+d.target.Labels != "" {
 		return p
 	}

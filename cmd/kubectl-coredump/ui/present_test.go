@@ -7,8 +7,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/plugin/pages"
@@ -54,6 +58,37 @@ func TestCrashingNowOmitsAWorkloadThatHasRecovered(t *testing.T) {
 	c.Denied["pods"] = true
 	if page := firstPage(c); !strings.Contains(page, "Crashing now") || !strings.Contains(page, "What fails now is unknown") {
 		t.Errorf("without the pods, the page must say so, and keep the section Crashing now:\n%s", page)
+	}
+}
+
+func TestCrashingNowHasARecentCrashOfAWorkloadThatLooksHealthy(t *testing.T) {
+	c := clustertest.New(t, Command)
+	incident := c.Replay("over")
+	activeGroup(c, "cart")
+	c.Groups[0].Status.LastTime.Time = incident.Time.Add(-18 * time.Second)
+	if page := firstPage(c); !strings.Contains(page, "Crashing now") {
+		t.Errorf("the page must have the group in the section Crashing now:\n%s", page)
+	}
+}
+
+// deadlines is a transport that notes whether a list of pods has a deadline.
+type deadlines struct{ unlimited atomic.Bool }
+
+func (d *deadlines) RoundTrip(r *http.Request) (*http.Response, error) {
+	if _, limited := r.Context().Deadline(); strings.HasSuffix(r.URL.Path, "/pods") {
+		d.unlimited.Store(!limited)
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestOverviewOfThePageWaitsAsLongAsThatOfTheTerminal(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Replay("edited-database")
+	d := dataOf(c, "shop")
+	var seen deadlines
+	d.Core = kubernetes.NewForConfigOrDie(&rest.Config{Host: c.HTTP.URL, Transport: &seen})
+	if p := d.Present(t.Context(), nil); !seen.unlimited.Load() || len(p.Lines) == 0 {
+		t.Errorf("Present returns %+v, want an overview that has no deadline of its own", p)
 	}
 }
 

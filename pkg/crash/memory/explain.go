@@ -107,8 +107,11 @@ func measured(curve Curve, limit int64, end string) *Explanation {
 	e := &Explanation{Curve: curve, Limit: limit}
 	if curve != nil {
 		last := curve.Last()
-		e.add("The container used %s, %s before %s: %s of heap and stacks, and %s of %s.",
-			share(Used(last), limit), Ago(last), end, MiB(last.Anonymous), MiB(last.Shared), Shared)
+		parts := MiB(last.Anonymous) + " of heap and stacks"
+		if last.Shared >= 1<<20 {
+			parts += ", and " + MiB(last.Shared) + " of " + Shared
+		}
+		e.add("The container used %s, %s before %s: %s.", share(Used(last), limit), Ago(last), end, parts)
 	}
 	return e
 }

@@ -14,10 +14,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
@@ -55,6 +55,8 @@ type Answer struct {
 	Others []inquiry.Run
 	// Later is an end of a container after Record, or nil. Only a Local answer has it.
 	Later *inquiry.Run
+	// Healthy is a sentence if the containers run, and nothing shows a crash. Notes contain it too.
+	Healthy string
 	// State is the state of the workload or the pod that the user has named, or nil.
 	State *now.State
 }
@@ -65,11 +67,19 @@ func (r Reader) Read(ctx context.Context, filter cluster.Filter, args ...string)
 	r.Session = r.ForAnswer()
 	a, err := r.read(ctx, filter, args)
 	if a != nil {
-		a.Unread = r.Unread()
+		r.setUnread(&a.Explanation)
 	} else if unread := r.Unread(); unread != "" && cli.ExitCode(ctx, err) == cli.ExitNotFound {
 		err = fmt.Errorf("%w\n%s", err, unread)
 	}
 	return a, err
+}
+
+// setUnread sets Explanation.Unread. It omits the logs of pods if a stored log replaces them.
+func (r Reader) setUnread(e *explain.Explanation) {
+	if e.Present == nil && len(e.Log.Text) > 0 {
+		r.Replaced(cluster.PartLogs)
+	}
+	e.Unread = r.Unread()
 }
 
 func (r Reader) read(ctx context.Context, filter cluster.Filter, args []string) (*Answer, error) {
@@ -149,14 +159,17 @@ func (r Reader) namedGroup(ctx context.Context, t cluster.Target) (*Answer, erro
 	return a, nil
 }
 
+// OnlyDumpsHint follows an error of an output that contains only dumps.
+const OnlyDumpsHint = "With --facts or without --output, info also shows crashes that have no core dump"
+
 // withoutRecord explains a target from its pods, after err has ended the search for its record. The
 // error keeps its exit code, but loses its text if the answer explains a failure.
 func (r Reader) withoutRecord(ctx context.Context, t cluster.Target, args []string, s *now.State, err error) (*Answer, error) {
 	code := cli.ExitCode(ctx, err)
 	missing := code == cli.ExitNotFound
 	switch {
-	case missing && t.OnlyDumps:
-		return nil, fmt.Errorf("%w\nWith --facts or without --output, info also shows crashes that have no core dump", err)
+	case t.OnlyDumps && code != cli.ExitUsage:
+		return nil, fmt.Errorf("%w\n%s", err, OnlyDumpsHint)
 	case missing && t.Crash != "":
 		return nil, fmt.Errorf("%w\n%s", err, r.RemovalHint())
 	case r.OnlyObjects, t.Crash != "", code == cli.ExitUsage:
@@ -168,7 +181,13 @@ func (r Reader) withoutRecord(ctx context.Context, t cluster.Target, args []stri
 	}
 	a := &Answer{State: s}
 	var end *v1alpha1.PodCrash
-	if all := r.inquiry().Unrecorded(ctx, runs); len(all) > 0 {
+	all := r.inquiry().Unrecorded(ctx, runs)
+	healthy := func(run inquiry.Run) bool { return run.Healthy }
+	explains := slices.ContainsFunc(all, func(run inquiry.Run) bool { return !run.Healthy })
+	if explains && !fails(s) {
+		all = slices.DeleteFunc(all, healthy)
+	}
+	if len(all) > 0 {
 		a.Others = all[:len(all)-1]
 		a.Run = &all[len(all)-1]
 		if missing {
@@ -179,17 +198,41 @@ func (r Reader) withoutRecord(ctx context.Context, t cluster.Target, args []stri
 		if missing && end != nil {
 			a.Advice = append(a.Advice, r.HeapDumpAdvice(ctx, end, a.Log.Text, false)...)
 		}
+	} else if unknown := s == nil && runs == nil && cluster.HasNoRecord(err); unknown && r.namesNothing(ctx, t, args) {
+		return nil, cli.NotFoundf("no pod, workload or stored crash is named %s in namespace %s\n"+
+			"If it was deleted, its crash groups can remain: kubectl coredump list --group %s", args[0], r.Namespace, r.App.Scope(r.Namespace))
 	} else if !fails(s) {
 		return nil, err
 	}
 	r.relate(ctx, a, end)
-	explains := func(run inquiry.Run) bool { return !run.Healthy }
-	explained := fails(s) || explains(*a.Run) || slices.ContainsFunc(a.Others, explains)
+	explained := fails(s) || explains
+	if !explained && cluster.HasNoRecord(err) {
+		a.Healthy = t.String() + ": It runs, and no crash is recorded."
+		a.Notes = append(a.Notes, a.Healthy)
+		explained = true
+	}
 	if explained && missing {
 		err = cli.Exit(code)
 	}
 	return a, err
 }
+
+// namesNothing reports whether only a name selects a target that has no state, and no object of
+// another kind can have that name. A state needs pods, or a controller that package now lists.
+func (r Reader) namesNothing(ctx context.Context, t cluster.Target, args []string) bool {
+	if len(args) == 0 || t.Container+t.UID+t.Labels != "" {
+		return false
+	}
+	if kind, _, _ := strings.Cut(t.Name(), "/"); t.Pod == "" && !slices.Contains(listedKinds, kind) {
+		return false
+	}
+	cronJobs, err := r.Objects(r.Namespace).CronJobs(ctx)
+	r.Failed("CronJobs", err)
+	return !slices.ContainsFunc(cronJobs, func(c *batchv1.CronJob) bool { return cluster.Names(args[0], "cronjob/"+c.Name) })
+}
+
+// listedKinds are the kinds of workloads that an answer finds even if they have no pod.
+var listedKinds = []string{"deployment", "statefulset", "daemonset", "job", "cronjob"}
 
 // laterEnd explains the last end of a container of a target if it follows the newest record, or
 // returns nil. The result depends on nothing that is hidden from the user, so it does not reveal
@@ -204,12 +247,14 @@ func (r Reader) laterEnd(ctx context.Context, t cluster.Target, args []string, n
 	if end == nil || end.IsKnownBy(newest) || end.Completed() {
 		return nil
 	}
-	// A crash that keeps its core does not say whether it is part of an old crash loop.
-	recentCore := newest.RepeatDelay() == 0 && now.Sub(newest.LastTime()) < 30*time.Minute
-	waits := recentCore || crashgroup.RepeatsWait(newest.Status.RepeatsDueTime, now)
-	if waits && end.EndsLike(newest) {
-		const note = "If this end repeats the crash, it can wait on the node for up to 30 minutes before it is counted."
-		return &inquiry.Run{Explanation: explain.Explanation{Title: r.inquiry().Ended(end), Notes: []string{note}}}
+	own := newest
+	if !end.InPodOf(newest) {
+		if record, err := r.NewestRecordOf(ctx, end); err == nil { // otherwise, the explanation says that it is missing
+			own = record.PodCrash
+		}
+	}
+	if end.Repeats(own, now) {
+		return nil
 	}
 	run := r.inquiry().Run(ctx, end)
 	r.inquiry().AddMissing(ctx, &run, newest.Spec.Process.Exit != nil)

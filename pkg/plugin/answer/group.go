@@ -25,13 +25,17 @@ const (
 	groupTimeout = 10 * time.Second
 	// podSample is the number of records in which the pods of a group are counted.
 	podSample = 10
+	// podRecords is the number of records in which the crash of a heap dump is searched.
+	podRecords = 100
 )
 
 // Crash explains a crash or a snapshot, with what its group knows.
 func (r Reader) Crash(ctx context.Context, c cluster.Record) (e explain.Explanation) {
 	r.Session = r.In(c.Namespace).ForAnswer()
 	if !c.Spec.Process.HasGroup() {
-		return r.inquiry().Crash(ctx, c)
+		e = r.inquiry().Crash(ctx, c)
+		r.setCrashOfHeapDump(ctx, &e, c.PodCrash)
+		return e
 	}
 	own := *c.PodCrash
 	var readiness string
@@ -70,13 +74,28 @@ func (r Reader) Group(ctx context.Context, g *v1alpha1.CrashGroup, crashes []v1a
 		r.setHeapDump(ctx, &e, &crashes[0])
 	}
 	e.Extent[0] += r.readiness(ctx, g.Spec.Workload)
-	ctx, cancel := context.WithTimeout(ctx, groupTimeout)
+	limited, cancel := context.WithTimeout(ctx, groupTimeout)
 	defer cancel()
-	groups, err := r.WithoutStacks().WorkloadGroups(ctx, g.Namespace, g.Spec.Workload)
+	groups, err := r.WithoutStacks().WorkloadGroups(limited, g.Namespace, g.Spec.Workload)
 	r.Failed(cluster.PartRecords, err)
 	e.Extent = append(e.Extent, otherGroups(g.Spec.Workload, len(groups)-1)...)
-	e.Unread = r.Unread()
+	if len(crashes) > 0 && !isSuperseded(g, groups) {
+		s := r.readState(ctx, cluster.Target{}, []string{g.Spec.Workload})()
+		if s != nil && s.CrashesLike(&crashes[0], r.Now()) {
+			e.Notes = append(e.Notes, r.link(s)...)
+		}
+	}
+	r.setUnread(&e)
 	return e
+}
+
+// isSuperseded reports whether another group with the same signal has crashed after a group with
+// cores. The status of a pod does not distinguish their crashes.
+func isSuperseded(g *v1alpha1.CrashGroup, groups []v1alpha1.CrashGroup) bool {
+	return crash.GroupExitKind(g) == "" && slices.ContainsFunc(groups, func(other v1alpha1.CrashGroup) bool {
+		sameSignal := other.Name != g.Name && other.Spec.SignalName == g.Spec.SignalName
+		return sameSignal && other.Status.LastTime.After(g.Status.LastTime.Time)
+	})
 }
 
 // groupOf returns the group of a crash or nil, and at least one sentence about its extent.
@@ -145,6 +164,24 @@ func (r Reader) setHeapDump(ctx context.Context, e *explain.Explanation, c *v1al
 	hasOwn := dump != nil && explain.IsHeapDumpOf(&dump.Spec, c)
 	if !hasOwn && !r.Failed(cluster.PartRecords, err) {
 		e.Advice = append(e.Advice, r.HeapDumpAdvice(ctx, c, e.Log.Text, dump != nil)...)
+	}
+}
+
+// setCrashOfHeapDump names the crash of the run that has written a heap dump, if it is among the
+// newest records of its pod. It ignores other snapshots.
+func (r Reader) setCrashOfHeapDump(ctx context.Context, e *explain.Explanation, dump *v1alpha1.PodCrash) {
+	if dump.Spec.DumpKind() != v1alpha1.KindHeapDump {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, groupTimeout)
+	defer cancel()
+	pod := cluster.Target{Filter: cluster.Filter{Latest: podRecords}, Pod: dump.Spec.PodName}
+	records, _ := r.WithoutStacks().FindCrashes(ctx, pod) // the heap dump is useful without its crash
+	for _, c := range records {
+		if c.Spec.Process.HasGroup() && explain.IsHeapDumpOf(&dump.Spec, &c) && explain.IsCrashName(c.Namespace, c.Name) {
+			e.Crash = c.Name
+			e.Next = explain.Command{Purpose: "To see its crash", Arguments: "info " + c.Name}
+		}
 	}
 }
 

@@ -72,7 +72,7 @@ func (r Reader) relate(ctx context.Context, a *Answer, c *v1alpha1.PodCrash) {
 	case s == nil:
 		return
 	case c == nil, c.Spec.Process.Snapshot:
-	case s.CrashesLike(c):
+	case s.CrashesLike(c, r.Now()):
 		a.Notes = slices.Concat(a.Notes, s.BesideCrash(c, r.Private), r.link(s))
 		if a.Run != nil {
 			r.setRolloutOfPods(ctx, &a.Explanation, s)
@@ -84,7 +84,7 @@ func (r Reader) relate(ctx context.Context, a *Answer, c *v1alpha1.PodCrash) {
 		a.Relation = "Earlier crash"
 	case s.Status == now.Failing:
 		a.Relation = "Newest crash"
-	case s.RecoveredFrom(c):
+	case s.RecoveredFrom(c, r.Now()):
 		a.Relation = s.Workload + " runs now. Past crash"
 	default: // a pod that only starts says less than its crash
 		return

@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/podstate"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/bytesize"
 )
@@ -24,6 +25,15 @@ import (
 // errNoCrashes means that the server has podcrashes, but none of a target. LacksResource is true
 // for it, because dumps can exist without them.
 var errNoCrashes = apierrors.NewNotFound(v1alpha1.Resource("podcrashes"), "")
+
+// noRecordError is the error for a target that has neither a crash nor a dump.
+type noRecordError struct{ error }
+
+func (e noRecordError) Unwrap() error { return e.error }
+
+// HasNoRecord reports whether an error of FindRecord proves that no crash of the target is stored.
+// The user of an older role, for example, sees only the dumps.
+func HasNoRecord(err error) bool { return errors.As(err, new(noRecordError)) }
 
 // FindCrashes returns the crashes of a target, with and without a core, newest first. It returns at
 // least one crash or an error.
@@ -102,6 +112,14 @@ func (s *Session) FindRecord(ctx context.Context, t Target) (Record, error) {
 	return r, err
 }
 
+// NewestRecordOf returns the newest record of the pod and the container of a run.
+func (s *Session) NewestRecordOf(ctx context.Context, run *podstate.Run) (Record, error) {
+	ctx, cancel := context.WithTimeout(ctx, DetailTimeout)
+	defer cancel()
+	filter := Filter{Latest: 1, Container: run.Container, UID: string(run.Pod.UID)}
+	return s.FindRecord(ctx, Target{Filter: filter, Pod: run.Pod.Name})
+}
+
 // newestRecord returns the newest crash or snapshot of a target.
 func (s *Session) newestRecord(ctx context.Context, t Target) (Record, error) {
 	if !t.OnlyDumps {
@@ -121,6 +139,9 @@ func (s *Session) newestRecord(ctx context.Context, t Target) (Record, error) {
 		}
 	}
 	dumps, err := s.findDumps(ctx, t)
+	if t.noCrashes && cli.ExitCode(ctx, err) == cli.ExitNotFound {
+		return Record{}, noRecordError{err}
+	}
 	if err != nil {
 		return Record{}, err
 	}

@@ -51,9 +51,15 @@ func (s *Session) ReadLog(ctx context.Context, r Record, timeout time.Duration) 
 	return firstLog(ctx, r, func(source logSource) (crashlog.Log, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		return s.logFrom(ctx, r, source)
+		log, err := s.logFrom(ctx, r, source)
+		if err == nil && len(log.Text) > 0 && log.IsBlank() {
+			log = crashlog.Log{Note: loggedNothing}
+		}
+		return log, err
 	})
 }
+
+const loggedNothing = "The container has logged nothing before this crash."
 
 // logSource is a place that can have the log of a crash.
 type logSource int

@@ -49,7 +49,7 @@ func (s *Session) podLog(ctx context.Context, r Record) (crashlog.Log, error) {
 			return log, err
 		}
 	}
-	if last := podstate.LastEnd(runs); last != nil && last.CanRepeat(r.PodCrash) {
+	if last := podstate.LastEnd(runs); last != nil && last.Repeats(r.PodCrash, last.EndTime()) {
 		return s.logOfRun(ctx, r, last, true)
 	}
 	return crashlog.Log{}, errRunGone
@@ -84,7 +84,7 @@ func (s *Session) logOfRun(ctx context.Context, r Record, run *podstate.Run, rep
 		if state := r.Status.Log; state != "" && state != v1alpha1.LogEmpty {
 			return crashlog.Log{}, errRunGone
 		}
-		return crashlog.Log{Note: "The container has logged nothing before this crash."}, nil
+		return crashlog.Log{Note: loggedNothing}, nil
 	}
 	return log, nil
 }

@@ -62,6 +62,7 @@ func (s *Session) memo() *objects.Memo {
 
 // The parts of an answer that several requests can fail to read.
 const (
+	PartLogs     = "logs"
 	PartRecords  = "the records of crashes"
 	PartVersions = "the versions of workloads"
 )
@@ -81,6 +82,14 @@ func (s *Session) Failed(part string, err error) bool {
 	defer s.reading.mu.Unlock()
 	s.reading.unread[part] = why
 	return true
+}
+
+// Replaced removes a part that Failed has noted, because the answer has it from another source. The
+// session must be from ForAnswer.
+func (s *Session) Replaced(part string) {
+	s.reading.mu.Lock()
+	defer s.reading.mu.Unlock()
+	delete(s.reading.unread, part)
 }
 
 // Unread returns a sentence with all parts that Failed has noted, or "". The session must be from

@@ -73,23 +73,37 @@ func (l Log) End() []string {
 	return end
 }
 
+// IsBlank reports whether the log has only empty lines or none, and the kubelet has no message.
+func (l Log) IsBlank() bool {
+	return len(l.Words.Lines) == 0 && strings.TrimSpace(strings.Join(l.All(false), "")) == ""
+}
+
 // Excerpt returns up to three lines, for an output that lacks End. They are not escaped.
-func (l Log) Excerpt() (lines []Line) {
-	for _, text := range l.Words.Lines {
-		lines = append(lines, Line{l.label(), text})
-	}
+func (l Log) Excerpt() []Line {
+	lines := l.labeled(l.Words.Lines)
 	for _, text := range l.Last {
 		lines = append(lines, Line{"end of the log", text})
 	}
 	return lines
 }
 
-// label names the source of Words.
-func (l Log) label() string {
+// earlierRun is the label that replaces the line lastwords.FromEarlierRun.
+const earlierRun = "kubelet (earlier run)"
+
+// labeled returns lines of Words with the name of their source.
+func (l Log) labeled(texts []string) (lines []Line) {
+	label := l.Words.Label()
 	if l.ByKubelet {
-		return "kubelet"
+		label = "kubelet"
+		if i := slices.Index(texts, lastwords.FromEarlierRun); i > 0 {
+			label = earlierRun
+			texts = texts[:i]
+		}
 	}
-	return l.Words.Label()
+	for _, text := range texts {
+		lines = append(lines, Line{label, text})
+	}
+	return lines
 }
 
 // Line is a line of an excerpt. Label says where it comes from.
@@ -135,34 +149,45 @@ type Short struct {
 	End   []string
 }
 
-// Origin returns the end of a label, with a leading space, if the log is from another crash.
-func (l Log) Origin() string {
-	if l.Similar {
-		return " (similar crash)"
+const similar = " (similar crash)"
+
+// MarkOrigin adds to the label of the first line that it is from another crash, if it is. It
+// reports whether it did. The output of a probe in an earlier run has its own label.
+func (l Log) MarkOrigin(lines []Line) bool {
+	i := slices.IndexFunc(lines, func(line Line) bool { return line.Label != earlierRun })
+	if !l.Similar || i < 0 {
+		return false
 	}
-	return ""
+	lines[i].Label += similar
+	return true
 }
 
-// Causes returns the lines of Why with their labels. They are not escaped.
-func (l Log) Causes() (lines []Line) {
-	label := l.label() + l.Origin()
-	for i, text := range l.Why() {
-		if i > 0 && l.ranked && !l.ByKubelet && l.Words.HasEarlierError() {
-			label = "earlier error"
+// Causes returns the lines of Why with their labels, and the part of Note that those labels do not
+// replace. They are not escaped.
+func (l Log) Causes() (lines []Line, note string) {
+	lines = l.labeled(l.Why())
+	if len(lines) > 1 && l.ranked && !l.ByKubelet && l.Words.HasEarlierError() {
+		for i := range lines[1:] {
+			lines[i+1].Label = "earlier error"
 		}
-		lines = append(lines, Line{label, text})
 	}
-	return lines
+	if l.MarkOrigin(lines) {
+		return lines, ""
+	}
+	return lines, l.Note
 }
 
-// Short returns the lines of Causes and End. Their labels mark the log of a similar crash.
+// Short returns the lines of Causes and End. One label marks the log of a similar crash.
 func (l Log) Short() Short {
-	s := Short{Title: "End of the log" + l.Origin()}
+	s := Short{Title: "End of the log"}
+	causes, note := l.Causes()
 	if !l.Similar {
-		s.Note = l.Note
+		s.Note = note
+	} else if note != "" {
+		s.Title += similar
 	}
 	var quoted string
-	for _, line := range l.Causes() {
+	for _, line := range causes {
 		s.Why = append(s.Why, line.Label+": "+Printable(line.Text))
 		quoted += line.Text + "\n"
 	}

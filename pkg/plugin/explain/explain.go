@@ -62,6 +62,8 @@ type Explanation struct {
 	Next Command
 	// HeapDump is the command that downloads a heap dump.
 	HeapDump Command
+	// Crash is the name of the crash that has followed a heap dump, or "".
+	Crash string
 	// Dump is the name of the stored dump that Next opens, or "".
 	Dump string
 	// Unread is a sentence about the requests that have failed.
@@ -199,12 +201,19 @@ func (e *Explanation) WayBack() string {
 // startsProgram matches the errors of runtimes and shells about a program that cannot start.
 var startsProgram = regexp.MustCompile(`exec|interpreter|env: `)
 
+// probeWasAnswered is how the kubelet reports a status of HTTP; see pkg/probe/http in Kubernetes.
+// The program then does not hang.
+const probeWasAnswered = "HTTP probe failed with statuscode"
+
 // SetLog sets Log, and removes the advice that it refutes. If no command follows yet and the log is
 // longer than its end, the next command prints the log of the crash with a name.
 func (e *Explanation) SetLog(log crashlog.Log, namespace, name string) {
 	e.Log = log
 	if why := log.Words.Lines; len(why) > 0 && !startsProgram.MatchString(why[0]) {
 		e.Advice = slices.DeleteFunc(e.Advice, func(s string) bool { return s == text.MissingInterpreter })
+	}
+	if why := log.Words.Lines; log.ByKubelet && len(why) > 0 && strings.Contains(why[0], probeWasAnswered) {
+		e.Advice = slices.DeleteFunc(e.Advice, func(s string) bool { return strings.Contains(s, "snapshot") })
 	}
 	longer := bytes.Count(log.Text, []byte("\n")) > len(log.End())
 	if longer && e.Next == (Command{}) && IsCrashName(namespace, name) {

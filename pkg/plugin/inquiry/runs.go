@@ -175,7 +175,8 @@ func (r Reader) waiting(runs []podstate.Run) []Run {
 }
 
 // droppedRoot is a reason for a crash without a record: the process is not dumpable.
-const droppedRoot = "The process dropped root. Its crashes then have no record, or only administrators see them."
+const droppedRoot = "The process dropped root, so its crashes have no record, or only administrators see them. " +
+	"Start it as its final user (runAsUser), or let it call prctl(PR_SET_DUMPABLE, 1)."
 
 // crashedWorker matches how PHP-FPM, nginx, PostgreSQL, Apache, gunicorn and HAProxy report a
 // worker that has ended with a signal that dumps core.
@@ -218,8 +219,8 @@ func (r Reader) runLog(ctx context.Context, run *podstate.Run, until time.Time) 
 	switch {
 	case err != nil:
 		note = fmt.Sprintf("The log is missing: %v.", err)
-	case len(text) == 0:
-		note = "The container has logged nothing."
+	case crashlog.Log{Text: text}.IsBlank():
+		return nil, "The container has logged nothing.", nil
 	}
 	return text, note, err
 }

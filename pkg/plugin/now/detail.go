@@ -142,8 +142,8 @@ func (r *reader) explainCrash(ctx context.Context, w *workload) {
 	if c != nil {
 		e = inquire.Crash(ctx, cluster.Record{PodCrash: c})
 	}
-	if len(e.Log.Text) == 0 && cli.ExitCode(ctx, run.LogError) != cli.ExitNotFound {
-		r.Failed("logs", run.LogError)
+	if e.Log.IsBlank() && cli.ExitCode(ctx, run.LogError) != cli.ExitNotFound {
+		r.Failed(cluster.PartLogs, run.LogError)
 	}
 	w.title = e.Title
 	if f.workers != nil {
@@ -151,10 +151,7 @@ func (r *reader) explainCrash(ctx context.Context, w *workload) {
 	} else if c != nil || run.Record != nil {
 		w.Reason = cli.Line(e.Title)
 	}
-	excerpt := e.Log.Excerpt()
-	for _, line := range excerpt[:min(len(excerpt), maxQuotes)] {
-		w.Quotes = appendText(w.Quotes, quote(line.Label+e.Log.Origin(), line.Text))
-	}
+	w.quoteLog(e.Log, cmp.Or(c, run.Record))
 	if f.workers == nil && onlyExitCode(cmp.Or(c, run.Record)) {
 		r.quoteComplaint(ctx, w)
 	}
@@ -163,6 +160,24 @@ func (r *reader) explainCrash(ctx context.Context, w *workload) {
 		w.address.logged = c.LastTime()
 	} else {
 		w.address.logged = f.run.EndTime()
+	}
+}
+
+// quoteLog quotes the log of a crash with a record, which can be nil. Lines of the level INFO do
+// not explain an OOM kill, so the text of an overview omits them.
+func (s *State) quoteLog(log crashlog.Log, c *v1alpha1.PodCrash) {
+	lines := log.Excerpt()
+	lines = lines[:min(len(lines), maxQuotes)]
+	killed := c != nil && crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory
+	routine := func(l crashlog.Line) bool { return killed && entry{text: l.Text}.message().Level == logline.Info }
+	first := slices.IndexFunc(lines, func(l crashlog.Line) bool { return !routine(l) })
+	log.MarkOrigin(lines[max(first, 0):])
+	for _, line := range lines {
+		text := quote(line.Label, line.Text)
+		s.Quotes = appendText(s.Quotes, text)
+		if routine(line) {
+			s.routine = append(s.routine, text)
+		}
 	}
 }
 
@@ -181,7 +196,7 @@ func (r *reader) explainWait(ctx context.Context, w *workload) {
 	defer cancel()
 	text, err := r.RunLog(ctx, w.finding.run, time.Time{})
 	if cli.ExitCode(ctx, err) != cli.ExitNotFound {
-		r.Failed("logs", err)
+		r.Failed(cluster.PartLogs, err)
 	}
 	shown, a := addressOfWait(entries(crashlog.Log{Text: text}), w.finding.waits, r.now)
 	w.Quotes = appendText(w.Quotes, quote("log", shown))

@@ -21,6 +21,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -125,6 +126,8 @@ type State struct {
 	scalable bool
 	// containerNote names one of several containers, and event quotes its newest complaint.
 	containerNote, event string
+	// routine contains the Quotes that only JSON has.
+	routine []string
 	// title is the title of the crash.
 	title string
 	// publicQuote is the result of PublicQuote.
@@ -213,9 +216,10 @@ func (r *reader) overview(ctx context.Context, o *Overview) (*Overview, error) {
 	return o, nil
 }
 
-// Runs reports whether a workload exists, and shows no failure.
-func (o *Overview) Runs(namespace, workload string) bool {
-	return o.running[[2]string{namespace, workload}]
+// RecoveredFrom reports whether the workload of a group exists and shows no failure, and the last
+// crash of the group is old enough for podstate.Recovered.
+func (o *Overview) RecoveredFrom(g *v1alpha1.CrashGroup, now time.Time) bool {
+	return o.running[[2]string{g.Namespace, g.Spec.Workload}] && podstate.Recovered(now.Sub(g.Status.LastTime.Time), 0)
 }
 
 // summary returns the part of an overview about a namespace, after its workloads are investigated.

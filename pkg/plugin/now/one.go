@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,6 +18,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/podstate"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -37,7 +39,7 @@ func Workload(ctx context.Context, s *cluster.Session, name, selector string) *S
 	}
 	r.investigate(ctx, []*workload{w}, true)
 	if run := w.finding.run; run != nil && run.Waiting != nil {
-		w.Reason += ": " + cli.Line(run.Waiting.Reason)
+		w.Reason = strings.Replace(w.Reason, failedHook, "", 1) + ": " + cli.Line(run.Waiting.Reason)
 	}
 	return &w.State
 }
@@ -54,15 +56,24 @@ func Readiness(ctx context.Context, s *cluster.Session, workload string) string 
 // Readiness returns a sentence that counts the ready pods, or "" for a task or an ended pod.
 func (s *State) Readiness() string {
 	all := max(s.WantedPods, s.ReadyPods)
+	betweenCrashes := slices.ContainsFunc(s.failing, isReady) // kubectl shows such a pod as ready
 	switch {
 	case all == 0 && s.scalable:
 		return "Now it is scaled to 0."
 	case all == 0 || s.job:
 		return ""
+	case s.Reason == keepsBeingEvicted:
+		return "Now " + keepsBeingEvicted + "."
 	case s.ReadyPods > 0 && s.newPods() != nil:
 		return s.mixedReadiness("new pod", "old pod")
 	case s.ReadyPods == all && len(s.failing)+len(s.starting) > 0:
 		return s.mixedReadiness("pod", "other pod")
+	case betweenCrashes && len(s.failing) > 1:
+		return fmt.Sprintf("Now %d of %d pods keep failing.", len(s.failing), max(all, len(s.failing)))
+	case betweenCrashes && all > 1:
+		return fmt.Sprintf("Now 1 of %d pods keeps failing.", all)
+	case betweenCrashes:
+		return "Now its pod keeps failing."
 	case all == 1 && s.ReadyPods == 0:
 		return "Now its pod is not ready."
 	case all == 1:
@@ -140,15 +151,20 @@ func (n *namespace) named(name string, selector labels.Selector, now time.Time) 
 }
 
 // CrashesLike reports whether the workload fails with the crash of a record, or with a repeat.
-func (s *State) CrashesLike(c *v1alpha1.PodCrash) bool {
+func (s *State) CrashesLike(c *v1alpha1.PodCrash, now time.Time) bool {
+	// The record can be from another pod of the workload.
+	isCurrent := func(end *podstate.Run) bool { return !end.Follows(c, now) || podstate.RepeatsWait(c, now) }
 	if end := s.endWithoutDetails; end != nil && end.EndsLike(c) {
 		// Only a record has the title of a crash with a core, so the newest one must stand for it.
-		if end.DumpsCore() || !end.Follows(c) {
+		if end.DumpsCore() || isCurrent(end) {
 			return true
 		}
 	}
-	if end := s.possibleKill; end != nil && isKill(c) && end.EndsLike(c) && !end.Follows(c) {
+	if end := s.possibleKill; end != nil && isKill(c) && end.EndsLike(c) && isCurrent(end) {
 		return true
+	}
+	if s.Reason == keepsBeingEvicted {
+		return c.Spec.Process.Exit != nil && c.Spec.Process.Exit.Ending == v1alpha1.EndingEvicted
 	}
 	if s.endRemoved && s.Pod == c.Spec.PodName && s.Container == c.Spec.ContainerName {
 		return s.Status == Starting && s.Since.Sub(c.LastTime()) < crash.LoopEndsAfter
@@ -156,10 +172,16 @@ func (s *State) CrashesLike(c *v1alpha1.PodCrash) bool {
 	return s.Crashes && s.title == explain.Title(c)
 }
 
-// RecoveredFrom reports whether the workload is ready, and the container of a crash runs no more.
-// The workers in a container can keep crashing while it is ready, and a Job can still fail.
-func (s *State) RecoveredFrom(c *v1alpha1.PodCrash) bool {
-	return s.Status == Running && s.ReadyPods > 0 && !s.job && runningPod(s.allPods, c) == nil
+// RecoveredFrom reports whether the workload is ready, the container of a crash runs no more, and
+// the crash is old enough for podstate.Recovered. The status of a pod can be late, the workers in a
+// container can keep crashing while it is ready, and a Job can still fail.
+func (s *State) RecoveredFrom(c *v1alpha1.PodCrash, now time.Time) bool {
+	var failedRun time.Duration
+	if e := c.Spec.Process.Exit; e != nil {
+		failedRun = time.Duration(e.RunMilliseconds) * time.Millisecond
+	}
+	serves := s.Status == Running && s.ReadyPods > 0 && !s.job
+	return serves && runningPod(s.allPods, c) == nil && podstate.Recovered(now.Sub(c.LastTime()), failedRun)
 }
 
 // Cause returns the workload that s fails to reach, if that fails too or is scaled to 0. It returns

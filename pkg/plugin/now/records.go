@@ -136,14 +136,11 @@ func (r *reader) recordOf(ctx context.Context, w *workload, log crashlog.Log) *v
 		return nil
 	}
 	end := w.finding.run
-	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
-	defer cancel()
-	filter := cluster.Filter{Latest: 1, Container: end.Container, UID: string(end.Pod.UID)}
-	record, err := r.in(w.Namespace).FindRecord(ctx, cluster.Target{Filter: filter, Pod: end.Pod.Name})
+	record, err := r.in(w.Namespace).NewestRecordOf(ctx, end)
 	if recorded && cli.ExitCode(ctx, err) != cli.ExitNotFound { // otherwise, the API can be missing
 		r.Failed(cluster.PartRecords, err)
 	}
-	if err != nil || !end.EndsLike(record.PodCrash) || end.Follows(record.PodCrash) {
+	if err != nil || !end.EndsLike(record.PodCrash) || end.Follows(record.PodCrash, r.now) {
 		return nil
 	}
 	return record.PodCrash

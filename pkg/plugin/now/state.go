@@ -15,6 +15,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/podstate"
 	"example.io/coredump/pkg/util/duration"
@@ -29,6 +30,10 @@ const (
 	noNode        = "cannot be scheduled"
 	lacksPods     = "lacks pods"
 	endedWithNode = "ended with its node"
+
+	keepsBeingEvicted = "its pods keep being evicted"
+	// failedHook follows "cannot start".
+	failedHook = ": postStart hook failed"
 )
 
 // finding is what the objects of the API show about a pod or a controller.
@@ -77,6 +82,9 @@ func (w *workload) assess(now time.Time) {
 	missing := active < w.WantedPods || gone
 	if missing && failing == nil {
 		failing = w.lostPod(now)
+	}
+	if failing == nil || wasEvicted(failing.pod) {
+		failing = cmp.Or(w.evictions(now), failing)
 	}
 	if failing != nil && w.condition.reason == lacksPods && failing.since.Before(w.condition.since) {
 		failing = nil // the version that should replace the pod has no pods
@@ -130,6 +138,35 @@ func (w *workload) lostPod(now time.Time) *finding {
 	}
 	return nil
 }
+
+// evictions returns a finding if pods keep being evicted for their own limits, or nil. The
+// controller replaces each of them at once, so the present pods look healthy.
+func (w *workload) evictions(now time.Time) *finding {
+	var ends []*podstate.Run
+	for _, p := range filter(w.pods, wasEvicted) {
+		if end := podstate.LastEnd(podstate.RunsOf(p)); end != nil {
+			ends = append(ends, end)
+		}
+	}
+	slices.SortFunc(ends, func(a, b *podstate.Run) int { return b.EndTime().Compare(a.EndTime()) })
+	n := 1
+	for n < len(ends) && ends[n-1].EndTime().Sub(ends[n].EndTime()) < crash.LoopEndsAfter {
+		n++
+	}
+	if n < 2 || w.job || w.WantedPods == 0 {
+		return nil
+	}
+	last := ends[0]
+	if podstate.Recovered(now.Sub(last.EndTime()), last.EndTime().Sub(last.Pod.CreationTimestamp.Time)) {
+		return nil
+	}
+	return &finding{
+		status: Failing, reason: keepsBeingEvicted, since: ends[n-1].EndTime(), pod: last.Pod, quote: quote("kubelet", last.Pod.Status.Message),
+	}
+}
+
+// wasEvicted reports whether the kubelet has evicted a pod for a limit in its own spec.
+func wasEvicted(p *corev1.Pod) bool { return podexit.Failure(p) == v1alpha1.EndingEvicted }
 
 // set makes a finding the state of a workload.
 func (w *workload) set(f finding) {
@@ -192,6 +229,9 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 			f.run = &r
 			f.quote = quote("kubelet", cmp.Or(r.Waiting.Message, r.Waiting.Reason))
 			f.private = !slices.Contains(publicReasons, r.Waiting.Reason)
+			if r.Waiting.Reason == "PostStartHookError" {
+				return after(0, "cannot start"+failedHook)
+			}
 			return after(0, "cannot start")
 		}
 		if r.Terminated != nil && stillFails(&r, now) {

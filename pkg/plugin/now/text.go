@@ -49,7 +49,7 @@ func (o *Overview) Lines(now time.Time) (lines []Line) {
 		lines = append(lines, n.lines(now)...)
 	}
 	var notes []string
-	if o.Failing == 0 {
+	if o.Failing == 0 && o.Workloads > 0 {
 		notes = []string{"This checks the state of pods and their controllers. Ready pods can still answer with errors."}
 	}
 	if o.Skipped != nil {
@@ -169,7 +169,8 @@ func (p *printer) tree(s *State, depth int, details bool) []Line {
 	p.shown[s] = true
 	lines := []Line{{depth, s, p.name(s) + ": " + s.Summary(p.now)}}
 	if details {
-		for _, text := range slices.Concat(s.Quotes, s.facts()) {
+		quotes := filter(s.Quotes, func(text string) bool { return !slices.Contains(s.routine, text) })
+		for _, text := range slices.Concat(quotes, s.facts()) {
 			lines = append(lines, Line{Depth: depth + 1, Text: text})
 		}
 	}

@@ -76,7 +76,8 @@ func (r *reader) noteVersion(ctx context.Context, w *workload) {
 	}
 	slices.SortFunc(groups, func(a, b *v1alpha1.CrashGroup) int { return b.Status.LastTime.Compare(a.Status.LastTime.Time) })
 	var j rollout.Judgment
-	if recorded := w.Crashes && groups != nil && !groups[0].Status.LastTime.Before(&w.finding.pod.CreationTimestamp); !recorded {
+	hasRecords := w.Crashes || w.Reason == keepsBeingEvicted
+	if recorded := hasRecords && groups != nil && !groups[0].Status.LastTime.Before(&w.finding.pod.CreationTimestamp); !recorded {
 		j = w.Rollout(ctx, r.Session)
 	} else if versions := w.versions(ctx, r.Session); versions != nil {
 		versions.UpdateClaims(groups, r.now)

@@ -67,7 +67,8 @@ func (v View) Crash(e explain.Explanation, c *v1alpha1.PodCrash, files []context
 	when := fmt.Sprintf("%s ago in pod %s (%s). ",
 		duration.Words(v.Now.Sub(p.Time.Time)), c.Spec.PodName, p.Time.UTC().Format("2 January 15:04:05 UTC"))
 	return v.page(e.Heading+" - "+c.Spec.PodName,
-		top(&e, c.Namespace, nil, fact("When", all(text(when), others)), v.lastSnapshot(c)),
+		top(&e, c.Namespace, nil, fact("When", all(text(when), others)),
+			v.related("Last snapshot", c.Namespace, p.LastSnapshot), v.related("Its crash", c.Namespace, e.Crash)),
 		class("div", "columns", el("div", nil,
 			stacks, problems, explainMemory(e.Memory),
 			endOfLog(e.Log), contextFiles(files, err), otherThreads(&rest)),
@@ -108,13 +109,12 @@ func extent(texts []string) node {
 	return all(fact("Crashes", sentences(texts[0])), fact("History", sentences(texts[1:]...)))
 }
 
-// lastSnapshot returns a link to the last snapshot before a crash, if it has one.
-func (v View) lastSnapshot(c *v1alpha1.PodCrash) node {
-	name := c.Spec.Process.LastSnapshot
+// related returns a link to another record, or nil if its name is empty.
+func (v View) related(label, namespace, name string) node {
 	if name == "" {
 		return nil
 	}
-	return fact("Last snapshot", v.link(CrashPath(c.Namespace, name), name))
+	return fact(label, v.link(CrashPath(namespace, name), name))
 }
 
 // fields returns where and in what a crash happened.
@@ -181,13 +181,14 @@ func versionChange(e *explain.Explanation) node {
 // lastWords returns the lines of the log that say why the program ended, and what is missing.
 func lastWords(log crashlog.Log) node {
 	var quotes, note node
-	if lines := log.Causes(); len(lines) > 0 {
+	lines, remark := log.Causes()
+	if len(lines) > 0 {
 		quotes = class("div", "reason", each(lines, func(line crashlog.Line) node {
 			return el("p", nil, el("span", nil, text(line.Label+": ")), el("code", nil, text(line.Text)))
 		}))
 	}
-	if log.Note != "" {
-		note = class("p", "dim", text(log.Note))
+	if remark != "" {
+		note = class("p", "dim", text(remark))
 	}
 	return all(quotes, note)
 }

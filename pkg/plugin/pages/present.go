@@ -24,8 +24,8 @@ type Present struct {
 	Lines []PresentLine
 	// Problem says why there are no lines, or is "".
 	Problem string
-	// Recovered reports whether a workload is known to run without a failure. It can be nil.
-	Recovered func(namespace, workload string) bool
+	// Recovered reports whether the workload of a group is known to run again. It can be nil.
+	Recovered func(*v1alpha1.CrashGroup) bool
 }
 
 // PresentLine is a line of an overview. The zero value separates two items.
@@ -38,7 +38,7 @@ type PresentLine struct {
 }
 
 func (p Present) recovered(g assessedGroup) bool {
-	return p.Recovered != nil && p.Recovered(g.Namespace, g.Spec.Workload)
+	return p.Recovered != nil && p.Recovered(g.CrashGroup)
 }
 
 // present returns the overview with which the first page begins, and the groups that it shows.

@@ -41,11 +41,16 @@ func foldedStack(title string, inner, cause []v1alpha1.CrashFrame) node {
 	}
 	marked := len(cause) - len(crash.WithoutLibraryCall(cause))
 	lines := frames(cause, marked)
-	last := min(maxFrames, len(lines))
+	own, start := crash.SplitStart(cause)
+	last := min(maxFrames, len(own))
+	rest := words.Count(len(lines)-last, "more call")
+	if last == len(own) {
+		rest = words.Count(len(start), "call") + " that start the thread"
+	}
 	return all(class("div", "stack",
 		fold(title, frames(inner, -1)),
 		all(lines[:last]...),
-		fold(words.Count(len(lines)-last, "more call"), lines[last:])), missingNames(cause))
+		fold(rest, lines[last:])), missingNames(own))
 }
 
 // missingNames says how to get the names of functions that a stack lacks. The C library has

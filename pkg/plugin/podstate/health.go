@@ -54,10 +54,14 @@ func (r *Run) Health(now time.Time) Health {
 	return Failing
 }
 
-// Recovered reports whether the run after an end is long enough to show that a crash loop is over.
-func (r *Run) Recovered(now time.Time) bool {
-	return r.RunsAgainFor(now) >= min(max(2*r.Length(), minRecovery), StableTime)
+// Recovered reports whether a time without a failure shows that a crash loop is over. failedRun is
+// the length of the run that has failed last, or 0 if it is unknown.
+func Recovered(withoutFailure, failedRun time.Duration) bool {
+	return withoutFailure >= min(max(2*failedRun, minRecovery), StableTime)
 }
+
+// Recovered applies the function Recovered to the run after an end.
+func (r *Run) Recovered(now time.Time) bool { return Recovered(r.RunsAgainFor(now), r.Length()) }
 
 // RunsAgainFor returns the length of the run after an end, or 0 if the container does not run.
 func (r *Run) RunsAgainFor(now time.Time) time.Duration {

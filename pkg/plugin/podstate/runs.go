@@ -9,9 +9,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
 )
@@ -163,17 +165,37 @@ func (r *Run) EndsLike(c *v1alpha1.PodCrash) bool {
 	return r.Container == c.Spec.ContainerName && r.Terminated.ExitCode == crash.ExitCode(&c.Spec.Process)
 }
 
-// CanRepeat reports whether the end can be a repeat that a record counts, or waits on the node.
-func (r *Run) CanRepeat(c *v1alpha1.PodCrash) bool {
-	return r.EndsLike(c) && r.EndTime().After(c.Spec.Process.Time.Time) && !r.EndTime().After(c.RepeatsDue())
+// Repeats reports whether the end counts as a repeat of a record at a time: it is a later end of
+// the same pod and container with the same exit code, and can still wait on the node.
+func (r *Run) Repeats(c *v1alpha1.PodCrash, now time.Time) bool {
+	return r.InPodOf(c) && r.EndsLike(c) && r.EndTime().After(c.Spec.Process.Time.Time) && RepeatsWait(c, now)
+}
+
+// InPodOf reports whether the run belongs to the pod of a record.
+func (r *Run) InPodOf(c *v1alpha1.PodCrash) bool {
+	sameUID := c.Spec.PodUID == "" || c.Spec.PodUID == string(r.Pod.UID)
+	return c.Spec.PodName == r.Pod.Name && sameUID
+}
+
+// maxRepeatDelay is pace.MaxDelay, the longest time for which a node delays a record.
+const maxRepeatDelay = 30 * time.Minute
+
+// RepeatsWait reports whether repeats of a crash can still wait on its node. A record with a core
+// does not say whether it is a part of an old crash loop, so the longest delay applies.
+func RepeatsWait(c *v1alpha1.PodCrash, now time.Time) bool {
+	due := c.RepeatsDue()
+	if c.RepeatDelay() == 0 {
+		due = c.LastTime().Add(maxRepeatDelay)
+	}
+	return c.Spec.Process.HasGroup() && crashgroup.RepeatsWait(&metav1.Time{Time: due}, now)
 }
 
 // Follows reports whether the end is a further failure after a record. It is true for nil.
-func (r *Run) Follows(c *v1alpha1.PodCrash) bool {
+func (r *Run) Follows(c *v1alpha1.PodCrash, now time.Time) bool {
 	if c == nil {
 		return true
 	}
-	return r.Terminated.ExitCode != 0 && !r.IsStop() && !r.IsKnownBy(c) && !r.CanRepeat(c)
+	return r.Terminated.ExitCode != 0 && !r.IsStop() && !r.IsKnownBy(c) && !r.Repeats(c, now)
 }
 
 // InitFirst is like RunsOf, but begins with the init containers, on which the others depend.
