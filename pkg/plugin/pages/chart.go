@@ -35,9 +35,9 @@ const (
 	chartBase   = 178
 )
 
-// letterWidth is the width of a letter in percent of a chart on a wide screen, and labelRows the
-// number of rows for the labels of rollouts.
-const letterWidth, labelRows = 1.1, 3
+// letterWidth is the width of a letter in percent of a chart in a narrow column or on a phone, and
+// labelRows the number of rows for the labels of rollouts.
+const letterWidth, labelRows = 2.4, 3
 
 func (c chart) node() node {
 	highest := max(1, slices.Max(c.counts))
@@ -74,7 +74,6 @@ func (c chart) columns(highest int64) node {
 // rollouts returns a line for each mark, with its label if there is space. Newer marks come first.
 func (c chart) rollouts() node {
 	var nodes []node
-	var phone phoneLayout
 	free := slices.Repeat([]float64{100}, labelRows) // the rows are empty to the left of these positions
 	for _, m := range slices.Backward(c.marks) {
 		x := c.position(m.at)
@@ -82,20 +81,22 @@ func (c chart) rollouts() node {
 			continue
 		}
 		width := letterWidth * float64(len(m.label)+1)
-		left := x
-		right := x + width
+		left := min(x, 100-width) // the label begins at its line, if the chart has space for that
+		right := left + width
+		edge := left
 		anchor := "start"
 		if x > 50 {
-			left = x - width
-			right = x
+			right = max(x, width)
+			left = right - width
+			edge = right
 			anchor = "end"
 		}
 		top := chartTop
 		for row := range free {
-			if right <= free[row] && x <= slices.Min(free[row:]) { // the line crosses no label below it
+			if left >= 0 && right <= free[row] && x <= slices.Min(free[row:]) { // the line crosses no label below it
 				free[row] = left
 				top = 16 + 14*row
-				nodes = append(nodes, phone.label(x, top-5, anchor, m.label))
+				nodes = append(nodes, label(edge, top-5, anchor, m.label))
 				break
 			}
 		}
@@ -107,17 +108,18 @@ func (c chart) rollouts() node {
 
 // labels returns some times below the columns, and the number above the highest one.
 func (c chart) labels(highest int64) node {
-	const space = 12 // percent, for the label of the end
 	end := c.time(len(c.counts))
 	last := "now"
 	if end.Before(c.now) {
 		last = duration.Words(c.now.Sub(end)) + " ago"
 	}
-	var phone phoneLayout
-	labels := []node{phone.label(100, chartHeight-5, "end", last)}
-	for t := c.begin.Truncate(c.tick); c.position(t) < 100-space-letterWidth*float64(len(last))/2; t = t.Add(c.tick) {
-		if x := c.position(t); x > space/2 {
-			labels = append(labels, phone.label(x, chartHeight-5, "middle", t.Format(c.format)))
+	labels := []node{label(100, chartHeight-5, "end", last)}
+	half := letterWidth * float64(len(c.format)+1) / 2
+	free := 0.0 // from this position on
+	for t := c.begin.Truncate(c.tick); c.position(t)+half < 100-letterWidth*float64(len(last)); t = t.Add(c.tick) {
+		if x := c.position(t); x-half >= free {
+			labels = append(labels, label(x, chartHeight-5, "middle", t.Format(c.format)))
+			free = x + half
 		}
 	}
 	middle := func(i int) float64 { return (float64(i) + 0.5) * c.width() }
@@ -305,31 +307,4 @@ func (v View) hours(groups []assessedGroup) node {
 func smallChart(width, height int, path string) node {
 	box := fmt.Sprintf("0 0 %d %d", width, height)
 	return el("svg", attributes{"viewBox", box, "preserveAspectRatio", "none", "aria-hidden", "true"}, el("path", attributes{"d", path}))
-}
-
-// phoneLetterWidth is the width of a letter in percent of a chart on a screen of 360 pixels.
-const phoneLetterWidth = 2.4
-
-// phoneLayout contains the places that the labels of a chart have on a phone.
-type phoneLayout []labelPlace
-
-// labelPlace has percentages for the ends of a label, and pixels for its line.
-type labelPlace struct {
-	left, right float64
-	y           int
-}
-
-// label returns a label. Narrow screens hide it if it would touch an earlier one, or leave the
-// chart.
-func (l *phoneLayout) label(x float64, y int, anchor, s string) node {
-	width := phoneLetterWidth * float64(len(s))
-	left := x - width*map[string]float64{"middle": 0.5, "end": 1}[anchor]
-	p := labelPlace{left, left + width, y}
-	touches := func(o labelPlace) bool { return o.y == y && o.left <= p.right && p.left <= o.right }
-	const margin = 5 // of the page
-	if p.left < -margin || p.right > 100+margin || slices.ContainsFunc(*l, touches) {
-		return class("g", "wide", label(x, y, anchor, s))
-	}
-	*l = append(*l, p)
-	return label(x, y, anchor, s)
 }

@@ -4,6 +4,9 @@
 package pages
 
 import (
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -36,13 +39,26 @@ func TestFirstDayShowsHours(t *testing.T) {
 	contains(t, string(groupsPage(groups, Snapshots{}, "")), "Last 14 days")
 }
 
-func TestPhoneHidesLabelsThatWouldCollide(t *testing.T) {
-	var phone phoneLayout
-	for i, hidden := range []bool{true, false, true, false} {
-		var b strings.Builder
-		phone.label(float64(20*i), 0, "middle", "27 Dec 12:00")(&b)
-		if strings.Contains(b.String(), `class="wide"`) != hidden {
-			t.Errorf("label %d is %s; want it to be hidden on a phone: %t", i, &b, hidden)
+func TestLabelsOfANarrowChartDoNotCollide(t *testing.T) {
+	c := chart{scale: fineScales[3], begin: now.Truncate(day).Add(-60 * time.Hour), counts: make([]int64, 60)}
+	c.now = c.time(60)
+	c.marks = []mark{{c.time(25), "1.14.1"}, {c.time(27), "1.14.2"}, {c.time(40), "rollback to 1.14.1 (time estimated)"}}
+	var b strings.Builder
+	c.node()(&b)
+	rows := map[string][][2]float64{}
+	for _, m := range regexp.MustCompile(`<text x="([\d.]+)%" y="(\d+)" text-anchor="(\w+)">([^<]+)`).FindAllStringSubmatch(b.String(), -1) {
+		x, _ := strconv.ParseFloat(m[1], 64)
+		width := letterWidth * float64(len(m[4]))
+		left := x - width*map[string]float64{"middle": 0.5, "end": 1}[m[3]]
+		touches := func(other [2]float64) bool { return other[0] < left+width && left < other[1] }
+		if left < 0 || left+width > 100.1 || slices.ContainsFunc(rows[m[2]], touches) {
+			t.Errorf("the label %s begins at %.0f%%, want it inside the chart and apart from %v", m[4], left, rows[m[2]])
+		}
+		rows[m[2]] = append(rows[m[2]], [2]float64{left, left + width})
+	}
+	for _, want := range []string{"estimated)</text>", "1.14.2</text>", ":00</text>"} {
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("the chart lacks the label %q:\n%s", want, &b)
 		}
 	}
 }

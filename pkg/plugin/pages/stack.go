@@ -59,7 +59,7 @@ func missingNames(cause []v1alpha1.CrashFrame) node {
 	for i, f := range crash.WithoutLibraryCall(cause) {
 		if f.Function == "" && f.Module != "" && (i == 0 || !strings.Contains(f.Module, ".so")) {
 			return class("p", "dim", textf("?? is a function without a name, because %s is stripped, or was not available on the node. Run kubectl coredump ui or report with ", path.Base(f.Module)),
-				el("code", nil, text("--symbol-path=FILE")), text(" and the file before strip, or set "),
+				class("code", "whole", text("--symbol-path=FILE")), text(" and the file before strip, or set "),
 				el("code", nil, text("DEBUGINFOD_URLS")), text(" to a server with its debug information."))
 		}
 	}

@@ -104,7 +104,7 @@ func TestGroup(t *testing.T) {
 			"New in version 1.14.2. First seen 2 hours ago, only in 1.14.2.",
 			"Version 1.14.2 runs now.",
 			"To return to version 1.14.0:", "kubectl rollout undo deployment/checkout -n shop --to-revision=3",
-			"kubectl coredump debug checkout-", "Crashes per 5 minutes", "Fault address 0x18", "kubectl coredump compare group/checkout-", "1.14.0", "no crash",
+			"2 calls that start the thread", "kubectl coredump debug checkout-", "Newest crashes", "Crashes per 5 minutes", "Fault address 0x18", "kubectl coredump compare group/checkout-", "1.14.0", "no crash",
 		},
 		"scale_avx512":                {"invalid instruction", "Crashes per day", "0.9.5", "Node worker-17"},
 		"agent::rotate::next_segment": {"Rust panic: index out of bounds", "Between 02:00 and 03:00 UTC"},
