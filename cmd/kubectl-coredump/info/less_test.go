@@ -31,6 +31,9 @@ func TestHealthyWorkloadGetsOneLine(t *testing.T) {
 	s.log(s.Objects["pods"][1].(*corev1.Pod), "current", time.Minute, "child 9 exited on signal 11 (SIGSEGV)")
 	s.Expect(4, []string{"exited on signal 11", "runAsUser"}, "info", "pay")
 	lacks(t, s.Cluster, "listening")
+	s.log(s.Objects["pods"][1].(*corev1.Pod), "current", time.Minute, "[CRITICAL] WORKER TIMEOUT (pid:7)")
+	s.Expect(4, []string{"WORKER TIMEOUT"}, "info", "pay")
+	lacks(t, s.Cluster, "dropped root")
 	s.Objects["pods"] = s.Objects["pods"][:1]
 	failRequests(s.Cluster, "/podcrashes", notInstalled) // as in a release that stores only dumps
 	s.Expect(4, []string{"has no core dumps"}, "info", "pay")

@@ -183,6 +183,9 @@ const droppedRoot = "The process dropped root, so its crashes have no record, or
 var crashedWorker = regexp.MustCompile(`(?:exited on|terminated by|killed by) signal (?:[4-8]|11)\b|` +
 	`exit signal (?:Segmentation|Abort|Bus)|was sent (?:SIGSEGV|code 139)|exited with code 13[49] \(`)
 
+// killedWorker matches how they report a worker that was killed, as after a timeout.
+var killedWorker = regexp.MustCompile(`WORKER TIMEOUT|was sent SIGKILL|(?:exited on|terminated by|killed by) signal 9\b`)
+
 // running returns the logs of the first containers that run. A supervisor reports there if its
 // workers end.
 func (r Reader) running(ctx context.Context, runs []podstate.Run) (all []Run) {
@@ -196,6 +199,8 @@ func (r Reader) running(ctx context.Context, runs []podstate.Run) (all []Run) {
 			e.Log = crashlog.Log{Text: text, Last: lastwords.End(text), Note: note}
 			if crashedWorker.Match(text) {
 				e.Notes = []string{"Its log reports a crashed worker that has no record. A possible reason:", droppedRoot}
+			} else if killedWorker.Match(text) {
+				e.Notes = []string{"Its log reports a killed worker that has no record."}
 			}
 		}
 		all = append(all, Run{Explanation: e, Healthy: e.Notes == nil})
