@@ -139,7 +139,8 @@ func TestReplacedDirectoryIsOpenedAgain(t *testing.T) {
 	addToSpool(t, d.dir, []byte("core"))
 	h.eventually(t, "the dump in the spool is uploaded", func() bool { return !waiting() })
 
-	must(t, os.RemoveAll(filepath.Join(d.dir, dumpdir.SpoolDir)))
+	// The node handler can still add a file during the removal.
+	h.eventually(t, "the spool is removed", func() bool { return os.RemoveAll(filepath.Join(d.dir, dumpdir.SpoolDir)) == nil })
 	addToSpool(t, d.dir, []byte("core"))
 	h.eventually(t, "the dump in the new spool is uploaded", func() bool { return !waiting() })
 
