@@ -47,9 +47,10 @@ type Dump struct {
 	keep bool
 	// removed is true if this run has tried to remove the dump.
 	removed bool
-	// echo is true if the dump is known to be an echo; see Plan.ReadEchoes.
-	echo    bool
-	objects objects
+	// echo and file are true if the dump is known to be an echo or a collected file; see
+	// Plan.ReadKinds.
+	echo, file bool
+	objects    objects
 }
 
 // objects contains true for each object that exists, in the order of suffixes.

@@ -144,8 +144,11 @@ func (p *planner) perContainer(dumps []*Dump) []*Dump {
 			c = c[:newest+len(others)]
 		}
 		if l.MaxPerContainer > 0 && len(c) > l.MaxPerContainer {
-			p.remove(RuleMaxPerContainer, c[l.MaxPerContainer:], func(*Dump) bool { return true })
-			c = c[:l.MaxPerContainer]
+			counts := map[bool]int{} // of the files, and of the others
+			c = p.remove(RuleMaxPerContainer, c, func(d *Dump) bool {
+				counts[d.file]++
+				return counts[d.file] > l.MaxPerContainer
+			})
 		}
 		kept = append(kept, c...)
 	}

@@ -21,13 +21,13 @@ func (r *run) newPlan(
 	ctx context.Context, bucket storage.Bucket, policy retention.Policy, cluster *retention.Cluster, now time.Time,
 ) (*retention.Plan, error) {
 	plan := policy.Plan(r.inventory, cluster, now)
-	echoes, err := plan.ReadEchoes(ctx, bucket, r.inventory)
+	found, err := plan.ReadKinds(ctx, bucket, r.inventory)
 	if errors.Is(err, storage.ErrDenied) { // the budget of the bucket must not depend on the permission to read records
-		klog.FromContext(ctx).Error(err, "[coredump] Failed to read which dumps are those of launchers; removing dumps by their age")
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to read which dumps are collected files or belong to launchers; removing dumps by their age")
 	} else if err != nil {
 		return nil, err
 	}
-	if echoes {
+	if found {
 		plan = policy.Plan(r.inventory, cluster, now)
 	}
 	return plan, nil

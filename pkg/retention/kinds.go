@@ -5,9 +5,9 @@ package retention
 
 import (
 	"context"
-	"slices"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -15,32 +15,45 @@ import (
 // launcher. It includes the capture of the core.
 const echoDelay = 15 * time.Minute
 
-// ReadEchoes marks the dumps of launchers that only repeated the signal of their child, and reports
-// whether it found any. The next plan for the inventory removes them before other dumps. It reads
-// only the records of containers in which p removes a dump, but keeps one that followed it closely.
-// inv must be the result of Scan.
-func (p *Plan) ReadEchoes(ctx context.Context, b storage.Bucket, inv *Inventory) (found bool, err error) {
+// ReadKinds marks two kinds of dumps that only their records show, and reports whether it found
+// any. The next plan for the inventory treats them differently:
+//
+//   - It removes the dumps of launchers that only repeated the signal of their child first.
+//   - It counts collected files separately for RuleMaxPerContainer.
+//
+// It reads only the records of containers that p finds above that limit, or in which p removes a
+// dump but keeps one that followed it closely. inv must be the result of Scan.
+func (p *Plan) ReadKinds(ctx context.Context, b storage.Bucket, inv *Inventory) (found bool, err error) {
 	removed := map[*Dump]bool{}
+	aboveLimit := map[string]bool{}
 	for _, a := range p.Actions {
 		removed[a.Dump] = true
+		if a.Rule == RuleMaxPerContainer {
+			aboveLimit[a.Dump.Dir] = true
+		}
 	}
 	for dumps := range groups(inv.Dumps, func(a, b *Dump) bool { return a.Dir == b.Dir }) {
 		k, isDump := storage.ParseKey(dumps[0].Record())
-		if !isDump || !separates(dumps, removed) {
+		matters := aboveLimit[dumps[0].Dir] || separates(dumps, removed)
+		if !isDump || !matters {
 			continue
+		}
+		byRecord := map[string]*Dump{}
+		for _, d := range dumps {
+			byRecord[d.Record()] = d
 		}
 		k.ID = ""
 		for l, err := range storage.NewDumps(b).List(ctx, storage.ScopeOf(k), "") {
 			if err != nil {
 				return false, err
 			}
-			if l.Record == nil || !l.Record.Spec.Process.Echo {
+			d := byRecord[l.Object.Key]
+			if l.Record == nil || d == nil {
 				continue
 			}
-			if i := slices.IndexFunc(dumps, func(d *Dump) bool { return d.Record() == l.Object.Key }); i >= 0 {
-				dumps[i].echo = true
-				found = true
-			}
+			d.echo = l.Record.Spec.Process.Echo
+			d.file = l.Record.Spec.DumpKind() == v1alpha1.KindFile
+			found = found || d.echo || d.file
 		}
 	}
 	return found, nil
