@@ -80,17 +80,45 @@ func checkHeapDumps(t *testing.T, release string) {
 	}
 }
 
+func TestLastReleaseCountsNoCollectedFileAsACrash(t *testing.T) {
+	t.Parallel()
+	release := released.Programs(t, released.Last(t))
+	f := newFixture(t, cluster.Options{})
+	ns := f.namespace(t, "files")
+	crash := f.newCrash(t, ns, time.Now().Add(-4*time.Hour))
+	f.storeCrash(t, crash)
+	f.storeDump(t, crash, "ready\n")
+	file := f.storeCollected(t, ns, time.Hour, "hs_err_pid1.log", v1alpha1.FormatFile)
+	f.switchPrograms(t, release)
+	f.updateHistory(t)
+	if got := f.served(t, ns); !slices.Contains(got.names, file) || len(got.groups) != 1 || got.total != 1 {
+		t.Errorf("the released server has %+v after gc, want the file, and one crash", got)
+	}
+	for command, want := range map[string]string{
+		"list": file, "list --group": "parse_header", "info web-0": "parse_header", "download -o - " + file: hprofHeader + file,
+	} {
+		out, _ := f.runPlugin(t, 0, f.cluster.Admin, t.TempDir(), append(strings.Fields(command), "-n", ns)...)
+		contains(t, out, want)
+	}
+}
+
 const hprofHeader = "JAVA PROFILE 1.0.2\x00"
 
 // storeHeapDump stores a heap dump and its record like a node, and returns its name. The content is
 // hprofHeader and the name.
 func (f *fixture) storeHeapDump(t *testing.T, namespace string, age time.Duration) string {
 	t.Helper()
+	return f.storeCollected(t, namespace, age, "java_pid1.hprof", v1alpha1.FormatHPROF)
+}
+
+// storeCollected is storeHeapDump for any file of a volume.
+func (f *fixture) storeCollected(t *testing.T, namespace string, age time.Duration, file string, format v1alpha1.DumpFormat) string {
+	t.Helper()
 	c := f.newCrash(t, namespace, time.Now().Add(-age))
 	c.Spec.Process = v1alpha1.Process{Executable: "app", Snapshot: true, Time: c.Spec.Process.Time}
 	c.Spec.Capture = v1alpha1.Capture{
 		Mode: v1alpha1.CaptureFile, Identity: v1alpha1.IdentityVerified,
-		Volume: "dumps", File: "java_pid1.hprof", Format: v1alpha1.FormatHPROF,
+		Volume: "dumps", File: file, Format: format,
 	}
 	c.Status.Summary = nil
 	f.storeCrash(t, c)

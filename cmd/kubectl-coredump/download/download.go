@@ -12,14 +12,16 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/fetch"
 )
 
-const long = `download downloads a core dump or a heap dump, decompresses it and verifies its SHA-256.
+const long = `download downloads a core dump, a heap dump or a collected file, and verifies its SHA-256.
 
 To resume an interrupted download, run the same command again. The downloaded part is in a .part
 file. Delete it to start again. If the pod has a newer dump by then, specify the name of the dump.
@@ -28,11 +30,12 @@ Downloads to standard output, and dumps that are not stored as zstd, cannot be r
 download checks the free disk space first, and deletes a file with a wrong checksum. Each request
 asks for 2 MiB, so the --request-timeout of kube-apiserver does not matter.
 
-Files are named <container>-<executable>-<id>.core, and heap dumps <container>-<id>-<file>, with the
-extension .hprof or .heapsnapshot. Only you can read them, and they never replace other files.
-Pages of zeros take no disk space.
+Cores are named <container>-<executable>-<id>.core, and the others <container>-<id>-<file>. Cores and
+heap dumps are decompressed, and a heap dump gets the extension .hprof or .heapsnapshot. Only you
+can read the files, and they never replace other files. Pages of zeros take no disk space.
 
 For a pod, a workload or a crash group, download selects the newest dump, or several with --latest.
+Collected files come after all cores and heap dumps. You can also specify several names of dumps.
 Large cores are available some time after the crash. With --wait, download waits for the upload, and
 exits with 4 if there is no core.
 
@@ -57,14 +60,14 @@ type options struct {
 func Command(a *cli.App) *cobra.Command {
 	o := &options{}
 	cmd := &cobra.Command{
-		Use:   "download NAME",
+		Use:   "download NAME...",
 		Short: "Download core dumps",
 		Long:  long + "\n\n" + cluster.NamesHelp,
 		Example: "  kubectl coredump download checkout.app.20261121t041500z-0123456789 -n shop\n" +
 			"  kubectl coredump download checkout -n shop -c app --latest=3 -o cores\n" +
 			"  kubectl coredump download group/checkout-0123456789 -n shop\n" +
 			"  kubectl coredump download checkout -n shop -o - | sha256sum",
-		Args: cli.OneArgument,
+		Args: checkArguments,
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 			if o.wait {
 				return cluster.Complete(a, cluster.WithGroups(cluster.CrashNames))(cmd, args, prefix)
@@ -90,6 +93,15 @@ func Command(a *cli.App) *cobra.Command {
 	return cmd
 }
 
+// checkArguments accepts one argument of any form, or several names of dumps.
+func checkArguments(cmd *cobra.Command, args []string) error {
+	isOther := func(name string) bool { return !explain.IsCrashName(metav1.NamespaceDefault, name) }
+	if len(args) > 1 && !slices.ContainsFunc(args, isOther) {
+		return nil
+	}
+	return cli.OneArgument(cmd, args)
+}
+
 func (o *options) validate(*cobra.Command, []string) error {
 	switch {
 	case o.output == "":
@@ -108,21 +120,34 @@ func (o *options) validate(*cobra.Command, []string) error {
 	return nil
 }
 
-// run downloads the dumps that the argument selects to a directory, or one dump to standard output.
-func (o *options) run(ctx context.Context, s *cluster.Session, args []string) error {
+// find returns the dumps that at most one argument and the flags select.
+func (o *options) find(ctx context.Context, s *cluster.Session, args ...string) ([]v1alpha1.CoreDump, error) {
 	t, err := s.Resolve(ctx, s.Namespace, o.filter, args...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	t.OnlyCores = o.minimal
 	if o.wait {
 		if err := waitForCores(ctx, s, t, o.waitTimeout); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	dumps, err := s.FindDownloads(ctx, t)
+	return s.FindDownloads(ctx, t)
+}
+
+// run downloads the selected dumps to a directory, or one dump to standard output.
+func (o *options) run(ctx context.Context, s *cluster.Session, args []string) error {
+	first := min(len(args), 1)
+	dumps, err := o.find(ctx, s, args[:first]...)
 	if err != nil {
 		return err
+	}
+	for _, name := range args[first:] {
+		named, err := o.find(ctx, s, name)
+		if err != nil {
+			return err
+		}
+		dumps = append(dumps, named...)
 	}
 	d := &Downloader{Session: s, Options: o.fetch}
 	if o.output == "-" {

@@ -24,10 +24,10 @@ func (d describer) answer(a *answer.Answer, namespace string, all bool) {
 	}
 	d.raw(before)
 	short := func(kind, name string) {
-		heapDump := safe(e.HeapDump.Sentence(d.app.Scope(namespace)))
-		d.short(e, len(before)+lastLines+len(heapDump))
+		downloads := safe(e.Downloads(d.app.Scope(namespace))...)
+		d.short(e, len(before)+lastLines+len(downloads))
 		d.last(e, namespace, kind, name)
-		d.raw(heapDump)
+		d.raw(downloads)
 	}
 	switch {
 	case a.Group != nil && all:

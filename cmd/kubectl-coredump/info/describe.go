@@ -79,7 +79,7 @@ func (d describer) commands(namespace, name string, e *explain.Explanation) {
 		fmt.Fprintf(d.w, "To see more of the log, run kubectl coredump logs %s %s\n", name, d.app.Scope(namespace))
 	}
 	fmt.Fprintf(d.w, "To see it in the browser, run kubectl coredump ui %s %s\n", name, d.app.Scope(namespace))
-	d.lines(e.HeapDump.Sentence(d.app.Scope(namespace)))
+	d.lines(e.Downloads(d.app.Scope(namespace))...)
 }
 
 func (d describer) pod(c *v1alpha1.PodCrash) {

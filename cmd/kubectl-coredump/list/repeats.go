@@ -46,7 +46,7 @@ func mergeRepeats(records []cluster.Record) (merged []cluster.Record) {
 func stackOf(c *v1alpha1.PodCrash) string {
 	s := c.Spec
 	parts := []string{c.Namespace, c.Status.Workload, c.Status.Group, s.ContainerName, s.Process.SignalName, s.Process.Remark(), s.Process.Executable}
-	parts = append(parts, string(s.Capture.Format))
+	parts = append(parts, crash.DumpLabel(s.Capture))
 	if summary := c.Status.Summary; summary != nil && !crash.LacksStack(summary.Frames) { // a list without stacks contains only the first frames
 		parts = append(append(parts, summary.Signature, crash.CrashedIn(summary)), crash.FormatFrames(summary.Frames)...)
 	}

@@ -124,9 +124,7 @@ func (t ticket) end(name string) {
 	if sentence := t.Next.Sentence("-n " + t.namespace); sentence != "" {
 		next = append(next, sentence)
 	}
-	if sentence := t.HeapDump.Sentence("-n " + t.namespace); sentence != "" {
-		next = append(next, sentence)
-	}
+	next = append(next, t.Downloads("-n "+t.namespace)...)
 	t.block("Next step", next...)
 	t.block("Details", "kubectl coredump info "+name+" -n "+t.namespace)
 }

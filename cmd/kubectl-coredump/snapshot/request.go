@@ -19,6 +19,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 )
@@ -123,7 +124,7 @@ func (r *request) snapshots(ctx context.Context) ([]v1alpha1.PodCrash, error) {
 		return nil, err
 	}
 	return slices.DeleteFunc(list.Items, func(c v1alpha1.PodCrash) bool {
-		return !c.Spec.Process.Snapshot || c.Spec.Capture.Volume != ""
+		return !c.Spec.Process.Snapshot || crash.IsCompanion(&c.Spec)
 	}), nil
 }
 

@@ -46,8 +46,11 @@ func (r Reader) Crash(ctx context.Context, c cluster.Record) (e explain.Explanat
 		r.setHeapDump(ctx, &e, c.PodCrash)
 	})
 	parts.Go(func() { readiness = r.readiness(ctx, own.Workload()) })
+	var files explain.Command
+	parts.Go(func() { files = r.files(ctx, &own) })
 	g, extent := r.groupOf(ctx, own)
 	parts.Wait()
+	e.Files = files
 	e.Extent = extent
 	e.Extent[0] += readiness
 	if g != nil {
@@ -70,6 +73,7 @@ func (r Reader) Group(ctx context.Context, g *v1alpha1.CrashGroup, crashes []v1a
 		e.SetLog(r.GroupLog(ctx, crashes), g.Namespace, g.Status.NewestCrash)
 	}
 	if len(crashes) > 0 {
+		e.Files = r.files(ctx, &crashes[0])
 		r.setRefusedCore(ctx, &e, &crashes[0])
 		r.setHeapDump(ctx, &e, &crashes[0])
 	}
@@ -183,6 +187,17 @@ func (r Reader) setCrashOfHeapDump(ctx context.Context, e *explain.Explanation, 
 			e.Next = explain.Command{Purpose: "To see its crash", Arguments: "info " + c.Name}
 		}
 	}
+}
+
+// files returns the command that downloads the collected files of the run of a crash.
+func (r Reader) files(ctx context.Context, c *v1alpha1.PodCrash) explain.Command {
+	ctx, cancel := context.WithTimeout(ctx, groupTimeout)
+	defer cancel()
+	files, err := r.WithoutStacks().RecentFiles(ctx, c)
+	if !cluster.LacksResource(err) {
+		r.Failed(cluster.PartRecords, err)
+	}
+	return explain.DownloadFiles(files)
 }
 
 // otherGroups returns a sentence if a workload has n further groups.

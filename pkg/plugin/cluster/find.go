@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/storage"
@@ -31,7 +32,7 @@ func (s *Session) FindDownloads(ctx context.Context, t Target) ([]v1alpha1.CoreD
 		return nil, err
 	}
 	if r := RecordOf(&dumps[0]); t.OnlyCores && !isCore(r) {
-		return nil, s.heapDumpError(r.PodCrash)
+		return nil, s.notCoreError(r.PodCrash)
 	}
 	name := ""
 	if len(dumps) == 1 {
@@ -91,8 +92,8 @@ func (s *Session) getDump(ctx context.Context, name string, filter Filter) ([]v1
 	return []v1alpha1.CoreDump{*d}, nil
 }
 
-// newestDumps returns the dumps of a target, newest first. It returns at least one dump or an
-// error.
+// newestDumps returns the dumps of a target, newest first, and then its collected files. It returns
+// at least one dump or an error.
 func (s *Session) newestDumps(ctx context.Context, t Target) (dumps []v1alpha1.CoreDump, err error) {
 	if err := s.RequirePermissions(ctx, s.Namespace, ListPermission.in(t.role)); err != nil {
 		return nil, err
@@ -109,7 +110,9 @@ func (s *Session) newestDumps(ctx context.Context, t Target) (dumps []v1alpha1.C
 		records = slices.DeleteFunc(records, func(r Record) bool { return !isCore(r) })
 	}
 	SortRecords(records, "time")
-	for _, r := range slices.Backward(records) {
+	slices.Reverse(records)
+	slices.SortStableFunc(records, func(a, b Record) int { return crash.FilesLast(&a.Spec, &b.Spec) })
+	for _, r := range records {
 		if _, err := storage.ParseName(s.Namespace, r.Name); err != nil {
 			return nil, fmt.Errorf("server returned an invalid dump name: %w", err)
 		}

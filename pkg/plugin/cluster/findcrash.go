@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
@@ -35,8 +36,8 @@ func (e noRecordError) Unwrap() error { return e.error }
 // The user of an older role, for example, sees only the dumps.
 func HasNoRecord(err error) bool { return errors.As(err, new(noRecordError)) }
 
-// FindCrashes returns the crashes of a target, with and without a core, newest first. It returns at
-// least one crash or an error.
+// FindCrashes returns the crashes of a target, with and without a core, newest first. Collected
+// files come last. It returns at least one crash or an error.
 func (s *Session) FindCrashes(ctx context.Context, t Target) ([]v1alpha1.PodCrash, error) {
 	if t.Crash != "" {
 		c, err := s.Dumps.CoredumpV1alpha1().PodCrashes(s.Namespace).Get(ctx, t.Crash, metav1.GetOptions{})
@@ -45,9 +46,23 @@ func (s *Session) FindCrashes(ctx context.Context, t Target) ([]v1alpha1.PodCras
 		}
 		return []v1alpha1.PodCrash{*RecordOfCrash(c).PodCrash}, nil
 	}
-	var found []v1alpha1.PodCrash
+	found, err := s.latestCrashes(ctx, t)
+	isFile := func(c v1alpha1.PodCrash) bool { return c.Spec.DumpKind() == v1alpha1.KindFile }
+	if wanted := len(found); err == nil && slices.ContainsFunc(found, isFile) {
+		if t.Latest > 0 {
+			t.Latest += maxSkippedFiles
+			found, err = s.latestCrashes(ctx, t)
+		}
+		slices.SortStableFunc(found, func(a, b v1alpha1.PodCrash) int { return crash.FilesLast(&a.Spec, &b.Spec) })
+		found = found[:min(wanted, len(found))]
+	}
+	return found, err
+}
+
+// latestCrashes returns the newest records of a target, as many as it selects, or an error.
+func (s *Session) latestCrashes(ctx context.Context, t Target) (found []v1alpha1.PodCrash, err error) {
 	size := 2 * int64(t.Latest) // the server returns the newest first, and each can have an echo
-	err := eachPage(ctx, t.Options(), size, s.crashPages(s.Namespace), func(page *v1alpha1.PodCrashList) (more bool) {
+	err = eachPage(ctx, t.Options(), size, s.crashPages(s.Namespace), func(page *v1alpha1.PodCrashList) (more bool) {
 		for _, c := range page.Items {
 			if t.selects(&c.Spec.Process) && (t.Latest == 0 || len(found) < t.Latest) {
 				found = append(found, c)
@@ -97,11 +112,11 @@ func CoreSize(c v1alpha1.CoreStatus) string {
 	return bytesize.Format(c.Size)
 }
 
-// FindRecord returns the newest crash of a target. A snapshot from a volume, such as a heap dump,
+// FindRecord returns the newest crash of a target. A heap dump, a file or a second core
 // accompanies a crash and must not hide it. It is the result only if the target has no crash.
 func (s *Session) FindRecord(ctx context.Context, t Target) (Record, error) {
 	newest, err := s.newestRecord(ctx, t)
-	if err != nil || t.OnlyDumps || t.Crash != "" || !newest.Spec.Process.Snapshot || newest.Spec.Capture.Volume == "" {
+	if err != nil || t.OnlyDumps || t.Crash != "" || !crash.IsCompanion(&newest.Spec) {
 		return newest, err
 	}
 	t.Fields = cli.Enclose("", t.Fields, ",") + "status.group!="

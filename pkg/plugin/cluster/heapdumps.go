@@ -15,25 +15,48 @@ import (
 	"example.io/coredump/pkg/plugin/explain"
 )
 
-// heapDumpSearch is the number of records of a pod, the newest ones, that RecentHeapDump reads.
-const heapDumpSearch = 20
+const (
+	// recentRecords is the number of records of a pod in which the dumps of a run are searched.
+	recentRecords = 20
+	// maxSkippedFiles limits the collected files that a search for other records skips.
+	maxSkippedFiles = 100
+)
 
-// RecentHeapDump returns the last heap dump of the run of a crash, also before its upload. It
-// returns nil if the newest records of the pod have none.
-func (s *Session) RecentHeapDump(ctx context.Context, c *v1alpha1.PodCrash) (found *v1alpha1.PodCrash, err error) {
+// recentDumps returns the dumps and files among the newest records of the pod of a crash, newest
+// first, even before their upload.
+func (s *Session) recentDumps(ctx context.Context, c *v1alpha1.PodCrash) (dumps []v1alpha1.PodCrash, err error) {
 	t := Target{Pod: c.Spec.PodName}
-	read := 0
-	err = eachPage(ctx, t.Options(), heapDumpSearch, s.crashPages(c.Namespace), func(page *v1alpha1.PodCrashList) (more bool) {
+	var files, others int
+	err = eachPage(ctx, t.Options(), recentRecords, s.crashPages(c.Namespace), func(page *v1alpha1.PodCrashList) (more bool) {
 		for _, d := range page.Items {
-			if d.Status.Core.State != v1alpha1.CoreMissing && explain.IsHeapDumpOf(&d.Spec, c) {
-				found = &d
-				return false
+			if d.Spec.DumpKind() == v1alpha1.KindFile {
+				files++
+			} else {
+				others++
+			}
+			if d.Status.Core.State != v1alpha1.CoreMissing {
+				dumps = append(dumps, d)
 			}
 		}
-		read += len(page.Items)
-		return read < heapDumpSearch
+		return others < recentRecords && files < maxSkippedFiles
 	})
-	return found, err
+	return dumps, err
+}
+
+// RecentHeapDump returns the last heap dump of the run of a crash, even before its upload. It
+// returns nil if the newest records of the pod have none.
+func (s *Session) RecentHeapDump(ctx context.Context, c *v1alpha1.PodCrash) (*v1alpha1.PodCrash, error) {
+	dumps, err := s.recentDumps(ctx, c)
+	if i := slices.IndexFunc(dumps, func(d v1alpha1.PodCrash) bool { return explain.IsHeapDumpOf(&d.Spec, c) }); i >= 0 {
+		return &dumps[i], nil
+	}
+	return nil, err
+}
+
+// RecentFiles returns the collected files of the run of a crash, like RecentHeapDump.
+func (s *Session) RecentFiles(ctx context.Context, c *v1alpha1.PodCrash) ([]v1alpha1.PodCrash, error) {
+	dumps, err := s.recentDumps(ctx, c)
+	return explain.FilesOf(dumps, c), err
 }
 
 // StoredHeapDump returns the last stored heap dump of the run of a crash, or else the newest heap
@@ -80,9 +103,14 @@ func (s *Session) HeapDumpAdvice(ctx context.Context, c *v1alpha1.PodCrash, log 
 
 func isCore(r Record) bool { return r.Spec.DumpKind() == v1alpha1.KindCore }
 
-// heapDumpError reports that a command needs a core, and says how to open a heap dump.
-func (s *Session) heapDumpError(d *v1alpha1.PodCrash) error {
-	return cli.NotFoundf("%s is a %s, not a core%s", d.Name, cli.Line(crash.DumpLabel(d.Spec.Capture)), s.heapDumpLines(d))
+// notCoreError reports that a command needs a core, and says how to get a heap dump or a file.
+func (s *Session) notCoreError(d *v1alpha1.PodCrash) error {
+	label := cli.Line(crash.DumpLabel(d.Spec.Capture))
+	if d.Spec.DumpKind() == v1alpha1.KindFile {
+		download := explain.DownloadFiles([]v1alpha1.PodCrash{*d}).Sentence(s.App.Scope(s.Namespace))
+		return cli.NotFoundf("%s is the %s, not a core%s", d.Name, label, cli.Enclose("\n", download, ""))
+	}
+	return cli.NotFoundf("%s is a %s, not a core%s", d.Name, label, s.heapDumpLines(d))
 }
 
 // heapDumpHint returns heapDumpLines for the run of an exit, or "" if it finds no heap dump.

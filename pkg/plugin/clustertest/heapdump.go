@@ -20,3 +20,12 @@ func (c *Cluster) HeapDump(pod string, age time.Duration, content []byte) *v1alp
 	}
 	return d
 }
+
+// File stores a collected file from the volume dumps of a pod.
+func (c *Cluster) File(pod, name string, age time.Duration, content []byte) *v1alpha1.CoreDump {
+	c.Helper()
+	d := c.HeapDump(pod, age, content)
+	d.Spec.Capture.File = name
+	d.Spec.Capture.Format = v1alpha1.FormatFile
+	return d
+}

@@ -81,7 +81,7 @@ const notCapturing = "This record has no core. In mode file, the container must 
 // that the node has refused a core in its volume.
 func (e *Explanation) SetRefusedCore(events []corev1.Event) {
 	refusal := newestMessage(events, func(e corev1.Event) bool {
-		return e.Reason == coredump.FileRefusedReason && strings.HasPrefix(e.Message, "core") // the name of the file
+		return e.Reason == coredump.FileRefusedReason && strings.HasPrefix(e.Message, "core") // in 0.4.0, the name of the file
 	})
 	if i := slices.Index(e.Advice, notCapturing); i >= 0 && refusal != "" {
 		e.Advice[i] = "This record has no core. An Event of the pod says: " + refusal

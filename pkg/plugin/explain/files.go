@@ -5,15 +5,57 @@ package explain
 
 import (
 	"cmp"
+	"slices"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/util/bytesize"
+	"example.io/coredump/pkg/util/words"
 )
+
+// FilesOf returns the collected files among records that are from the run of a crash. If the crash
+// has repeats, it chooses the last run with a file. The records must be sorted newest first.
+func FilesOf(records []v1alpha1.PodCrash, c *v1alpha1.PodCrash) (files []v1alpha1.PodCrash) {
+	for _, d := range records {
+		sameRun := len(files) == 0 || c.Count() == 1 || d.Spec.ContainerID == files[0].Spec.ContainerID
+		if d.Spec.DumpKind() == v1alpha1.KindFile && isFromRun(&d.Spec, c) && sameRun {
+			files = append(files, d)
+		}
+	}
+	return files
+}
+
+// DownloadFiles returns the command that downloads collected files, or the zero value if none of
+// them is kept.
+func DownloadFiles(files []v1alpha1.PodCrash) Command {
+	files = slices.DeleteFunc(slices.Clone(files), func(d v1alpha1.PodCrash) bool {
+		return d.Status.Core.State == v1alpha1.CoreMissing || !IsCrashName(d.Namespace, d.Name)
+	})
+	if len(files) == 0 {
+		return Command{}
+	}
+	c := Command{"To download " + crash.DumpFileName(files[0].Spec.Capture), "download"}
+	if len(files) > 1 {
+		c.Purpose += " and " + words.Count(len(files)-1, "other file")
+	}
+	for _, d := range files {
+		c.Arguments += " " + d.Name
+	}
+	if slices.ContainsFunc(files, func(d v1alpha1.PodCrash) bool { return d.Status.Core.State == v1alpha1.CorePending }) {
+		c.Arguments += " --wait"
+	}
+	return c
+}
+
+// Downloads returns the sentences with the commands HeapDump and Files. See Command.Line for scope.
+func (e *Explanation) Downloads(scope string) []string {
+	return nonEmpty(e.HeapDump.Sentence(scope), e.Files.Sentence(scope))
+}
 
 // ofFile explains a collected file itself.
 func ofFile(d *v1alpha1.PodCrash) Explanation {
 	state := cmp.Or(missingCore(d.Status.Core), bytesize.Format(d.Status.Core.Size))
-	e := Explanation{Subject: d.Workload(), Title: Title(d), Notes: []string{"file: " + state}}
+	e := Explanation{Subject: d.Workload(), Title: Title(d), Notes: []string{"file: " + state}, Files: DownloadFiles([]v1alpha1.PodCrash{*d})}
 	e.Heading, e.Location = crashHeading(d)
 	return e
 }

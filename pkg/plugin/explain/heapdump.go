@@ -129,7 +129,8 @@ func (h *HeapRuntime) Advice(log []byte, pod *corev1.Pod) []string {
 func VolumeProblem(events []corev1.Event) string {
 	problem := newestMessage(events, func(e corev1.Event) bool {
 		invalid := e.Reason == coredump.InvalidSettingReason && strings.Contains(e.Message, coredump.CollectVolumeAnnotation)
-		return invalid || e.Reason == coredump.FileRefusedReason
+		isFile := strings.HasPrefix(e.Message, string(v1alpha1.KindFile)+" ")
+		return invalid || e.Reason == coredump.FileRefusedReason && !isFile
 	})
 	if problem == "" {
 		return ""

@@ -72,7 +72,7 @@ func (v View) Crash(e explain.Explanation, c *v1alpha1.PodCrash, files []context
 		class("div", "columns", el("div", nil,
 			stacks, problems, explainMemory(e.Memory),
 			endOfLog(e.Log), contextFiles(files, err), otherThreads(&rest)),
-			el("div", nil, v.heapDump(&e, c.Namespace), debug, heading("Where"), fields(c), modules(s))))
+			el("div", nil, v.downloads(&e, c.Namespace), debug, heading("Where"), fields(c), modules(s))))
 }
 
 // Run returns the page of a run without a record. missing says why it has none.

@@ -61,7 +61,7 @@ func (v View) Group(e explain.Explanation, g *v1alpha1.CrashGroup, crashes []v1a
 		top(&e, g.Namespace, tag(a.state, a.label), fact("Unusual", sentences(a.text))),
 		class("div", "columns", el("div", nil,
 			part("Stack of a typical crash", trace, source), explainMemory(e.Memory),
-			part("Debug", debug), v.heapDump(&e, g.Namespace), endOfLog(e.Log),
+			part("Debug", debug), v.downloads(&e, g.Namespace), endOfLog(e.Log),
 			part("Newest crashes", v.newest(crashes)), sample(g, crashes), threads), el("div", nil,
 			v.overTime(g, crashes, versions).node(),
 			part("What these crashes have in common", findings(common(g, crashes, groups)), v.comparison(g)),

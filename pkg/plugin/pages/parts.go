@@ -90,12 +90,15 @@ func (v View) commands(namespace, name, missing string) node {
 	return each([]string{"debug", "download"}, func(verb string) node { return v.pluginCommand(verb+" "+name, namespace) })
 }
 
-// heapDump returns the command that downloads the heap dump of an explanation, if it has one.
-func (v View) heapDump(e *explain.Explanation, namespace string) node {
-	if e.HeapDump.Arguments == "" {
-		return nil
+// downloads returns the commands that download the heap dump and the files of an explanation.
+func (v View) downloads(e *explain.Explanation, namespace string) node {
+	section := func(title string, c explain.Command) node {
+		if c.Arguments == "" {
+			return nil
+		}
+		return part(title, class("p", "dim", text(c.Purpose+":")), v.pluginCommand(c.Arguments, namespace))
 	}
-	return part("Heap dump", class("p", "dim", text(e.HeapDump.Purpose+":")), v.pluginCommand(e.HeapDump.Arguments, namespace))
+	return all(section("Heap dump", e.HeapDump), section("Files", e.Files))
 }
 
 // pluginCommand returns a command of the plugin for a namespace.

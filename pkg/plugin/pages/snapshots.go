@@ -46,7 +46,7 @@ func (v View) snapshots(s Snapshots) node {
 	if more := len(s.Items) - len(shown); more > 0 {
 		rest = class("p", "dim", text(words.Number(more)+" more. Use the filter to find them."))
 	}
-	return class("div", "snapshots", heading("Snapshots and heap dumps"),
+	return class("div", "snapshots", heading("Snapshots, heap dumps and files"),
 		el("table", nil, each(shown, func(c v1alpha1.PodCrash) node {
 			title := cmp.Or(crash.DumpLabel(c.Spec.Capture), crash.CrashedIn(c.Status.Summary), "Snapshot")
 			return el("tr", nil,

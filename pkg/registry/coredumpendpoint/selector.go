@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/registry/apistatus"
 	"example.io/coredump/pkg/registry/download"
@@ -53,9 +54,9 @@ type candidate struct {
 }
 
 // newestFirst compares the times of candidates. If they are equal, the one that was added first is
-// first.
+// first. Cores and heap dumps precede all other files.
 func newestFirst(a, b candidate) int {
-	return cmp.Or(b.dump.Spec.Process.Time.Compare(a.dump.Spec.Process.Time.Time), cmp.Compare(a.index, b.index))
+	return cmp.Or(crash.FilesLast(&a.dump.Spec, &b.dump.Spec), b.dump.Spec.Process.Time.Compare(a.dump.Spec.Process.Time.Time), cmp.Compare(a.index, b.index))
 }
 
 func newDumpSelector(q download.Query, pod string) *dumpSelector {

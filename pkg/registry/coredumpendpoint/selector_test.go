@@ -185,3 +185,17 @@ func TestEchoIsNotAmongTheLatestDumps(t *testing.T) {
 		}
 	}
 }
+
+func TestLatestPrefersDumpsToFiles(t *testing.T) {
+	core := &v1alpha1.CoreDump{}
+	file := &v1alpha1.CoreDump{}
+	file.Spec.Process.Time = metav1.NewTime(begin)
+	file.Spec.Capture.Format = v1alpha1.FormatFile
+	for latest, want := range [][]*v1alpha1.CoreDump{{core, file}, {core}, {core, file}} {
+		s := newDumpSelector(download.Query{Latest: latest}, "web-0")
+		added := errors.Join(s.add(core, 1), s.add(file, 1))
+		if got, err := s.selected(); added != nil || err != nil || !slices.Equal(got, want) {
+			t.Errorf("latest=%d selects %v, %v, %v; want %v", latest, got, added, err, want)
+		}
+	}
+}

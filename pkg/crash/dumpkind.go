@@ -50,3 +50,21 @@ func DumpFileName(c v1alpha1.Capture) string {
 func safeFileName(stem, fallback, extension string) string {
 	return cmp.Or(strings.TrimLeft(safetext.Name(stem, maxFileWord), ".-"), fallback) + safetext.Name(extension, maxFileWord)
 }
+
+// FilesLast compares two dumps, so that cores and heap dumps precede other files.
+func FilesLast(a, b *v1alpha1.CoreDumpSpec) int {
+	switch isFile := a.DumpKind() == v1alpha1.KindFile; {
+	case isFile == (b.DumpKind() == v1alpha1.KindFile):
+		return 0
+	case isFile:
+		return 1
+	}
+	return -1
+}
+
+// IsCompanion reports whether a dump was written by its pod, and is neither a crash nor a requested
+// snapshot. That is a heap dump, a file, or a core in a volume that the kernel has also dumped.
+func IsCompanion(s *v1alpha1.CoreDumpSpec) bool {
+	isSecondCore := s.Process.Snapshot && s.Capture.Volume != ""
+	return isSecondCore || s.DumpKind() != v1alpha1.KindCore
+}
