@@ -182,11 +182,28 @@ func TestVolumesOfPodsAreMountedOnlyOnRequest(t *testing.T) {
 			if got := mounts(&spec, c); slices.Contains(got, "/data/kubelet/pods /host/kubelet/pods") != want {
 				t.Errorf("in mode %s with %s, the mounts are %q; want the pods of the kubelet: %t", mode, values, got, want)
 			}
+			for _, v := range spec.Volumes {
+				if v.Name == "pod-volumes" && *v.HostPath.Type != corev1.HostPathDirectoryOrCreate {
+					t.Errorf("the volume has the type %s, want one with which a wrong kubeletDir lets the pod start", *v.HostPath.Type)
+				}
+			}
 			if added := c.SecurityContext.Capabilities.Add; want && !slices.Contains(added, "LEASE") {
 				t.Errorf("in mode %s, the capabilities are %q, want the ones for the files of tenants", mode, added)
 			}
 		}
 	}
+}
+
+func TestHeapDumpsOfTheDumpDirectoryAreUploadedOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]bool{"recommended=true": false, "capture.uploadHeapDumps=true": true} {
+		all := render(t, "--set="+values)
+		checkFlags(t, all)
+		if args := pod(t, all, "nodehandler").Spec.Containers[0].Args; slices.Contains(args, "--upload-heap-dumps") != want {
+			t.Errorf("with %s, the arguments are %q; want --upload-heap-dumps: %t", values, args, want)
+		}
+	}
+	checkRejected(t, map[string]string{"capture.mode=none,capture.uploadHeapDumps=true": "reads no files"})
 }
 
 func TestExplicitSocketMountsOnlyItsDirectory(t *testing.T) {

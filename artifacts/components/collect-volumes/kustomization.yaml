@@ -9,4 +9,4 @@ patches:
   patch: |
     - {op: add, path: /spec/template/spec/containers/0/args/0, value: --collect-volumes-from=/host/kubelet/pods}
     - {op: add, path: /spec/template/spec/containers/0/volumeMounts/-, value: {name: pod-volumes, mountPath: /host/kubelet/pods, mountPropagation: HostToContainer}}
-    - {op: add, path: /spec/template/spec/volumes/-, value: {name: pod-volumes, hostPath: {path: /var/lib/kubelet/pods, type: Directory}}}
+    - {op: add, path: /spec/template/spec/volumes/-, value: {name: pod-volumes, hostPath: {path: /var/lib/kubelet/pods, type: DirectoryOrCreate}}}

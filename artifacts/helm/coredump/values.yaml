@@ -93,6 +93,9 @@ capture:
   # Uploads the core files directly in dumpDir, which can belong to the host, as unidentified dumps
   # (docs/nodes.md).
   uploadUnidentified: false
+  # Also uploads and removes the heap dumps in dumpDir, to which no opt-out or hourly limit applies
+  # (docs/migrate.md).
+  uploadHeapDumps: false
   # Collects heap dumps and cores from the emptyDir that a pod names (docs/memory.md). The node
   # handler then mounts the volumes of all pods, including their Secrets (docs/security.md).
   collectVolumes: false

@@ -8,13 +8,17 @@ import (
 	"cmp"
 	"compress/gzip"
 	"errors"
+	"fmt"
+	"io"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"example.io/coredump/pkg/corefile/corefiletest"
+	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
 )
 
@@ -120,6 +124,80 @@ func TestContentSelectsTheCoreFiles(t *testing.T) {
 			}
 			if args == "" && !strings.Contains(h.output(), "--upload-unidentified") {
 				t.Errorf("the log is %s, want the name of the flag for cores of the host", h.output())
+			}
+		})
+	}
+}
+
+func TestHeapDumpsAreUploadedOnlyWithTheirFlag(t *testing.T) {
+	core := string(corefiletest.Samples()[0].Core)
+	heap := "JAVA PROFILE 1.0.2\x00" + string(corefiletest.Core(100_000, 1)) + "\x2c\x00\x00\x00\x00\x00\x00\x00\x00"
+	snapshot := `{"snapshot":{"meta":{}},"nodes":[],"strings":["<dummy>"]}`
+	gpu := core[:18] + "\xe0\x00" + core[20:200]
+	zipped := func(content string) string {
+		var b bytes.Buffer
+		z := gzip.NewWriter(&b)
+		_, err := z.Write([]byte(content))
+		must(t, errors.Join(err, z.Close()))
+		return b.String()
+	}
+	// stored is the whole dump, or "" if the file stays. A truncated dump has its beginning.
+	files := map[string]struct {
+		content, stored, format string
+		truncated               bool
+	}{
+		"shop/web/app/whole.hprof":     {heap, heap, "hprof", false},
+		"shop/web/app/a/core.hprof":    {heap, heap, "hprof", false},
+		"shop/web/app/cut.hprof":       {heap[:2000], heap, "hprof", true},
+		"shop/web/app/packed.hprof.gz": {zipped(heap), heap, "hprof", false},
+		"shop/web/app/short.hprof.gz":  {zipped(heap[:2000]), heap, "hprof", true},
+		"shop/web/app/cut.hprof.gz":    {zipped(heap)[:50_000], heap, "hprof", true},
+		"shop/web/app/Heap.1":          {snapshot, snapshot, "heapsnapshot", false},
+		"shop/web/app/core.7.gpu":      {gpu, gpu, "file", false},
+		"shop/web/app/core.1":          {core, core, "", false},
+		"shop/web/app/data.bin":        {content: core},
+		"shop/web/app/notes.txt":       {content: "text"},
+		"shop/web/app/empty.hprof":     {},
+		"shop/web/no-container.hprof":  {content: heap},
+		"host.hprof":                   {content: heap},
+	}
+	for _, enabled := range []bool{false, true} {
+		t.Run(fmt.Sprint(enabled), func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			var want []string
+			for name, f := range files {
+				must(t, errors.Join(os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o700), os.WriteFile(filepath.Join(dir, name), []byte(f.content), 0o600)))
+				if f.stored != "" && (enabled || !strings.HasPrefix(f.format, "h")) {
+					want = append(want, name)
+				}
+			}
+			store := "file://" + t.TempDir()
+			h := startWithDefaultNames(t, nil, fmt.Sprint("--upload-heap-dumps=", enabled), "--store="+store, "--settle=10ms", dir)
+			exists := func(name string) bool { _, err := os.Stat(filepath.Join(dir, name)); return err == nil }
+			h.eventually(t, "the dumps are removed", func() bool { return !slices.ContainsFunc(want, exists) })
+			must(t, h.terminate(t))
+			bucket := openStore(t, store)
+			dumps := storagetest.Dumps(t, bucket)
+			for _, d := range dumps {
+				f := files[d.Spec.Capture.File]
+				r, err := storage.NewDumps(bucket).OpenCore(t.Context(), d)
+				must(t, err)
+				content, err := io.ReadAll(r)
+				must(t, errors.Join(err, r.Close()))
+				isCrash := d.Spec.Process.HasGroup() || d.Status.Summary != nil
+				matches := len(content) > 0 && strings.HasPrefix(f.stored, string(content)) && (len(content) < len(f.stored)) == f.truncated
+				if !matches || string(d.Spec.Capture.Format) != f.format || d.Status.Truncated != f.truncated || isCrash != (f.format == "") {
+					t.Errorf("the dump has %d bytes and the record %+v, want the content and format of its file, and no other crash than the core", len(content), d)
+				}
+			}
+			for name := range files {
+				if !slices.Contains(want, name) && !exists(name) {
+					t.Errorf("%s is gone, want that it stays", name)
+				}
+			}
+			if len(dumps) != len(want) || !strings.Contains(h.output(), "--upload-heap-dumps") {
+				t.Errorf("%d dumps are stored, want %q, and the flag in the log:\n%s", len(dumps), want, h.output())
 			}
 		})
 	}

@@ -85,12 +85,15 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	o.templateFlag = fs.Lookup("core-name-template")
 	fs.BoolVar(&o.files.Rules.Unidentified, "upload-unidentified", false, "Upload the core files directly in DIRECTORY as unidentified dumps, which are only available in the bucket, below _unknown/. "+
 		"They can belong to the host. The flags --default-* then do not apply to them.")
+	fs.BoolVar(&o.files.Rules.HeapDumps, "upload-heap-dumps", false, "Also upload and remove the heap dumps of Java and Node.js in DIRECTORY, with any name, in the same places as core files. "+
+		"It is off by default, because no opt-out and no hourly limit applies to files in DIRECTORY.")
 	fs.StringVar(&o.kubeletPods, "collect-volumes-from", "", "Path at which the directory \"pods\" of the kubelet is mounted writable, such as /var/lib/kubelet/pods. "+
-		"If set, nodehandler collects the heap dumps and cores in the emptyDir that a pod names in its annotation coredump.example.io/collect-volume.")
+		"If set, nodehandler collects the heap dumps and cores in the emptyDir that a pod names in its annotation coredump.example.io/collect-volume, "+
+		"and the files that it names in coredump.example.io/collect-files.")
 	fs.StringVar(&o.files.Rules.Defaults.Namespace, "default-namespace", "", "Namespace of core files without a namespace in their path.")
 	fs.StringVar(&o.files.Rules.Defaults.Pod, "default-pod", "", "Pod of core files without a pod in their path. By default, this is the host name (%h) in the file name.")
 	fs.StringVar(&o.files.Rules.Defaults.Container, "default-container", "", "Container of core files without a container in their path.")
-	fs.DurationVar(&o.files.Settle, "settle", 10*time.Second, "Time for which an incomplete or compressed core file must be unchanged before its upload. "+
+	fs.DurationVar(&o.files.Settle, "settle", 10*time.Second, "Time for which an incomplete or compressed dump, or another collected file, must be unchanged before its upload. "+
 		"It is six times longer if open files cannot be detected (NFS, no CAP_LEASE), and one hour if the file is open for writing.")
 	fs.DurationVar(&o.files.MaxScanInterval, "rescan-interval", 2*time.Minute, "Interval between full scans of DIRECTORY. They find new files of which the kernel has not notified the program.")
 	fs.StringVar(&o.texts.maxSize, "max-size", size(defaults.MaxSize), "Maximum uncompressed size of a core, such as 512Gi; for a sparse file, this is more than its disk usage. Larger dumps from the kernel are truncated to --truncated-size. Larger files are moved to DIRECTORY/.aside and not uploaded.")

@@ -36,6 +36,8 @@ const (
 	// countsFile is the file in the spool with the number of recent dumps. Its name is that of the
 	// released versions.
 	countsFile = "judge.json"
+	// fileCountsFile has the same numbers for the other collected files.
+	fileCountsFile = "file-counts.json"
 	// saveDelay is the time for which changes are collected before countsFile is written.
 	saveDelay = 5 * time.Second
 	// lastRecordsTimeout limits the time to store records after --shutdown-grace.
@@ -155,16 +157,20 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 
 	// The work for each crash. The handler decides about the dump while the kernel holds the
 	// process. It finds the dump in the spool when it is complete.
-	admitter := admission.New(o.admission)
-	counts := filepath.Join(dumps.Path(), countsFile)
-	if err := admitter.Load(counts); err != nil {
-		log.Error(err, "Failed to load the number of recent dumps; hourly limits start again")
-	}
-	start(func(ctx context.Context) {
-		admitter.Persist(ctx, counts, saveDelay, func(err error) {
-			log.Error(err, "Failed to save the number of recent dumps; hourly limits start again after a restart")
+	newAdmitter := func(name string) *admission.Admitter {
+		a := admission.New(o.admission)
+		counts := filepath.Join(dumps.Path(), name)
+		if err := a.Load(counts); err != nil {
+			log.Error(err, "Failed to load the number of recent dumps; hourly limits start again")
+		}
+		start(func(ctx context.Context) {
+			a.Persist(ctx, counts, saveDelay, func(err error) {
+				log.Error(err, "Failed to save the number of recent dumps; hourly limits start again after a restart")
+			})
 		})
-	})
+		return a
+	}
+	admitter := newAdmitter(countsFile)
 	copier := podcopy.New(o.copyLimits())
 	gatherer := pods.newGatherer(o.context)
 	kernel := &setup.Capturer{
@@ -173,7 +179,8 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 	sampler := o.newSampler(ctx, watcher)
 	volumes := &collect.Collector{
 		Dir: o.kubeletPods, Settle: o.files.Settle, Config: &o.capture, Node: pods.Node, Pods: pods, Spool: dumps,
-		Admitter: admitter, Reporter: reporter, LacksCores: kernel.LacksCores, RecordsExits: watcher != nil,
+		Admitter: admitter, FileAdmitter: newAdmitter(fileCountsFile), Reporter: reporter,
+		LacksCores: kernel.LacksCores, RecordsExits: watcher != nil,
 	}
 	crashes := decide.New(decide.Options{
 		Spool: dumps, Node: pods.Node, Resolver: pods.resolver, ClusterUID: pods.ClusterUID, Admitter: admitter, Gather: gatherer.Gather,

@@ -67,6 +67,9 @@ func (o *options) validate(args []string) error {
 			p.add("--collect-volumes-from: not allowed with --kubernetes=off")
 		}
 	}
+	if o.files.Rules.HeapDumps && o.kernel.Mode == setup.ModeNone {
+		p.add("--upload-heap-dumps: not allowed with --capture=none, which reads no files in DIRECTORY; use --capture=file")
+	}
 	defaults := o.files.Rules.Defaults
 	checkName(&p, "--default-namespace", defaults.Namespace, storage.ValidNamespace, "a DNS label of at most 63 characters")
 	checkName(&p, "--default-pod", defaults.Pod, storage.ValidPod, "a DNS subdomain of at most 253 characters")

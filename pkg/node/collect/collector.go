@@ -1,8 +1,8 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package collect moves the heap dumps and cores from the emptyDir volumes of pods to the spool.
-// From there, package decide treats them like other dumps.
+// Package collect moves the cores, heap dumps and named files from the emptyDir volumes of pods to
+// the spool. dumpdir.Volume finds them, and package decide takes them from the spool.
 //
 // A Collector runs one goroutine for each pod with the annotation collect-volume, so no volume
 // delays another one. It polls, because fsnotify does not report that a file is closed. A file is
@@ -12,14 +12,19 @@ package collect
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/utils/lru"
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/node/capture"
@@ -41,6 +46,8 @@ const (
 	// missingTime is the time for which the volume of a running pod must be unreadable before that
 	// is reported, because the status of a pod can be late.
 	missingTime = 30 * time.Second
+	// maxReported limits watch.reported, because a pod can change its annotations.
+	maxReported = 16
 )
 
 // Pods describes the pods of the node. It is implemented by identity.Sources.
@@ -67,7 +74,10 @@ type Collector struct {
 	Pods     Pods
 	Spool    *spool.Spool
 	Admitter *admission.Admitter
-	Reporter Reporter
+	// FileAdmitter counts the files that are neither cores nor heap dumps, so that they use up no
+	// limit of those.
+	FileAdmitter *admission.Admitter
+	Reporter     Reporter
 	// LacksCores reports whether the kernel passes no crashes to the node handler. Otherwise a core
 	// in a volume is a second dump of a process, and no further crash.
 	LacksCores func() bool
@@ -83,14 +93,21 @@ type Collector struct {
 // watch is the work for one pod.
 type watch struct {
 	// request is the newest request of the pod, or nil after the pod is deleted or names another
-	// volume.
+	// directory.
 	request atomic.Pointer[identity.VolumeRequest]
 	// idle is the beginning of the last scan that has left no core open, in Unix nanoseconds.
 	idle atomic.Int64
 
 	// Only the goroutine of the pod uses the other fields.
-	volume  *dumpdir.Volume
-	history *history
+	volume *dumpdir.Volume
+	// history has the cores and heap dumps, and fileHistory the other files.
+	history, fileHistory *history
+	// wasRead is true if a scan has reached the emptyDir. lastFine is the last time at which it was
+	// not expected to exist.
+	wasRead  bool
+	lastFine time.Time
+	// reported contains the last problems that have had their Event.
+	reported *lru.Cache
 }
 
 // Run collects dumps until ctx ends.
@@ -103,10 +120,10 @@ func (c *Collector) Run(ctx context.Context) {
 		current := map[string]*watch{}
 		requests, listed := c.Pods.VolumeRequests()
 		for _, r := range requests {
-			key := r.Pod.PodUID + "/" + r.Volume + "/" + r.Problem
+			key := path.Join(r.Pod.PodUID, r.Volume, r.Dir)
 			w := previous[key]
 			if w == nil {
-				w = &watch{}
+				w = &watch{reported: lru.New(maxReported)}
 				w.request.Store(&r)
 				if _, busy := c.watched.LoadOrStore(r.Pod.PodUID, w); busy {
 					continue // with the earlier volume of the pod
@@ -135,50 +152,30 @@ func (c *Collector) Collecting(podUID string, before time.Time) bool {
 	// A container can end before Run has seen its pod, or before the API server has listed the
 	// pods.
 	requests, listed := c.Pods.VolumeRequests()
-	valid := func(r identity.VolumeRequest) bool { return r.Pod.PodUID == podUID && r.Problem == "" }
+	valid := func(r identity.VolumeRequest) bool { return r.Pod.PodUID == podUID && r.Volume != "" }
 	possible := !listed || slices.ContainsFunc(requests, valid)
 	return c.Dir != "" && possible
 }
 
 // watch collects the dumps of a pod until its request has ended and no dump is open, or ctx ends.
 func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeRequest) {
-	reported := map[string]bool{}
-	report := func(problem string) {
-		if !reported[problem] {
-			reported[problem] = true
-			setting := admission.InvalidSetting{Where: admission.OnPod, Key: coredump.CollectVolumeAnnotation, Problem: problem, First: true}
-			c.Reporter.InvalidSettings(ctx, r.Pod, []admission.InvalidSetting{setting})
-		}
-	}
-	switch {
-	case r.Problem != "":
-		report(r.Problem)
-		return
-	case c.Dir == "":
-		report("this node collects no volumes: an administrator must set the Helm value capture.collectVolumes=true")
-		return
-	}
 	// See GetPodVolumeDir in k8s.io/kubernetes/pkg/kubelet. The API validates both names.
-	v := &dumpdir.Volume{Path: filepath.Join(c.Dir, r.Pod.PodUID, "volumes", "kubernetes.io~empty-dir", r.Volume), Settle: c.Settle}
+	emptyDir := filepath.Join(c.Dir, r.Pod.PodUID, "volumes", "kubernetes.io~empty-dir", r.Volume)
+	v := &dumpdir.Volume{Path: emptyDir, Dir: r.Dir, Settle: c.Settle}
 	defer v.Close()
 	w.volume = v
 	w.history = loadHistory(historyFile(c.Spool, r.Pod.PodUID), c.started)
-	lastFine := time.Now()
+	w.fileHistory = loadHistory(historyFile(c.Spool, r.Pod.PodUID+"-files"), c.started)
+	w.lastFine = time.Now()
 	for ctx.Err() == nil {
 		began := time.Now()
-		files := 0
+		pause := scanPause
 		newest := w.request.Load()
 		if newest != nil {
 			r = newest
-			var err error
-			if files, err = v.Scan(r.Pod.Annotations[podcopy.Annotation]); err == nil || !r.Running {
-				lastFine = began
-			} else if began.Sub(lastFine) > missingTime {
-				report(fmt.Sprintf("this node cannot read the volume: an administrator must check the Helm value capture.kubeletDir (%v)", err))
-			}
-		}
-		if files >= dumpdir.MaxVolumeFiles {
-			report(fmt.Sprintf("the node reads only %d files of the volume, and can miss dumps: use a volume only for dumps", files))
+			var problem string
+			pause, problem = c.scan(w, r)
+			c.report(ctx, w, r, problem)
 		}
 		for _, d := range v.Finished() {
 			c.collect(ctx, w, r, d)
@@ -193,7 +190,50 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(scanPause + time.Duration(files)*pausePerFile):
+		case <-time.After(pause):
+		}
+	}
+}
+
+// scan scans the volume of a request, if it has one. It returns the pause before the next scan, and
+// a problem for the owner of the pod or "".
+func (c *Collector) scan(w *watch, r *identity.VolumeRequest) (pause time.Duration, problem string) {
+	switch {
+	case r.Volume == "":
+		return podInterval, ""
+	case c.Dir == "":
+		return podInterval, "this node collects no volumes: an administrator must set the Helm value capture.collectVolumes=true"
+	}
+	files, err := w.volume.Scan(dumpdir.Selection{Copies: r.Pod.Annotations[podcopy.Annotation], Files: r.Files})
+	notDirectory := errors.Is(err, dumpdir.ErrNotDirectory)
+	w.wasRead = w.wasRead || err == nil || notDirectory
+	if !r.Running {
+		w.lastFine = time.Now()
+	}
+	switch {
+	case notDirectory:
+		problem = "the path leads to a file, or through a link: it must name the directory of the dumps, without links"
+	case errors.Is(err, fs.ErrPermission):
+		problem = fmt.Sprintf("this node is not allowed to read the volume: if it uses SELinux, an administrator must give "+
+			"the node handler the type spc_t (%v)", err)
+	case !w.wasRead && time.Since(w.lastFine) > missingTime:
+		problem = fmt.Sprintf("this node cannot read the volume: an administrator must check the Helm value capture.kubeletDir (%v)", err)
+	case files >= dumpdir.MaxVolumeFiles:
+		problem = fmt.Sprintf("the node reads only %d files of the directory, and can miss dumps: use a directory only for dumps", files)
+	}
+	return scanPause + time.Duration(files)*pausePerFile, problem
+}
+
+// report creates an Event for each invalid setting of a request, and for a problem of its volume
+// unless that is "". It reports each once, regardless of the error in parentheses.
+func (c *Collector) report(ctx context.Context, w *watch, r *identity.VolumeRequest, problem string) {
+	ofVolume := admission.InvalidSetting{Where: admission.OnPod, Key: coredump.CollectVolumeAnnotation, Problem: problem}
+	for _, s := range slices.Concat(r.Invalid, []admission.InvalidSetting{ofVolume}) {
+		text, _, _ := strings.Cut(s.Problem, " (")
+		if _, known := w.reported.Get(s.Key + text); s.Problem != "" && !known {
+			w.reported.Add(s.Key+text, nil)
+			s.First = true
+			c.Reporter.InvalidSettings(ctx, r.Pod, []admission.InvalidSetting{s})
 		}
 	}
 }

@@ -51,6 +51,7 @@ type node struct {
 	dir                        string // of the volume
 	deleted, unlisted, apiDown atomic.Bool
 	shared                     bool
+	subDir                     string // VolumeRequest.Dir
 	stop                       func()
 
 	mu          sync.Mutex
@@ -71,7 +72,7 @@ func newNode(t *testing.T) *node {
 	n := &node{annotations: map[string]string{}}
 	n.Collector = &Collector{
 		Dir: required.MemoryDir(t), Settle: settle, Config: &config, Pods: n, Spool: s, Reporter: n,
-		Admitter:   admission.New(limits),
+		Admitter: admission.New(limits), FileAdmitter: admission.New(limits),
 		LacksCores: func() bool { return true }, RecordsExits: true, Collected: func() {},
 	}
 	n.dir = filepath.Join(n.Dir, "uid/volumes/kubernetes.io~empty-dir/dumps")
@@ -92,6 +93,8 @@ func (n *node) request() identity.VolumeRequest {
 		Namespace: "shop", NamespaceUID: "u", Pod: "orders", PodUID: "uid", Container: "app", Verified: true, Annotations: maps.Clone(n.annotations),
 	}}
 	r.Volume = "dumps"
+	r.Dir = n.subDir
+	r.Files, r.Invalid = admission.FilePatterns(n.annotations)
 	r.Shared = n.shared
 	return r
 }
@@ -241,6 +244,7 @@ func TestDumpsAreMovedToTheSpool(t *testing.T) {
 		"a.heapsnapshot":     {snapshot, snapshot, "heapsnapshot crash=false", false},
 		"cut.heapsnapshot":   {snapshot[:35], snapshot, "heapsnapshot crash=false", true},
 		"core.1":             {core, core, " crash=true", false},
+		"dump-dotnet-17.dmp": {core, core, " crash=true", false},
 		"core.gz":            {zipped(core), core, " crash=true", false},
 		"core.cut.gz":        {zipped(core[:len(core)-1]), core, " crash=true", true},
 		"a.hprof.zst":        {withZstd(t, hprof), hprof, "hprof crash=false", false},
@@ -278,7 +282,7 @@ func TestOtherFilesStay(t *testing.T) {
 		n.annotate(podcopy.Annotation, "/dumps/core-%p")
 		must(t, os.Mkdir(filepath.Join(n.dir, "below"), 0o700))
 		for name, content := range map[string]string{
-			"core-7": core, "program": core, "a.hprof": "text", "empty.hprof": "", "a.hprof.p0": hprof[31:], "below/a.hprof": hprof,
+			"core-7": core, "program": core[:16] + "\x02" + core[17:], "a.hprof": "text", "empty.hprof": "", "a.hprof.p0": hprof[31:], "below/a.hprof": hprof,
 			"../secret": hprof, "../linked": hprof,
 			"first-block.zst": flipped(withZstd(t, hprof), 50_000),              // its format cannot be read
 			"slow.gz":         strings.Repeat(zipped(""), 1000) + zipped(hprof), // the search for its content ends early
@@ -475,7 +479,7 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 				n := newNode(t)
 				n.write(t, "a.hprof", hprof)
 				v := &dumpdir.Volume{Path: n.dir}
-				_, err := v.Scan("")
+				_, err := v.Scan(dumpdir.Selection{})
 				must(t, err)
 				file := v.Finished()[0]
 				request := new(n.request())

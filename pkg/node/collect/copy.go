@@ -60,16 +60,20 @@ func refusalOf(err error) refusal {
 // the next scan must try again.
 func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) {
 	log := klog.FromContext(ctx).WithValues("namespace", r.Pod.Namespace, "pod", r.Pod.Pod, "path", d.Name())
-	past := c.findOrAdd(ctx, w, r, d)
+	h := w.history
+	if d.Kind() == v1alpha1.KindFile {
+		h = w.fileHistory
+	}
+	past := c.findOrAdd(ctx, w, h, r, d)
 	writer, err := c.Pods.VolumeWriter(ctx, r, d.Time())
 	if err != nil {
 		log.V(2).Info("Failed to confirm the settings of a pod; its dump waits in its volume", "err", err)
 		return
 	}
 	writer.ContainerID = past.Run.ID
-	isCrash := d.Format == "" && c.LacksCores() && !c.isCounted(ctx, r, past)
+	isCrash := d.Kind() == v1alpha1.KindCore && c.LacksCores() && !c.isCounted(ctx, r, past)
 	dump := c.describe(r, writer, d, isCrash)
-	err = c.admit(ctx, w.history, past, dump, d)
+	err = c.admit(ctx, h, past, dump, d)
 	refused := refusalOf(err)
 	canceled := err != nil && ctx.Err() != nil
 	if canceled || errors.Is(err, upload.ErrChanged) || refused.reason == spool.ReasonConcurrency {
@@ -77,12 +81,12 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	}
 	before := past
 	past.Refused = refused.reason
-	past.Replaceable = refused.ownLimit && !r.Shared && d.Name() == past.Name
+	past.Replaceable = refused.ownLimit && !r.Shared && d.Name() == past.Name && d.Kind() != v1alpha1.KindFile
 	if past.Refused != "" && before.Refused == "" {
 		past.Flawed = c.isFlawed(dump, d)
 	}
-	w.history.update(past)
-	if err := w.history.save(); err != nil {
+	h.update(past)
+	if err := h.save(); err != nil {
 		log.Error(err, "[coredump] Failed to save what became of a dump; its crash may count twice after a restart")
 	}
 	if err == nil {
@@ -104,8 +108,7 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 
 // findOrAdd returns what the history has about a dump. It adds a new one at once, because the
 // runtime soon forgets its run.
-func (c *Collector) findOrAdd(ctx context.Context, w *watch, r *identity.VolumeRequest, d *dumpdir.VolumeFile) pastDump {
-	h := w.history
+func (c *Collector) findOrAdd(ctx context.Context, w *watch, h *history, r *identity.VolumeRequest, d *dumpdir.VolumeFile) pastDump {
 	if i := h.index(d.Version()); i >= 0 {
 		return h.Dumps[i]
 	}
@@ -117,7 +120,7 @@ func (c *Collector) findOrAdd(ctx context.Context, w *watch, r *identity.VolumeR
 			h.update(previous)
 		}
 	}
-	past := pastDump{Version: d.Version(), Format: d.Format, Time: d.Time(), Name: d.Name()}
+	past := pastDump{Version: d.Version(), Format: d.Format(), Time: d.Time(), Name: d.Name()}
 	past.Run = c.Pods.VolumeRun(ctx, r, past.Time)
 	h.add(past, w.volume.Has)
 	return past
@@ -147,7 +150,7 @@ func (c *Collector) describe(r *identity.VolumeRequest, writer identity.Containe
 		Mode: string(v1alpha1.CaptureFile), CrashTime: d.Time().UnixNano(), UID: -1, GID: -1, Verified: true, Handler: c.Config.Version,
 		Exe: writer.Container, Snapshot: !isCrash,
 		Collected: &spool.Collected{
-			PodUID: writer.PodUID, Writers: r.Writers, Volume: r.Volume, File: d.Name(), Format: string(d.Format), Version: d.Version(),
+			PodUID: writer.PodUID, Writers: r.Writers, Volume: r.Volume, File: d.Name(), Format: string(d.Format()), Version: d.Version(),
 		},
 	}}
 	dump.Entry = spool.NewName(dump.Meta)
@@ -165,8 +168,12 @@ func (c *Collector) admit(ctx context.Context, h *history, past pastDump, dump *
 	}
 	pod := dump.Container.AdmissionPod()
 	pod.Location = h.location(past)
-	decision := c.Admitter.Admit(pod)
-	c.Reporter.InvalidSettings(ctx, dump.Container, decision.Invalid)
+	c.Reporter.InvalidSettings(ctx, dump.Container, c.Admitter.Unreported(pod))
+	admitter := c.Admitter
+	if d.Kind() == v1alpha1.KindFile {
+		admitter = c.FileAdmitter
+	}
+	decision := admitter.Admit(pod)
 	defer decision.Done(spool.Outcome{})
 	if past.Refused != "" || decision.Reason == spool.ReasonConcurrency {
 		defer decision.Cancel() // a file counts as suppressed at most once
@@ -220,7 +227,7 @@ func (c *Collector) fill(ctx context.Context, entry *spool.Writer, dump *publish
 	}
 	defer copied.Close()
 	switch complete := d.IsComplete(copied, o.Size); {
-	case complete && !endsEarly:
+	case d.Kind() == v1alpha1.KindFile, complete && !endsEarly:
 	case !d.Settled():
 		return o, upload.ErrChanged
 	case complete: // damage can make a decoder read past the checksum
@@ -228,7 +235,7 @@ func (c *Collector) fill(ctx context.Context, entry *spool.Writer, dump *publish
 	default:
 		o.Truncated = spool.ReasonUnfinished
 	}
-	if d.Format == "" {
+	if d.Kind() == v1alpha1.KindCore {
 		info, err := corefile.ReadCrashInfo(copied, o.Size)
 		if err != nil {
 			return o, err

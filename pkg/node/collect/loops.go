@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/dumpdir"
 	"example.io/coredump/pkg/node/pod/identity"
 )
@@ -29,7 +30,7 @@ func (h *history) isOnly(d pastDump, until time.Time) bool {
 // not apply. It applies to the first heap dump of each run after a restart. Further dumps of a run
 // are probably requests of a user, and the stack of a core is not known yet.
 func (h *history) location(d pastDump) string {
-	if d.Run.Restarted && h.isOnly(d, d.Time) {
+	if d.Format.Kind() == v1alpha1.KindHeapDump && d.Run.Restarted && h.isOnly(d, d.Time) {
 		return string(d.Format)
 	}
 	return ""

@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/publish/upload"
@@ -223,7 +224,9 @@ func (f *coreFile) Open() (*upload.Opened, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Record.Spec.Process.Snapshot = f.duplicate
+	if f.duplicate {
+		o.Record.Spec.Process.Snapshot = true
+	}
 	if f.joined != nil {
 		record := f.joined.CoreDump()
 		o.Record.ObjectMeta = record.ObjectMeta
@@ -250,8 +253,11 @@ func (f *coreFile) recordUpload(core *upload.Core) error {
 	if f.joined != nil {
 		return errors.Join(opts.Recorder.CoreStored(f.joined), opts.Exits.Remove(f.exit))
 	}
-	// There is no summary if an earlier attempt has stored the dump.
-	if s := core.Record.Status.Summary; s == nil || cause.IsSnapshot(s) || f.duplicate {
+	switch s := &core.Record.Status; {
+	case s.UploadTime == nil: // an earlier attempt has stored the dump
+		return nil
+	case core.Record.Spec.DumpKind() != v1alpha1.KindCore:
+	case s.Summary == nil, cause.IsSnapshot(s.Summary), f.duplicate:
 		return nil
 	}
 	c := publish.NewFile(core.ID, core.Record)

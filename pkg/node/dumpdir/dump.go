@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/publish/upload"
 )
 
@@ -50,7 +51,8 @@ func (s *Source) HoldLast(ctx context.Context, c PathIdentity, n int, wanted fun
 		}
 		d := s.newDump(f, i)
 		d.held = f
-		if !wanted(d) || i.unusable != nil || f.hasWriter() == writerOpen {
+		isCore := i.unusable == nil && i.format.Kind() == v1alpha1.KindCore
+		if !isCore || !wanted(d) || f.hasWriter() == writerOpen {
 			d.Release()
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/spool"
 )
 
 // File is a regular file that is open for reading. It also holds its directory open. Only one
@@ -26,7 +27,7 @@ type File struct {
 	base   string
 	file   *os.File
 	stat   unix.Stat_t // when the file was opened
-	pos    int64
+	reader io.Reader   // of Read, or nil before its first call
 	// held is true if the file can be read after it has lost its name.
 	held bool
 }
@@ -35,6 +36,7 @@ type File struct {
 func (f *File) duplicate() (*File, error) {
 	other := *f
 	other.held = true
+	other.reader = nil
 	if err := other.unchanged(); err != nil {
 		return nil, err
 	}
@@ -58,13 +60,12 @@ func (f *File) Close() error {
 // Read reads the next bytes. It ends at the size that the file had when it was opened. There, it
 // returns upload.ErrChanged if the file has changed.
 func (f *File) Read(p []byte) (int, error) {
-	if f.pos >= f.stat.Size {
-		return 0, cmp.Or(f.unchanged(), io.EOF)
+	if f.reader == nil {
+		f.reader = spool.NewCoreReader(f.file, f.stat.Size)
 	}
-	n, err := f.ReadAt(p[:min(int64(len(p)), f.stat.Size-f.pos)], f.pos)
-	f.pos += int64(n)
+	n, err := f.reader.Read(p)
 	if err == io.EOF {
-		err = upload.ErrChanged // truncated
+		err = cmp.Or(f.unchanged(), io.EOF)
 	}
 	return n, err
 }

@@ -105,14 +105,15 @@ func (l *problemLog) ignored(log logr.Logger, path string, reason IgnoreReason) 
 
 // ruleFor explains why a file is ignored.
 func ruleFor(path string, reason IgnoreReason) string {
-	const names = "the name must match --core-name-template; without that flag, it can also be <namespace>/<pod>/<container>/core*"
+	const names = "the name must match --core-name-template; without that flag, it can also be <namespace>/<pod>/<container>/core*; " +
+		heapDumpHint
 	switch {
 	case reason == ignoredName && inRoot(path):
 		return names + "; " + unidentifiedHint
 	case reason == ignoredName:
 		return names
 	case reason == ignoredContent:
-		return "the content must be an ELF core, which can be compressed with gzip or zstd"
+		return "the content must be an ELF core, which can be compressed with gzip or zstd; " + heapDumpHint
 	case reason == ignoredCopy:
 		return "copies for the annotation " + podcopy.Annotation + " stay with their pod"
 	}

@@ -6,11 +6,11 @@ package dumpdir
 import (
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strings"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/linux/corename"
@@ -25,6 +25,8 @@ type Rules struct {
 	// ByContent also selects the other files in the directories of containers, if their name begins
 	// with "core" and they contain a core.
 	ByContent bool
+	// HeapDumps also selects the heap dumps in the places of core files, with any name.
+	HeapDumps bool
 	// Unidentified makes unidentified dumps of the core files directly in the root. ByContent then
 	// applies there, too.
 	Unidentified bool
@@ -55,13 +57,22 @@ func (r *Rules) match(name string) (values corename.Values, ok bool) {
 // corePrefix begins the names of the files that can be cores.
 const corePrefix = "core"
 
-// examines reports whether the content decides about a file that does not match the template.
-func (r *Rules) examines(name string) bool {
+// mayBeCore reports whether a file that does not match the template is selected if it is a core.
+func (r *Rules) mayBeCore(name string) bool {
 	if !r.ByContent || !strings.HasPrefix(path.Base(name), corePrefix) {
 		return false
 	}
 	_, err := pathIdentity(name, "", PathIdentity{})
 	return err == nil || r.isUnidentified(name)
+}
+
+// mayBeHeapDump reports whether a file is selected if it is a heap dump.
+func (r *Rules) mayBeHeapDump(name string) bool {
+	if !r.HeapDumps {
+		return false
+	}
+	_, err := r.identity(name, "")
+	return err == nil
 }
 
 func (r *Rules) isUnidentified(name string) bool { return r.Unidentified && inRoot(name) }
@@ -84,6 +95,9 @@ func (r *Rules) identity(name, host string) (PathIdentity, error) {
 // unidentifiedHint names the setting for Rules.Unidentified.
 const unidentifiedHint = "--upload-unidentified (Helm: capture.uploadUnidentified) uploads the cores directly in the dump directory for administrators"
 
+// heapDumpHint names the setting for Rules.HeapDumps.
+const heapDumpHint = "heap dumps need --upload-heap-dumps (Helm: capture.uploadHeapDumps)"
+
 // unusable says why a file must be moved to the quarantine when it is finished.
 type unusable struct {
 	reason upload.QuarantineReason
@@ -95,34 +109,51 @@ type inspection struct {
 	// values are the values in the name, or nil if the name does not match the template.
 	values   corename.Values
 	identity PathIdentity
-	codec    storage.Codec
+	content
 	// promised is the size of the complete core in bytes, or 0 if it is unknown.
 	promised int64
 	// unusable is nil if the file can be uploaded.
 	unusable *unusable
 }
 
-// length returns the length to which the size limit applies, in bytes. A compressed file counts
-// with the size in the header of its core, so that it is refused without decompressing it.
-func (i inspection) length(f *File) int64 {
-	if i.codec == storage.CodecNone {
-		return f.stat.Size
+// isComplete returns observation.complete for the inspected file.
+func (i inspection) isComplete(f *File) bool {
+	switch {
+	case i.codec != storage.CodecNone:
+		return false
+	case i.format.Kind() == v1alpha1.KindCore:
+		return i.promised > 0 && f.stat.Size >= i.promised
 	}
-	return max(f.stat.Size, i.promised)
+	return i.isWhole(f, f.stat.Size)
 }
 
-// core describes the core in a file that was inspected.
+// core describes the dump in a file that was inspected.
 func (r *Rules) core(f *File, i inspection) upload.Core {
 	s := stateOf(&f.stat)
 	record := r.record(f.path, i.values, i.identity, s)
 	record.Status.PromisedSize = i.promised
-	return upload.Core{Record: record, ID: r.id(f.path, record.Spec.Process.Time.Time, s), Codec: i.codec, Size: s.size}
+	core := upload.Core{Record: record, ID: r.id(f.path, record.Spec.Process.Time.Time, s), Codec: i.codec, Size: s.size}
+	if i.format.Kind() != v1alpha1.KindCore {
+		record.Spec.Capture.Format = i.format
+		record.Spec.Process = v1alpha1.Process{Executable: i.identity.Container, Time: record.Spec.Process.Time, Snapshot: true}
+	}
+	if i.format.Kind() == v1alpha1.KindHeapDump {
+		core.IsEnd = i.isEnd
+	}
+	return core
 }
 
 // inspect reads the properties of an open file that the rules need.
 func (r *Rules) inspect(f *File, values corename.Values) (inspection, error) {
-	i, err := probe(f)
-	i.values = values
+	c, err := recognize(f, maxCompressedHead)
+	i := inspection{values: values, content: c}
+	switch {
+	case err != nil:
+	case c.format.Kind() == v1alpha1.KindHeapDump && !r.HeapDumps:
+		err = fmt.Errorf("%w: %s", corefile.ErrNotCore, heapDumpHint)
+	default:
+		i.promised, err = c.promisedSize(f)
+	}
 	if errors.Is(err, corefile.ErrNotCore) || errors.Is(err, storage.ErrCorrupt) {
 		i.unusable = &unusable{upload.QuarantineNotCore, err}
 		return i, nil
@@ -133,8 +164,8 @@ func (r *Rules) inspect(f *File, values corename.Values) (inspection, error) {
 	if i.identity, err = r.identity(f.path, values['h']); err != nil {
 		i.unusable = &unusable{upload.QuarantineUnidentified, err}
 	}
-	if length := i.length(f); length > r.MaxSize {
-		i.unusable = &unusable{upload.QuarantineTooLarge, fmt.Errorf("the core has %d bytes: at most %d are allowed (--max-size)", length, r.MaxSize)}
+	if length := i.length(f, i.promised); length > r.MaxSize {
+		i.unusable = &unusable{upload.QuarantineTooLarge, fmt.Errorf("the %s has %d bytes: at most %d are allowed (--max-size)", c.format.Kind(), length, r.MaxSize)}
 	}
 	return i, nil
 }
@@ -144,7 +175,7 @@ func (r *Rules) inspect(f *File, values corename.Values) (inspection, error) {
 func (s *Source) open(name string) (*File, inspection, error) {
 	rules := &s.opts.Rules
 	values, named := rules.match(path.Base(name))
-	if !named && !rules.examines(name) {
+	if !named && !rules.mayBeCore(name) && !rules.mayBeHeapDump(name) {
 		return nil, inspection{}, &IgnoredError{name, ignoredName}
 	}
 	f, err := s.root.Open(name)
@@ -165,12 +196,16 @@ func (s *Source) open(name string) (*File, inspection, error) {
 // errPodsUnknown means that a file waits for the list of the pods, because it may be a copy.
 var errPodsUnknown = errors.New("the pods of the node are not known yet")
 
-// checkContent returns an error unless a file that does not match the template contains a core,
-// and is not a copy that its pod has requested.
+// checkContent returns an error unless a file that does not match the template contains a selected
+// dump, and is not a copy that its pod has requested.
 func (s *Source) checkContent(f *File, i inspection) error {
 	switch {
 	case f.stat.Size == 0:
 		return upload.ErrChanged // the first write starts another scan
+	case i.format.Kind() == v1alpha1.KindHeapDump && s.opts.Rules.HeapDumps:
+		return nil
+	case !s.opts.Rules.mayBeCore(f.path):
+		return &IgnoredError{f.path, ignoredName}
 	case i.unusable != nil && i.unusable.reason == upload.QuarantineNotCore:
 		return &IgnoredError{f.path, ignoredContent}
 	case podcopy.IsMarked(f.file):
@@ -186,44 +221,4 @@ func (s *Source) checkContent(f *File, i inspection) error {
 		return &IgnoredError{f.path, ignoredCopy}
 	}
 	return nil
-}
-
-// maxCompressedHead limits the bytes of a compressed file that are read for its headers. A file can
-// have any number of blocks without content.
-const maxCompressedHead = 16 << 20
-
-// probe reads the headers of the core in a file.
-func probe(f *File) (i inspection, err error) {
-	head := make([]byte, min(f.stat.Size, longestMagic))
-	if _, err := f.ReadAt(head, 0); err != nil && err != io.EOF {
-		return i, err
-	}
-	if i.codec, err = codecOf(head); err != nil {
-		return i, err
-	}
-	if i.codec == storage.CodecNone {
-		h, err := corefile.ReadHeaderAt(f, f.stat.Size)
-		i.promised = h.PromisedSize
-		return i, err
-	}
-	core, err := i.codec.NewReader(io.NewSectionReader(f, 0, min(f.stat.Size, maxCompressedHead)))
-	if err != nil {
-		return i, decompressError(err)
-	}
-	defer core.Close()
-	h, err := corefile.ReadHeader(core)
-	i.promised = h.PromisedSize
-	return i, decompressError(err)
-}
-
-// decompressError explains an error of reading a compressed file. It returns corefile.ErrNotCore if
-// the file is empty.
-func decompressError(err error) error {
-	switch {
-	case err == io.EOF, err == io.ErrUnexpectedEOF:
-		return fmt.Errorf("%w: the file is empty", corefile.ErrNotCore)
-	case errors.Is(err, storage.ErrCorrupt):
-		return fmt.Errorf("decompress core: %w", err)
-	}
-	return err
 }

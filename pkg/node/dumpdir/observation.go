@@ -19,8 +19,8 @@ const (
 // observation describes a file that may be unfinished.
 type observation struct {
 	state state
-	// complete is true if the file has the size in its ELF header. It is false for compressed
-	// files, because their complete size is unknown.
+	// complete is true if a core has the size in its ELF header, or a heap dump has its end. It is
+	// false if that is unknown, as for the compressed files of the dump directory.
 	complete bool
 	writer   writer
 	// since is the time at which the file was first seen in this state.

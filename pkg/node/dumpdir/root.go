@@ -1,8 +1,9 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package dumpdir finds the core files that other programs write to a directory. A Source watches
-// the dump directory of the node, and a Volume an emptyDir of a pod, also for heap dumps.
+// Package dumpdir finds the dumps that other programs write to a directory. A Source watches the
+// dump directory of the node, and a Volume an emptyDir of a pod. recognize.go has the formats for
+// both. inspect.go selects the files of a Source, and volumefile.go those of a Volume.
 //
 // Pods can write to the directory, so its contents are untrusted: names, links, special files, and
 // files that change while they are read. All files are opened relative to a descriptor of the

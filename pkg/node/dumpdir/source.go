@@ -15,7 +15,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/publish/upload"
-	"example.io/coredump/pkg/storage"
 )
 
 const (
@@ -165,7 +164,7 @@ func (s *Source) check(ctx context.Context, name string, previous *observation, 
 	now := time.Now()
 	seen := observation{
 		state:    stateOf(&f.stat),
-		complete: i.codec == storage.CodecNone && i.promised > 0 && f.stat.Size >= i.promised,
+		complete: i.isComplete(f),
 		writer:   f.hasWriter(),
 		since:    now,
 	}

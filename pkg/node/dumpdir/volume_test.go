@@ -8,16 +8,21 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/test/required"
 )
 
 // scanAndLeave scans a volume once, closes its dumps, and returns the version of the last one.
 func scanAndLeave(t *testing.T, v *Volume) (version string) {
 	t.Helper()
-	_, err := v.Scan("")
+	_, err := v.Scan(Selection{})
 	must(t, err)
 	for _, d := range v.Finished() {
 		version = d.Version()
@@ -74,5 +79,58 @@ func TestVolumeRemovesOnlyAnUnchangedDump(t *testing.T) {
 		if _, missing := os.Stat(file); !errors.Is(err, want) || (missing == nil) != (want != nil) {
 			t.Errorf("%s: Remove = %v, and Stat = %v; want the error %v, and the file only with an error", name, err, missing, want)
 		}
+	}
+}
+
+func TestVolumeOpensNothingAboveItsRoot(t *testing.T) {
+	top := t.TempDir()
+	write(t, filepath.Join(top, "secret/core"), core(1000))
+	must(t, os.Mkdir(filepath.Join(top, "volume"), 0o700))
+	for _, dir := range []string{"../secret", filepath.Join(top, "secret")} {
+		v := &Volume{Path: filepath.Join(top, "volume"), Dir: dir}
+		if n, err := v.Scan(Selection{}); n > 0 || err == nil {
+			t.Errorf("a scan of %s reads %d names with the error %v, want none and an error", dir, n, err)
+		}
+	}
+}
+
+func TestVolumeFollowsNoLinkThatReplacesItsDirectoryDuringAScan(t *testing.T) {
+	top := t.TempDir()
+	v := &Volume{Path: filepath.Join(top, "volume"), Dir: "a/b"}
+	write(t, filepath.Join(top, "secret/b/outside"), core(1000))
+	write(t, filepath.Join(v.Path, "a/b/inside"), core(1000))
+	must(t, os.Symlink("../secret", filepath.Join(v.Path, "link")))
+	var done atomic.Bool
+	var swaps sync.WaitGroup
+	swaps.Go(func() {
+		for !done.Load() {
+			_ = unix.Renameat2(unix.AT_FDCWD, v.Path+"/a", unix.AT_FDCWD, v.Path+"/link", unix.RENAME_EXCHANGE)
+		}
+	})
+	defer swaps.Wait()
+	defer done.Store(true)
+	for found, refused := 0, 0; found < 200 || refused < 200; {
+		v.closed = nil
+		if _, err := v.Scan(Selection{}); errors.Is(err, ErrNotDirectory) {
+			refused++
+		}
+		for _, d := range v.Finished() {
+			if found++; d.Name() != "inside" {
+				t.Fatalf("a scan has opened %s, want only the file in the volume", d.Name())
+			}
+		}
+		v.Close()
+	}
+}
+
+func TestVolumeDoesNotEnterAMount(t *testing.T) {
+	required.Root(t, "it mounts a file system")
+	v := &Volume{Path: t.TempDir(), Dir: "token"}
+	mount := filepath.Join(v.Path, v.Dir)
+	must(t, errors.Join(os.Mkdir(mount, 0o700), unix.Mount("tmpfs", mount, "tmpfs", 0, "")))
+	defer func() { must(t, unix.Unmount(mount, unix.MNT_DETACH)) }()
+	write(t, filepath.Join(mount, "core"), core(1000))
+	if n, err := v.Scan(Selection{}); !errors.Is(err, ErrNotDirectory) {
+		t.Errorf("Scan = %d, %v; want ErrNotDirectory", n, err)
 	}
 }

@@ -25,8 +25,12 @@ func NewFile(id string, d *v1alpha1.CoreDump) *Crash {
 			Node: identity.Node{NodeName: s.NodeName}, Verified: s.PodUID != "" && s.NamespaceUID != "",
 		},
 	}
-	if d.Status.Truncated {
+	switch {
+	case !d.Status.Truncated:
+	case s.DumpKind() == v1alpha1.KindCore:
 		c.Outcome.Truncated = spool.ReasonIncomplete
+	default:
+		c.Outcome.Truncated = spool.ReasonUnfinished
 	}
 	return c
 }

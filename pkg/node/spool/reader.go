@@ -12,8 +12,8 @@ import (
 	"example.io/coredump/pkg/util/sparse"
 )
 
-// NewCoreReader returns a reader for the core of a finished entry, which has size bytes. Like
-// WriteBehind, it keeps a large core from filling the page cache: it drops what it has read.
+// NewCoreReader returns a reader for the first size bytes of a finished core. Like WriteBehind, it
+// keeps a large core from filling the page cache: it drops what it has read.
 func NewCoreReader(core *os.File, size int64) io.Reader {
 	r := sparse.NewReader(core, size)
 	var st unix.Stat_t

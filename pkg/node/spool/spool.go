@@ -15,6 +15,7 @@
 //	<spool>/snapshots/<pod>.json  is the last request for a snapshot (package snapshotrequest)
 //	<spool>/records/            contains crash records that are not stored yet (package records)
 //	<spool>/judge.json          contains the number of recent dumps (package admission)
+//	<spool>/file-counts.json    contains the same for collected files
 //	<spool>/exits.json          lists the failed containers that are recorded (package exits)
 //	<spool>/exits/              contains the exits that wait, with their joins (package exits)
 //	<spool>/volumes/<pod>.json  lists the last dumps in the emptyDir of a pod (package collect)

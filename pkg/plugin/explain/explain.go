@@ -60,8 +60,8 @@ type Explanation struct {
 	Undo   string
 	// Next is the command that a user should run next.
 	Next Command
-	// HeapDump is the command that downloads a heap dump, and Files the one for the other files that
-	// the node has collected from the run.
+	// HeapDump is the command that downloads a heap dump, and Files the one for the other files
+	// that the node has collected from the run.
 	HeapDump, Files Command
 	// Crash is the name of the crash that has followed a heap dump, or "".
 	Crash string

@@ -41,11 +41,11 @@ func (r *Reader) Read(p []byte) (n int, err error) {
 		}
 	}
 	if data == r.offset {
-		n, err = r.file.ReadAt(p, r.offset)
+		n, err = r.file.ReadAt(p[:min(int64(len(p)), r.size-r.offset)], r.offset)
 		r.offset += int64(n)
 		return n, err
 	}
-	n = int(min(int64(len(p)), data-r.offset))
+	n = int(min(int64(len(p)), min(data, r.size)-r.offset))
 	clear(p[:n])
 	r.offset += int64(n)
 	return n, nil

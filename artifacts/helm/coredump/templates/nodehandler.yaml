@@ -6,6 +6,9 @@
 {{- $features := include "coredump.features" . | fromYaml }}
 {{- $runtime := or (ne $capture.mode "file") $features.exits }}
 {{- $readsFiles := or (not $none) $capture.collectVolumes }}
+{{- if and $none $capture.uploadHeapDumps }}
+{{- fail "capture.uploadHeapDumps is not allowed with capture.mode=none, which reads no files in capture.dumpDir. Use the mode file, or capture.collectVolumes." }}
+{{- end }}
 {{- $socketDir := dir $capture.runtimeSocket }}
 {{- /*
 The default AppArmor profile denies access to the namespaces of the host. Clusters before 1.30 know
@@ -121,6 +124,9 @@ spec:
         {{- end }}
         {{- if $capture.uploadUnidentified }}
         - --upload-unidentified
+        {{- end }}
+        {{- if $capture.uploadHeapDumps }}
+        - --upload-heap-dumps
         {{- end }}
         - --workers=2 # fits the memory limit; see "Memory" in --help
         - --compression-workers=1 # for each upload, to leave the CPUs to other pods
@@ -312,7 +318,7 @@ spec:
       - name: pod-volumes
         hostPath:
           path: {{ $capture.kubeletDir | default "/var/lib/kubelet" }}/pods
-          type: Directory
+          type: DirectoryOrCreate # with a wrong kubeletDir, all other features still work
       {{- end }}
       {{- include "coredump.volumes" $scope | nindent 6 }}
 ---

@@ -4,8 +4,11 @@
 package admission
 
 import (
+	"path"
 	"regexp"
 	"strings"
+
+	"example.io/coredump/pkg/apis/coredump"
 )
 
 // Annotations of a namespace or a pod that say which function causes a crash. Their values are
@@ -17,6 +20,9 @@ const (
 	// KeyOwnLibraries names the paths or the file names of libraries that belong to the program.
 	KeyOwnLibraries = "coredump.example.io/own-libraries"
 )
+
+// nameExamples contains an example for each annotation with a list of names.
+var nameExamples = map[string]string{KeyHelpers: "check_*", KeyOwnLibraries: "libshop*", coredump.CollectFilesAnnotation: "hs_err_*"}
 
 // maxNames limits the names in an annotation.
 const maxNames = 64
@@ -44,6 +50,21 @@ func (p *Pod) names(key string, invalid *invalidSettings) []string {
 	return append(parseNames(p.NamespaceAnnotations, OnNamespace, key, invalid), parseNames(p.Annotations, OnPod, key, invalid)...)
 }
 
+// FilePatterns returns the patterns of path.Match in the annotation collect-files of a pod, or none
+// if the list is invalid. It also returns the problems of the list.
+func FilePatterns(annotations map[string]string) ([]string, []InvalidSetting) {
+	const key = coredump.CollectFilesAnnotation
+	var invalid invalidSettings
+	patterns := parseNames(annotations, OnPod, key, &invalid)
+	for _, pattern := range patterns {
+		if _, err := path.Match(pattern, ""); len(invalid) == 0 && (err != nil || strings.ContainsAny(pattern, "/%{")) {
+			invalid.add(OnPod, key, "%s probably matches nothing: write names such as %s, without a directory, in which * stands "+
+				"for any text", quote(pattern), nameExamples[key])
+		}
+	}
+	return patterns, invalid
+}
+
 // parseNames returns the names in an annotation, or none if it is invalid.
 func parseNames(annotations map[string]string, where, key string, invalid *invalidSettings) (names []string) {
 	if len(annotations[key]) > MaxListBytes {
@@ -55,8 +76,8 @@ func parseNames(annotations map[string]string, where, key string, invalid *inval
 		switch {
 		case name == "":
 		case !validName.MatchString(name) || strings.Trim(name, "*") == "":
-			invalid.add(where, key, "%s: must be names such as check_* with commas between them, each of at most 200 "+
-				"ASCII characters without spaces; ignoring the list", quote(name))
+			invalid.add(where, key, "%s: must be names such as %s with commas between them, each of at most 200 "+
+				"ASCII characters without spaces, and not only *; ignoring the list", quote(name), nameExamples[key])
 			return nil
 		case len(names) == maxNames:
 			invalid.add(where, key, "must have at most %d names; ignoring the list", maxNames)

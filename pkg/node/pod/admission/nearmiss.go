@@ -23,8 +23,8 @@ var (
 func checkNames(names []string, where, key string, invalid *invalidSettings) {
 	for _, name := range names {
 		if unlikelyName.MatchString(strings.TrimSuffix(name, "operator()")) {
-			invalid.add(where, key, "%s probably matches nothing: write names such as check_* with commas between them, "+
-				"without parentheses, brackets or quotes", quote(name))
+			invalid.add(where, key, "%s probably matches nothing: write names such as %s with commas between them, "+
+				"without parentheses, brackets or quotes", quote(name), nameExamples[key])
 			return
 		}
 	}
@@ -45,11 +45,37 @@ func checkPlace(documented, other map[string]string, where, key string, invalid 
 	}
 }
 
+// MisplacedCollectSettings returns the problems of a pod that has collect-volume or collect-files
+// as a label, or with a wrong plural.
+func MisplacedCollectSettings(annotations, labels map[string]string) []InvalidSetting {
+	var invalid invalidSettings
+	for _, keys := range [][2]string{
+		{coredump.CollectVolumeAnnotation, coredump.CollectVolumeAnnotation + "s"},
+		{coredump.CollectFilesAnnotation, strings.TrimSuffix(coredump.CollectFilesAnnotation, "s")},
+	} {
+		key, misspelled := keys[0], keys[1]
+		checkPlace(annotations, labels, OnPod, key, &invalid)
+		_, isLabel := labels[misspelled]
+		_, isAnnotation := annotations[misspelled]
+		if isLabel || isAnnotation {
+			invalid.add(OnPod, misspelled, "must be the annotation %s; ignoring it", key)
+		}
+	}
+	return invalid
+}
+
 // checkNearMisses reports settings in the wrong place, and valid ones with a surprising effect.
 func (p *Pod) checkNearMisses(invalid *invalidSettings) {
 	for _, key := range []string{KeyHelpers, KeyOwnLibraries} {
 		if _, ok := p.NamespaceLabels[key]; ok {
 			invalid.add(OnNamespace, key, "must be an annotation; ignoring the label")
+		}
+	}
+	for _, key := range []string{coredump.CollectVolumeAnnotation, coredump.CollectFilesAnnotation} {
+		_, isLabel := p.NamespaceLabels[key]
+		_, isAnnotation := p.NamespaceAnnotations[key]
+		if isLabel || isAnnotation {
+			invalid.add(OnNamespace, key, "must be an annotation of the pod; ignoring it")
 		}
 	}
 	for _, key := range []string{KeyCapture, KeyMaxSize, KeyMaxPerHour, KeyStoreModules} {

@@ -46,3 +46,14 @@ func TestLimitInTheWrongPlaceIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestCollectSettingOfANamespaceIsReported(t *testing.T) {
+	for _, key := range []string{coredump.CollectVolumeAnnotation, coredump.CollectFilesAnnotation} {
+		setting := map[string]string{key: "dumps"}
+		for _, p := range []Pod{{NamespaceAnnotations: setting}, {NamespaceLabels: setting}} {
+			if got := New(Config{}).Unreported(p); !strings.Contains(fmt.Sprint(got), "must be an annotation of the pod") {
+				t.Errorf("the problems of %+v are %v, want that the setting belongs to the pod", p, got)
+			}
+		}
+	}
+}

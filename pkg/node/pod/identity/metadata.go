@@ -31,6 +31,7 @@ var settingBytes = map[string]int{
 	admission.KeyOwnLibraries:        admission.MaxListBytes,
 	coredump.SnapshotAnnotation:      maxSettingBytes,
 	coredump.SnapshotExactAnnotation: maxSettingBytes,
+	coredump.CollectVolumeAnnotation: maxSettingBytes,
 	podcopy.Annotation:               maxSettingBytes,
 }
 

@@ -6,6 +6,7 @@ package reporting
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -30,8 +31,11 @@ const maxNote = 1000
 // (server.c:9) (container app)". If the functions are unknown, it contains the executable instead.
 // The description of a snapshot begins with its hang.
 func describe(c *publish.Crash) string {
-	if f := c.Meta.Collected; f != nil {
+	switch f := c.CoreDump().Spec.Capture; {
+	case f.Volume != "":
 		return safetext.Line(f.File, 128) + " in the volume " + f.Volume
+	case f.Format.Kind() != v1alpha1.KindCore:
+		return safetext.Line(path.Base(f.File), 128) + " in the dump directory"
 	}
 	place := safetext.Line(cmp.Or(c.Meta.Exe, "a process"), 128)
 	if calls := c.Calls(reportedCalls); calls != "" {
@@ -57,15 +61,16 @@ func describe(c *publish.Crash) string {
 	return s
 }
 
-// kindOf returns "core dump" or "heap dump".
+// kindOf returns "core dump", "heap dump" or "file".
 func kindOf(c *publish.Crash) string {
-	if f := c.Meta.Collected; f != nil && f.Format != "" {
-		return "heap dump"
+	if kind := c.CoreDump().Spec.DumpKind(); kind != v1alpha1.KindCore {
+		return string(kind)
 	}
 	return "core dump"
 }
 
-// fileRefused returns the note of the Event CoreDumpFileRefused.
+// fileRefused returns the note of the Event CoreDumpFileRefused. The plugin reads the kind of the
+// dump at its beginning.
 func fileRefused(c *publish.Crash, replaceable bool) string {
 	stays := "It stays there."
 	if c.Meta.Collected.Format == string(v1alpha1.FormatHPROF) {
@@ -79,7 +84,7 @@ func fileRefused(c *publish.Crash, replaceable bool) string {
 	case c.Suppressed().RetryAfter() > 0:
 		next = "The node tries again later."
 	}
-	return note(describe(c)+" is not collected: "+c.Suppressed().FileText()+".", stays, next)
+	return note(kindOf(c)+" "+describe(c)+" is not collected: "+c.Suppressed().FileText()+".", stays, next)
 }
 
 // captured returns the note of the Event CoreDumpCaptured.
@@ -100,7 +105,7 @@ func captured(c *publish.Crash) string {
 // the pod is unknown. It does not name the crash, because repeats share the PodCrash of the first
 // one.
 func showCommand(c *publish.Crash) string {
-	if c.Name() == "" || c.Meta.Collected != nil {
+	if c.Name() == "" || c.Meta.Collected != nil || c.CoreDump().Spec.DumpKind() != v1alpha1.KindCore {
 		return ""
 	}
 	what := "crash"

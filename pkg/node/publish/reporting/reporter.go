@@ -21,6 +21,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/pod/admission"
@@ -74,7 +75,7 @@ func (r *Reporter) Decided(ctx context.Context, mode string, c identity.Containe
 // the copy that the pod requests. It must be called once for each crash. counts are the counts of
 // the workload.
 func (r *Reporter) CaptureEnded(ctx context.Context, c *publish.Crash, counts admission.Counts) {
-	if c.Meta.Collected != nil { // a heap dump, or a core that is no crash
+	if c.Meta.Collected != nil { // it is not a crash
 		r.kept(c)
 		return
 	}
@@ -102,10 +103,12 @@ func (r *Reporter) CaptureEnded(ctx context.Context, c *publish.Crash, counts ad
 	}
 }
 
-// FileFound reports the crash of a core file.
+// FileFound reports a file of the dump directory, and the crash of a core file.
 func (r *Reporter) FileFound(c *publish.Crash) {
-	countCrash(c)
-	countGroup(c)
+	if c.CoreDump().Spec.DumpKind() == v1alpha1.KindCore {
+		countCrash(c)
+		countGroup(c)
+	}
 	// The alert for unidentified dumps must not fire for a dump that is stored below a namespace.
 	if c.Container.Verified || c.Container.Namespace == storage.UnknownNamespace {
 		r.kept(c)

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"slices"
 
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/storage"
@@ -46,6 +47,7 @@ type body struct {
 	limit int64         // maximum size of the stored object in bytes
 	out   *io.PipeReader
 	read  int64 // bytes read from out
+	isEnd func(tail []byte) bool
 
 	// core and info are valid after out has returned io.EOF.
 	core digest
@@ -57,7 +59,7 @@ type body struct {
 // newBody starts to read a file.
 func newBody(c *Core, file io.Reader, opts Options) *body {
 	out, in := io.Pipe()
-	b := &body{codec: c.Codec, limit: c.Size, out: out, core: digest{sum: sha256.New()}, done: make(chan struct{})}
+	b := &body{codec: c.Codec, limit: c.Size, out: out, isEnd: c.IsEnd, core: digest{sum: sha256.New()}, done: make(chan struct{})}
 	store := func() error { return b.storeUnchanged(in, file, opts.MaxSize) }
 	if c.Codec == storage.CodecNone {
 		b.codec = opts.Codec
@@ -109,11 +111,14 @@ func (b *body) storeUnchanged(out io.Writer, file io.Reader, maxSize int64) erro
 	switch {
 	case n > maxSize:
 		return &badFile{QuarantineTooLarge, fmt.Errorf("the decompressed core has more than %d bytes (--max-size)", maxSize)}
-	case errors.Is(err, storage.ErrEarlyEnd) && n < b.info.PromisedSize:
+	case errors.Is(err, storage.ErrEarlyEnd) && (n < b.info.PromisedSize || b.lacksEnd()):
 		return &cutFile{n}
 	}
 	return corruptFile(err)
 }
+
+// lacksEnd reports whether the file is a heap dump that ends early. It must have been read.
+func (b *body) lacksEnd() bool { return b.isEnd != nil && !b.isEnd(b.core.tail) }
 
 // corruptFile returns a badFile if the compressed data is invalid. It returns other errors, such as
 // read errors, unchanged.
@@ -146,10 +151,13 @@ func (b *body) close() error {
 type digest struct {
 	size int64
 	sum  hash.Hash
+	tail []byte // the last TailSize bytes
 }
 
 func (s *digest) Write(p []byte) (int, error) {
 	s.size += int64(len(p))
+	s.tail = append(s.tail, p[max(len(p)-TailSize, 0):]...)
+	s.tail = slices.Delete(s.tail, 0, max(len(s.tail)-TailSize, 0))
 	return s.sum.Write(p)
 }
 

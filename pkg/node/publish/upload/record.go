@@ -35,7 +35,13 @@ func completeRecord(c *Core, b *body, obj storage.Object) (*v1alpha1.CoreDump, e
 	st.Checksum = obj.Checksum
 	st.Codec = string(b.codec)
 	st.UploadTime = &now
-	c.describe(b.info)
+	if b.lacksEnd() {
+		st.Truncated = true
+		st.TruncatedReason = spool.ReasonUnfinished.Text()
+	}
+	if d.Spec.DumpKind() == v1alpha1.KindCore { // the core of a GPU only resembles one
+		c.describe(b.info)
+	}
 	return d, nil
 }
 

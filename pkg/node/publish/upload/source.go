@@ -52,7 +52,13 @@ type Core struct {
 	Stacks *stacktrace.Report
 	// LogTrace is the fatal trace in the log of the container, or nil.
 	LogTrace *logtrace.Trace
+	// IsEnd reports whether the last TailSize bytes of a heap dump, without compression, are those
+	// of a whole one. It is nil for other kinds, and if the record already shows a truncation.
+	IsEnd func(tail []byte) bool
 }
+
+// TailSize is the number of bytes that show the end of a heap dump.
+const TailSize = 32
 
 // Opened is a dump that is open for one upload attempt.
 type Opened struct {
