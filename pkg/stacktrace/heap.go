@@ -34,6 +34,8 @@ type Heap struct {
 	Goroutines []HeapFunction `json:"goroutines,omitempty"`
 	// Python is nil unless the variables of a Python program were searched.
 	Python *PythonHeap `json:"python,omitempty"`
+	// JavaDump is nil unless the heap is a heap dump of Java.
+	JavaDump *JavaDump `json:"javaDump,omitempty"`
 	// Disabled is true if a Go program takes no samples. The following fields are then empty.
 	Disabled bool `json:"disabled,omitempty"`
 	// Bytes is the sum for all functions.
@@ -71,10 +73,22 @@ type PythonHeap struct {
 	Incomplete bool `json:"incomplete,omitempty"`
 }
 
-// HeapVariable is a variable of a Python program. It contains no keys or values.
+// JavaDump lists the fields that hold the memory in a heap dump of Java.
+type JavaDump struct {
+	// ObjectBytes is an estimate of the size that all objects had in the heap.
+	ObjectBytes int64 `json:"objectBytes"`
+	// Variables are up to three holders, the largest one first. No byte counts for two of them.
+	Variables []HeapVariable `json:"variables,omitempty"`
+	// OutOfMemory is true if the JVM wrote the dump for an OutOfMemoryError.
+	OutOfMemory bool `json:"outOfMemory,omitempty"`
+	// Incomplete is true if the search gave up, so that holders can be missing or larger.
+	Incomplete bool `json:"incomplete,omitempty"`
+}
+
+// HeapVariable is a variable of Python, or a field of Java. It contains no keys or values.
 type HeapVariable struct {
 	// Name is a path from a module or a running function, such as app.CACHE or main().rows. Each
-	// key or index in it is "[...]".
+	// key or index in it is "[...]". For Java, it is like Shop.TENANTS[].queue.
 	Name string `json:"name"`
 	Type string `json:"type"`
 	// Entries is the length of a collection, and EntryType the type of most of its values, or "".

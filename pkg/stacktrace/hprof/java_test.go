@@ -1,0 +1,52 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package hprof
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"example.io/coredump/pkg/stacktrace/stacktest"
+	"example.io/coredump/test/required"
+)
+
+func TestDumpsOfRealJVMs(t *testing.T) {
+	holders := map[string]string{
+		"sessions": "Leaks.SERVICE.sessions (ConcurrentHashMap)",
+		"recent":   "Leaks.SERVICE.recent (LinkedHashMap)",
+		"sorted":   "Leaks.SERVICE.sorted (TreeMap)",
+		"index":    "Leaks.SERVICE.index (ConcurrentSkipListMap)",
+		"seen":     "Leaks.SERVICE.seen (Collections$SynchronizedSet)",
+		"history":  "Leaks.SERVICE.history (LinkedList)",
+		"export":   "Leaks.SERVICE.export (ByteArrayOutputStream)",
+		"shutdown": "Leaks.SERVICE.shutdown (CompletableFuture)",
+		"mailer":   "Leaks.SERVICE.mailer.workQueue (LinkedBlockingQueue)",
+		"context":  "the thread-local Leaks.CONTEXT (ArrayList)",
+		"full":     "a variable of Leaks.report (ArrayList)",
+	}
+	for version, jdk := range stacktest.JDKs(t) {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			stacktest.Run(t, filepath.Join(jdk, "javac"), "-d", dir, "testdata/Leaks.java")
+			out, _ := exec.Command(filepath.Join(jdk, "java"), "-Xmx32m", "-XX:+HeapDumpOnOutOfMemoryError", "-XX:+ExitOnOutOfMemoryError",
+				"-XX:HeapDumpPath="+dir+"/full.hprof", "-cp", dir, "Leaks", dir).CombinedOutput() // it fails at its end
+			t.Logf("%s", out)
+			for name, want := range holders {
+				file, err := os.ReadFile(filepath.Join(dir, name+".hprof"))
+				required.NoError(t, err)
+				r, err := search(t.Context(), file)
+				if err != nil || len(r.Variables) == 0 {
+					t.Fatalf("Search(%s) = %+v, %v; want %s", name, r, err, want)
+				}
+				v := r.Variables[0]
+				if v.Name+" ("+v.Type+")" != want || v.Bytes < 7<<20 || r.Incomplete || r.OutOfMemory != (name == "full") {
+					t.Errorf("Search(%s) = %+v, want 7 MiB or more in %s, and OutOfMemory only for the last dump", name, r, want)
+				}
+			}
+		})
+	}
+}
