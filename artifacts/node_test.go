@@ -190,6 +190,11 @@ func TestVolumesOfPodsAreMountedOnlyOnRequest(t *testing.T) {
 			if added := c.SecurityContext.Capabilities.Add; want && !slices.Contains(added, "LEASE") {
 				t.Errorf("in mode %s, the capabilities are %q, want the ones for the files of tenants", mode, added)
 			}
+			added := c.SecurityContext.Capabilities.Add
+			changesUser := slices.Contains(added, "SETUID") && slices.Contains(added, "SETGID")
+			if needed := want || mode == "pipe" || mode == "socket"; changesUser != needed {
+				t.Errorf("in mode %s with %s, the capabilities are %q; want those for the sandbox: %t", mode, values, added, needed)
+			}
 		}
 	}
 }

@@ -51,25 +51,27 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 	}
 	tested := map[string]bool{}
 	for components, values := range map[string]string{
-		"":                        "",
-		"capture-socket":          "capture.mode=socket",
-		"capture-file":            "capture.mode=file",
-		"capture-file node-setup": "capture.mode=file,capture.nodeSetup=true",
-		"cri-o":                   "capture.runtimeSocket=/run/crio/crio.sock",
-		"cri-dockerd":             "capture.runtimeSocket=/run/cri-dockerd.sock",
-		"docker-logs":             "capture.dockerLogs=/var/lib/docker/containers",
-		"mount-propagation":       "capture.mountPropagation=true",
-		"collect-volumes":         "capture.collectVolumes=true",
-		"selinux":                 "nodehandler.seLinuxOptions.type=spc_t",
-		"suid-dumpable":           "nodehandler.extraArgs={--suid-dumpable=2}",
-		"exits":                   "capture.exits=true",
-		"exits exit-logs":         "capture.exits=true,capture.exitLogs=true",
-		"recommended":             "recommended=true",
-		"thin-records":            "retention.maxRecordsPerGroup=20",
-		"store-modules":           "capture.storeModules=true",
-		"notify":                  "notify.alertmanagers={http://alertmanager.invalid:9093}",
-		"file-store":              "store.url=file:///store,store.existingClaim=coredump-store",
-		"irsa":                    strings.TrimSuffix(irsa, ","),
+		"":                             "",
+		"capture-socket":               "capture.mode=socket",
+		"capture-file":                 "capture.mode=file",
+		"capture-file node-setup":      "capture.mode=file,capture.nodeSetup=true",
+		"cri-o":                        "capture.runtimeSocket=/run/crio/crio.sock",
+		"cri-dockerd":                  "capture.runtimeSocket=/run/cri-dockerd.sock",
+		"docker-logs":                  "capture.dockerLogs=/var/lib/docker/containers",
+		"mount-propagation":            "capture.mountPropagation=true",
+		"collect-volumes":              "capture.collectVolumes=true",
+		"capture-file collect-volumes": "capture.mode=file,capture.collectVolumes=true",
+		"collect-volumes capture-file": "capture.mode=file,capture.collectVolumes=true",
+		"selinux":                      "nodehandler.seLinuxOptions.type=spc_t",
+		"suid-dumpable":                "nodehandler.extraArgs={--suid-dumpable=2}",
+		"exits":                        "capture.exits=true",
+		"exits exit-logs":              "capture.exits=true,capture.exitLogs=true",
+		"recommended":                  "recommended=true",
+		"thin-records":                 "retention.maxRecordsPerGroup=20",
+		"store-modules":                "capture.storeModules=true",
+		"notify":                       "notify.alertmanagers={http://alertmanager.invalid:9093}",
+		"file-store":                   "store.url=file:///store,store.existingClaim=coredump-store",
+		"irsa":                         strings.TrimSuffix(irsa, ","),
 	} {
 		names := strings.Fields(components)
 		for _, name := range names {
@@ -126,6 +128,9 @@ func simplify(value any) any {
 		delete(v, "checksum/config")
 		for key, element := range v {
 			v[key] = simplify(element)
+			if capabilities, ok := v[key].([]any); ok && key == "add" { // see the component collect-volumes
+				v[key] = slices.Compact(capabilities)
+			}
 			if m, ok := v[key].(map[string]any); ok && len(m) == 0 {
 				delete(v, key)
 			}

@@ -24,6 +24,9 @@
 // With --heap BYTES before them, it describes the heap of a running process as a stacktrace.Heap,
 // or writes null for an unknown language. BYTES is the resident anonymous memory of the process. It
 // then reads only pages that are in memory.
+//
+// With --hprof as the only argument, descriptor 3 is a heap dump of Java. corestack writes the
+// fields that hold its memory, as a stacktrace.JavaDump.
 package main
 
 import (
@@ -60,7 +63,10 @@ func main() {
 }
 
 func run(args []string) error {
-	if err := restrict(); err != nil {
+	if slices.Equal(args, []string{"--hprof"}) {
+		return searchHeapDump()
+	}
+	if err := restrict(maxCPU); err != nil {
 		return err
 	}
 	descriptor := uintptr(firstDescriptor)

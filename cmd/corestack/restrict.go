@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"syscall"
 
 	seccomp "github.com/elastic/go-seccomp-bpf"
@@ -39,11 +40,12 @@ var allowed = []string{
 	"rt_sigprocmask", "rt_sigreturn", "sched_getaffinity", "sched_yield", "set_robust_list", "sigaltstack", "tgkill", "write",
 }
 
-// restrict drops all permissions, and limits memory and CPU time.
-func restrict() error {
+// restrict drops all permissions, and limits memory and CPU time. seconds is that time, and calls
+// are system calls in addition to allowed.
+func restrict(seconds uint64, calls ...string) error {
 	debug.SetMemoryLimit(softMemory)
 	for resource, limit := range map[int]uint64{
-		unix.RLIMIT_CORE: 0, unix.RLIMIT_FSIZE: 0, unix.RLIMIT_CPU: maxCPU, unix.RLIMIT_DATA: maxMemory + unusedMemory,
+		unix.RLIMIT_CORE: 0, unix.RLIMIT_FSIZE: 0, unix.RLIMIT_CPU: seconds, unix.RLIMIT_DATA: maxMemory + unusedMemory,
 	} {
 		if err := unix.Setrlimit(resource, &unix.Rlimit{Cur: limit, Max: limit}); err != nil {
 			return fmt.Errorf("limit resources: %w", err)
@@ -72,7 +74,7 @@ func restrict() error {
 		Policy: seccomp.Policy{
 			DefaultAction: seccomp.ActionErrno,
 			Syscalls: []seccomp.SyscallGroup{
-				{Action: seccomp.ActionAllow, Names: allowed},
+				{Action: seccomp.ActionAllow, Names: slices.Concat(allowed, calls)},
 				{Action: seccomp.ActionAllow, NamesWithCondtions: []seccomp.NameWithConditions{{
 					Name:       "clone", // only threads
 					Conditions: []seccomp.Condition{{Argument: 0, Operation: seccomp.BitsSet, Value: unix.CLONE_THREAD}},

@@ -19,13 +19,14 @@ import (
 
 // attempts are actions of an attacker who controls corestack. Each must fail.
 var attempts = map[string]func() error{
-	"open a file":     func() error { _, err := os.Open("/etc/passwd"); return err },
-	"open a socket":   func() error { _, err := net.Listen("tcp", "127.0.0.1:0"); return err },
-	"start a program": func() error { return exec.Command("/bin/true").Run() },
-	"write a file":    func() error { return os.WriteFile("/tmp/corestack-test", nil, 0o600) },
-	"send a signal":   func() error { return unix.Kill(os.Getppid(), 0) },
-	"become root":     func() error { return unix.Setuid(0) },
-	"trace a process": func() error { return unix.PtraceAttach(os.Getppid()) },
+	"open a file":       func() error { _, err := os.Open("/etc/passwd"); return err },
+	"open a socket":     func() error { _, err := net.Listen("tcp", "127.0.0.1:0"); return err },
+	"start a program":   func() error { return exec.Command("/bin/true").Run() },
+	"write a file":      func() error { return os.WriteFile("/tmp/corestack-test", nil, 0o600) },
+	"send a signal":     func() error { return unix.Kill(os.Getppid(), 0) },
+	"become root":       func() error { return unix.Setuid(0) },
+	"drop cached pages": func() error { return unix.Fadvise(0, 0, 0, unix.FADV_DONTNEED) },
+	"trace a process":   func() error { return unix.PtraceAttach(os.Getppid()) },
 }
 
 // TestMain runs the attempts if the test has started itself.
@@ -34,7 +35,7 @@ func TestMain(m *testing.M) {
 	if name == "" {
 		os.Exit(m.Run())
 	}
-	if err := restrict(); err != nil {
+	if err := restrict(maxCPU); err != nil {
 		fmt.Println("restrict:", err)
 		os.Exit(1)
 	}

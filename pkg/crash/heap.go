@@ -34,6 +34,9 @@ func HeapProfile(heap *stacktrace.Heap) (profile *v1alpha1.HeapProfile) {
 	if p := profile.Python; p != nil {
 		p.Variables = p.Variables[:min(len(p.Variables), v1alpha1.MaxHeapVariables)]
 	}
+	if d := profile.JavaDump; d != nil {
+		d.Variables = d.Variables[:min(len(d.Variables), v1alpha1.MaxHeapVariables)]
+	}
 	safetext.Fields(profile, stacktrace.MaxText)
 	return profile
 }

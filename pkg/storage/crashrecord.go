@@ -159,7 +159,8 @@ func validHeap(h *v1alpha1.HeapProfile) bool {
 	fewVariables := h.Python == nil || len(h.Python.Variables) <= v1alpha1.MaxHeapVariables
 	invalid := func(t v1alpha1.HeapThread) bool { return len(t.Frames) == 0 || len(t.Frames) > v1alpha1.MaxHeapFrames }
 	validThreads := len(h.Threads) <= v1alpha1.MaxHeapThreads && !slices.ContainsFunc(h.Threads, invalid)
-	return fewVariables && validThreads && max(len(h.Functions), len(h.Goroutines)) <= v1alpha1.MaxHeapFunctions
+	fewHolders := h.JavaDump == nil || len(h.JavaDump.Variables) <= v1alpha1.MaxHeapVariables
+	return fewVariables && fewHolders && validThreads && max(len(h.Functions), len(h.Goroutines)) <= v1alpha1.MaxHeapFunctions
 }
 
 // ResourceVersion returns the resource version of the record in the object.

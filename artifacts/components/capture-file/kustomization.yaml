@@ -8,5 +8,7 @@ patches:
 - target: {kind: DaemonSet, name: coredump-nodehandler}
   patch: |
     - {op: add, path: /spec/template/spec/containers/0/args/0, value: --capture=file}
-    - {op: replace, path: /spec/template/spec/containers/0/securityContext/capabilities/add, value: [DAC_OVERRIDE, FOWNER, LEASE]}
+    # SETUID and SETGID of the base. Those of collect-volumes remain.
+    - {op: remove, path: /spec/template/spec/containers/0/securityContext/capabilities/add/4}
+    - {op: remove, path: /spec/template/spec/containers/0/securityContext/capabilities/add/3}
 - path: without-host.yaml

@@ -43,12 +43,13 @@ type options struct {
 	}
 	templateFlag *pflag.Flag
 	// minFreePercent replaces capture.MinFreeBytes if it is not 0.
-	minFreePercent int
-	includeEnviron bool
-	exits          bool
-	exitLogs       bool
-	cgroupRoot     string
-	kubeletPods    string
+	minFreePercent  int
+	includeEnviron  bool
+	exits           bool
+	exitLogs        bool
+	searchHeapDumps bool
+	cgroupRoot      string
+	kubeletPods     string
 
 	criEndpoint            string
 	kubernetes, kubeconfig string
@@ -90,6 +91,8 @@ func newOptions() (*options, cliflag.NamedFlagSets) {
 	fs.StringVar(&o.kubeletPods, "collect-volumes-from", "", "Path at which the directory \"pods\" of the kubelet is mounted writable, such as /var/lib/kubelet/pods. "+
 		"If set, nodehandler collects the heap dumps and cores in the emptyDir that a pod names in its annotation coredump.example.io/collect-volume, "+
 		"and the files that it names in coredump.example.io/collect-files.")
+	fs.BoolVar(&o.searchHeapDumps, "search-heap-dumps", true, "With --collect-volumes-from, find the fields that hold the memory in each heap dump of Java, and store their names in its record. "+
+		"This delays the download by up to 3 minutes. It needs the capabilities SETUID and SETGID, and up to 96 MiB of memory.")
 	fs.StringVar(&o.files.Rules.Defaults.Namespace, "default-namespace", "", "Namespace of core files without a namespace in their path.")
 	fs.StringVar(&o.files.Rules.Defaults.Pod, "default-pod", "", "Pod of core files without a pod in their path. By default, this is the host name (%h) in the file name.")
 	fs.StringVar(&o.files.Rules.Defaults.Container, "default-container", "", "Container of core files without a container in their path.")

@@ -182,11 +182,15 @@ func (o *options) runNodeHandler(ctx context.Context) error {
 		Admitter: admitter, FileAdmitter: newAdmitter(fileCountsFile), Reporter: reporter,
 		LacksCores: kernel.LacksCores, RecordsExits: watcher != nil,
 	}
+	var holders *decide.HolderSearch
+	if o.searchHeapDumps {
+		holders = &decide.HolderSearch{Program: corestack.PathFor(o.kernel.Corepipe), Quota: o.capture.Quota}
+	}
 	crashes := decide.New(decide.Options{
 		Spool: dumps, Node: pods.Node, Resolver: pods.resolver, ClusterUID: pods.ClusterUID, Admitter: admitter, Gather: gatherer.Gather,
 		Copier: copier, Trace: decide.NewTracer(corestack.PathFor(o.kernel.Corepipe)).Trace, Reporter: reporter, Recorder: recorder,
 		Offer: pool.Offer, StoreModules: modules.Add, DecideTest: kernel.DecideTest, Interval: spoolInterval,
-		Files: files, Collecting: volumes.Collecting,
+		Files: files, Collecting: volumes.Collecting, Holders: holders,
 		Exits: watcher, Memory: sampler, FatalTrace: o.context.Logs.FatalTrace, LogEnd: o.context.Logs.End,
 		Confirm: pods.Kubernetes.Confirm, CutSize: o.capture.CutSize, LacksCores: kernel.LacksCores, ModeNone: o.kernel.Mode == setup.ModeNone,
 	})

@@ -49,6 +49,7 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.HeapProfile{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref),
 		v1alpha1.HeapThread{}.OpenAPIModelName():             schema_pkg_apis_coredump_v1alpha1_HeapThread(ref),
 		v1alpha1.HeapVariable{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref),
+		v1alpha1.JavaDump{}.OpenAPIModelName():               schema_pkg_apis_coredump_v1alpha1_JavaDump(ref),
 		v1alpha1.JavaHeap{}.OpenAPIModelName():               schema_pkg_apis_coredump_v1alpha1_JavaHeap(ref),
 		v1alpha1.MemorySample{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_MemorySample(ref),
 		v1alpha1.MemoryUsage{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_MemoryUsage(ref),
@@ -172,7 +173,7 @@ func schema_pkg_apis_coredump_v1alpha1_Capture(ref common.ReferenceCallback) com
 					},
 					"format": {
 						SchemaProps: spec.SchemaProps{
-							Description: "format is empty for a core. For a heap dump, it is hprof (Java) or heapsnapshot (Node.js). The fields about the core then describe that file without its compression. For any other file of a pod, it is file, and they describe the file as it is. Heap dumps and files have no summary, and are marked as snapshots, because they are not crashes.",
+							Description: "format is empty for a core. For a heap dump, it is hprof (Java) or heapsnapshot (Node.js). The fields about the core then describe that file without its compression. For any other file of a pod, it is file, and they describe the file as it is. Heap dumps and files are marked as snapshots, because they are not crashes. Their summary has at most the field heap.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -1937,7 +1938,7 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 					},
 					"heap": {
 						SchemaProps: spec.SchemaProps{
-							Description: "heap describes the heap of the process in a snapshot. It is read after the stacks, while the process runs.",
+							Description: "heap describes the heap of the process in a snapshot. It is read after the stacks, while the process runs. For a heap dump of Java, it has the result of the search for holders.",
 							Ref:         ref(v1alpha1.HeapProfile{}.OpenAPIModelName()),
 						},
 					},
@@ -2201,6 +2202,12 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 							Ref:         ref(v1alpha1.PythonHeap{}.OpenAPIModelName()),
 						},
 					},
+					"javaDump": {
+						SchemaProps: spec.SchemaProps{
+							Description: "javaDump describes the objects in a heap dump of Java. Only the records of that dump have it, and only after its upload. It is absent if the node has not searched the dump.",
+							Ref:         ref(v1alpha1.JavaDump{}.OpenAPIModelName()),
+						},
+					},
 					"disabled": {
 						SchemaProps: spec.SchemaProps{
 							Description: "disabled is true if a Go program records no profile. The linker turns it off unless the program can read it, for example because it imports net/http/pprof.",
@@ -2238,7 +2245,7 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.HeapFunction{}.OpenAPIModelName(), v1alpha1.HeapThread{}.OpenAPIModelName(), v1alpha1.JavaHeap{}.OpenAPIModelName(), v1alpha1.PythonHeap{}.OpenAPIModelName()},
+			v1alpha1.HeapFunction{}.OpenAPIModelName(), v1alpha1.HeapThread{}.OpenAPIModelName(), v1alpha1.JavaDump{}.OpenAPIModelName(), v1alpha1.JavaHeap{}.OpenAPIModelName(), v1alpha1.PythonHeap{}.OpenAPIModelName()},
 	}
 }
 
@@ -2280,12 +2287,12 @@ func schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref common.ReferenceCallback
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "HeapVariable is a variable of a Python program.",
+				Description: "HeapVariable is a variable of a Python program, or a field of a Java program.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"name": {
 						SchemaProps: spec.SchemaProps{
-							Description: "name is the path from a module or a running function to the variable, such as app.Cache.items.",
+							Description: "name is the path from a module or a running function to the variable, such as app.Cache.items. In Java, it begins at a static field or another root, as in Shop.ORDERS.queue.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -2325,6 +2332,62 @@ func schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref common.ReferenceCallback
 				Required: []string{"name", "type", "bytes"},
 			},
 		},
+	}
+}
+
+func schema_pkg_apis_coredump_v1alpha1_JavaDump(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "JavaDump lists the fields that hold the memory in a heap dump of Java. It contains the names of classes, methods and fields, but no keys or values.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"objectBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "objectBytes is an estimate of the size that all objects had in the heap. It is 0 if the search gave up before it had read them.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"variables": {
+						VendorExtensible: spec.VendorExtensible{
+							Extensions: spec.Extensions{
+								"x-kubernetes-list-type": "atomic",
+							},
+						},
+						SchemaProps: spec.SchemaProps{
+							Description: "variables are up to 3 holders of at least a tenth of the objects, largest first. No object counts for two of them.",
+							Type:        []string{"array"},
+							Items: &spec.SchemaOrArray{
+								Schema: &spec.Schema{
+									SchemaProps: spec.SchemaProps{
+										Ref: ref(v1alpha1.HeapVariable{}.OpenAPIModelName()),
+									},
+								},
+							},
+						},
+					},
+					"outOfMemory": {
+						SchemaProps: spec.SchemaProps{
+							Description: "outOfMemory is true if the JVM wrote the dump for an OutOfMemoryError, and not on request.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
+					"incomplete": {
+						SchemaProps: spec.SchemaProps{
+							Description: "incomplete is true if the search gave up, so that holders can be missing or larger.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
+				},
+				Required: []string{"objectBytes"},
+			},
+		},
+		Dependencies: []string{
+			v1alpha1.HeapVariable{}.OpenAPIModelName()},
 	}
 }
 

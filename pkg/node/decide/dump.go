@@ -14,6 +14,7 @@ import (
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/publish/upload"
@@ -93,10 +94,14 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 		return nil, err
 	}
 	f := &file{Reader: spool.NewCoreReader(core, st.Size()), core: core, opts: d.opts, entry: e, crash: c, unsaved: d.unsaved.Load()}
-	return &upload.Opened{
+	opened = &upload.Opened{
 		Core: upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: st.Size(), Stacks: c.Trace, LogTrace: c.LogTrace},
 		File: f, Context: f.readContext,
-	}, nil
+	}
+	if d.opts.Holders.applies(c) {
+		opened.FindHeap = func(ctx context.Context) *v1alpha1.HeapProfile { return d.opts.Holders.find(ctx, f, st.Size()) }
+	}
+	return opened, nil
 }
 
 // file is the core of an entry, which does not change. It implements upload.File.

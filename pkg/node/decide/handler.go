@@ -106,6 +106,8 @@ type Options struct {
 	Trace    func(ctx context.Context, core *os.File, files []corestack.File) (*stacktrace.Report, error)
 	Reporter Reporter
 	Recorder Recorder
+	// Holders searches the heap dumps of Java from emptyDirs. If it is nil, none is searched.
+	Holders *HolderSearch
 	// Offer offers a dump for upload. It must not block. The next scan offers the dump again.
 	Offer func(upload.Dump) bool
 	// StoreModules stores files in the background, and closes them. It must not block.

@@ -59,6 +59,8 @@ type Crash struct {
 	LogTrace *logtrace.Trace
 	// Memory is that of the container before a crash with a full heap, or nil.
 	Memory *v1alpha1.CrashMemory
+	// Heap is the result of the search in a heap dump of Java, or nil.
+	Heap *v1alpha1.HeapProfile
 	// Log is the end of the log of an Exit, at most v1alpha1.MaxLogBytes. Words are its lines that
 	// say why. Both can contain secrets, so only the stored log may contain their texts.
 	Log   []byte
@@ -99,6 +101,7 @@ func (c *Crash) LoadRest(e *spool.Entry) {
 	c.Trace = LoadStacks(e)
 	c.LogTrace = load[logtrace.Trace](e, LogTraceFile)
 	c.Memory = load[v1alpha1.CrashMemory](e, memoryFile)
+	c.Heap = load[v1alpha1.HeapProfile](e, heapFile)
 	c.Echo = e.Has(spool.EchoFile)
 	if data, err := e.ReadFile(spool.CopyFile, podcopy.MaxResult); err == nil {
 		if result, err := podcopy.DecodeResult(data); err == nil {

@@ -37,6 +37,7 @@
 //	copy.json      the result of the copy that the pod requests (package podcopy)
 //	logtrace.json  the fatal trace in the log, if the core lacks the cause (package publish)
 //	memory.json    the memory of the container, if its heap was full (package publish)
+//	heap.json      the holders in a heap dump of Java, from the start of their search (package publish)
 //	context/...    information about the process and the pod (package contextarchive)
 //
 // If a writer is killed, its entry stays in incoming without a lock. Recover finishes such entries.

@@ -175,6 +175,9 @@ spec:
           # - SETUID, SETGID: to write a copy to the pod (annotation core-pattern) with the
           #   permissions of the crashed process
           {{- end }}
+          {{- if $capture.collectVolumes }}
+          # - SETUID, SETGID: to search heap dumps as the user nobody
+          {{- end }}
           {{- if eq $capture.mode "socket" }}
           # - SYS_ADMIN, SYS_CHROOT, SYS_PTRACE: to enter the mount namespace of the host, the only
           #   one in which the kernel accepts the socket, and to read crashed and running processes
@@ -189,7 +192,7 @@ spec:
           capabilities:
             drop: [ALL]
             {{- if $readsFiles }}
-            add: [DAC_OVERRIDE, FOWNER, LEASE{{ if $host }}, SETGID, SETUID{{ end }}{{ if eq $capture.mode "socket" }}, SYS_ADMIN, SYS_CHROOT, SYS_PTRACE{{ end }}]
+            add: [DAC_OVERRIDE, FOWNER, LEASE{{ if or $host $capture.collectVolumes }}, SETGID, SETUID{{ end }}{{ if eq $capture.mode "socket" }}, SYS_ADMIN, SYS_CHROOT, SYS_PTRACE{{ end }}]
             {{- else if .Values.store.existingClaim }}
             add: [DAC_OVERRIDE] # the store belongs to another user
             {{- end }}

@@ -225,8 +225,8 @@ type Capture struct {
 	Volume string `json:"volume,omitempty"`
 	// format is empty for a core. For a heap dump, it is hprof (Java) or heapsnapshot (Node.js).
 	// The fields about the core then describe that file without its compression. For any other file
-	// of a pod, it is file, and they describe the file as it is. Heap dumps and files have no
-	// summary, and are marked as snapshots, because they are not crashes.
+	// of a pod, it is file, and they describe the file as it is. Heap dumps and files are marked
+	// as snapshots, because they are not crashes. Their summary has at most the field heap.
 	// +optional
 	Format DumpFormat `json:"format,omitempty"`
 }

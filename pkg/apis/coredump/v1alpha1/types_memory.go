@@ -8,7 +8,7 @@ const (
 	MaxMemorySamples = 32
 	// MaxHeapFunctions is the maximum number of functions of a heap profile.
 	MaxHeapFunctions = 5
-	// MaxHeapVariables is the maximum number of variables of a Python program.
+	// MaxHeapVariables is the maximum number of variables of Python, or of fields of Java.
 	MaxHeapVariables = 3
 	// MaxHeapThreads is the maximum number of threads of a heap profile, and MaxHeapFrames that of
 	// the frames of each.
@@ -90,6 +90,10 @@ type HeapProfile struct {
 	// python describes the variables of a Python program.
 	// +optional
 	Python *PythonHeap `json:"python,omitempty"`
+	// javaDump describes the objects in a heap dump of Java. Only the records of that dump have it,
+	// and only after its upload. It is absent if the node has not searched the dump.
+	// +optional
+	JavaDump *JavaDump `json:"javaDump,omitempty"`
 	// disabled is true if a Go program records no profile. The linker turns it off unless the
 	// program can read it, for example because it imports net/http/pprof.
 	// +optional
@@ -163,10 +167,29 @@ type PythonHeap struct {
 	Incomplete bool `json:"incomplete,omitempty"`
 }
 
-// HeapVariable is a variable of a Python program.
+// JavaDump lists the fields that hold the memory in a heap dump of Java. It contains the names of
+// classes, methods and fields, but no keys or values.
+type JavaDump struct {
+	// objectBytes is an estimate of the size that all objects had in the heap. It is 0 if the search
+	// gave up before it had read them.
+	ObjectBytes int64 `json:"objectBytes"`
+	// variables are up to 3 holders of at least a tenth of the objects, largest first. No object
+	// counts for two of them.
+	// +optional
+	// +listType=atomic
+	Variables []HeapVariable `json:"variables,omitempty"`
+	// outOfMemory is true if the JVM wrote the dump for an OutOfMemoryError, and not on request.
+	// +optional
+	OutOfMemory bool `json:"outOfMemory,omitempty"`
+	// incomplete is true if the search gave up, so that holders can be missing or larger.
+	// +optional
+	Incomplete bool `json:"incomplete,omitempty"`
+}
+
+// HeapVariable is a variable of a Python program, or a field of a Java program.
 type HeapVariable struct {
 	// name is the path from a module or a running function to the variable, such as
-	// app.Cache.items.
+	// app.Cache.items. In Java, it begins at a static field or another root, as in Shop.ORDERS.queue.
 	Name string `json:"name"`
 	// type is the type of its value, such as dict.
 	Type string `json:"type"`

@@ -137,7 +137,7 @@ type CrashSummary struct {
 	// +listType=atomic
 	Trace []string `json:"trace,omitempty"`
 	// heap describes the heap of the process in a snapshot. It is read after the stacks, while the
-	// process runs.
+	// process runs. For a heap dump of Java, it has the result of the search for holders.
 	// +optional
 	Heap *HeapProfile `json:"heap,omitempty"`
 	// problems contains at most 4 reasons why functions or stacks are missing, such as a version of

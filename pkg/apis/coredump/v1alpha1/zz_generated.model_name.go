@@ -154,6 +154,11 @@ func (in HeapVariable) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in JavaDump) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.JavaDump"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in JavaHeap) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.JavaHeap"
 }

@@ -87,6 +87,9 @@ type Source struct {
 	// Memory, but the process can run. Anonymous is its resident anonymous memory in bytes.
 	Heap      bool
 	Anonymous int64
+	// HPROF means that Core is a heap dump of Java, and requests a stacktrace.JavaDump. It excludes
+	// the other fields.
+	HPROF bool
 }
 
 // Func runs corestack, and returns its output. It does not close the files.
@@ -105,6 +108,9 @@ func Run(ctx context.Context, program string, s Source, ended func()) ([]byte, e
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	cmd.Cancel = func() error { return kill(cmd.Process) }
 	cmd.ExtraFiles = []*os.File{s.Core}
+	if s.HPROF {
+		cmd.Args = append(cmd.Args, "--hprof")
+	}
 	if s.Needed {
 		cmd.Args = append(cmd.Args, "--needed")
 	}
@@ -135,8 +141,9 @@ func Run(ctx context.Context, program string, s Source, ended func()) ([]byte, e
 	}
 	result := make(chan error, 1)
 	go func() {
-		result <- cmd.Wait()
+		err := cmd.Wait()
 		ended()
+		result <- err
 	}()
 	var err error
 	select {

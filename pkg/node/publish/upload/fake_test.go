@@ -42,6 +42,7 @@ type fakeDump struct {
 	openErr   error
 	context   func(context.Context) ([]contextarchive.File, error)
 	identify  func(context.Context, *v1alpha1.CoreDump) error // optional
+	findHeap  func(context.Context) *v1alpha1.HeapProfile
 	process   v1alpha1.Process
 	stacks    *stacktrace.Report
 
@@ -72,7 +73,7 @@ func (d *fakeDump) Open() (*Opened, error) {
 	rec.Status.PromisedSize = d.promised
 	core := Core{Record: rec, ID: storage.NewID(crash, d.pod), Codec: d.codec, Size: int64(len(d.data)), Stacks: d.stacks}
 	file := &fakeFile{Reader: bytes.NewReader(d.data), d: d}
-	return &Opened{Core: core, File: file, Identify: d.identify, Context: d.context, Quarantine: file.Quarantine}, nil
+	return &Opened{Core: core, File: file, Identify: d.identify, Context: d.context, FindHeap: d.findHeap, Quarantine: file.Quarantine}, nil
 }
 
 type fakeFile struct {

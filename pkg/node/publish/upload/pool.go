@@ -49,6 +49,10 @@ type Pool struct {
 	opts  Options
 	queue workqueue.TypedDelayingInterface[*task]
 
+	// running is the context of Run, and workers are its workers.
+	running context.Context
+	workers sync.WaitGroup
+
 	// contextSlot is a semaphore for reading and compressing a context, which can need 20 MiB of
 	// memory.
 	contextSlot chan struct{}
@@ -97,9 +101,9 @@ func (p *Pool) Offer(d Dump) bool {
 func (p *Pool) Run(ctx context.Context) error {
 	uploads, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer cancel(nil)
-	var workers sync.WaitGroup
+	p.running = ctx
 	for range p.opts.Workers {
-		workers.Go(func() { p.work(uploads) })
+		p.workers.Go(func() { p.work(uploads) })
 	}
 	monitorCtx, stopMonitor := context.WithCancel(uploads)
 	var monitor sync.WaitGroup
@@ -111,7 +115,7 @@ func (p *Pool) Run(ctx context.Context) error {
 	}
 	timer := time.AfterFunc(p.opts.Grace, func() { cancel(errors.New("the time for uploads at shutdown is over (--shutdown-grace)")) })
 	defer timer.Stop()
-	workers.Wait()
+	p.workers.Wait()
 	stopMonitor()
 	monitor.Wait()
 	return nil
@@ -129,14 +133,21 @@ func (p *Pool) drain() int {
 	return len(p.waiting)
 }
 
-// work uploads dumps one after the other until the queue is shut down and empty, or uploads ends.
+// work uploads dumps one after the other until the queue is shut down and empty, or another worker
+// has replaced it.
 func (p *Pool) work(uploads context.Context) {
-	for {
+	replaced := false
+	replace := sync.OnceFunc(func() {
+		replaced = true
+		p.workers.Go(func() { p.work(uploads) })
+	})
+	for !replaced {
 		t, shutdown := p.queue.Get()
 		if shutdown {
 			return
 		}
 		if uploads.Err() == nil {
+			t.replaceWorker = replace
 			p.upload(uploads, t)
 		}
 		p.queue.Done(t)

@@ -42,6 +42,9 @@ func completeRecord(c *Core, b *body, obj storage.Object) (*v1alpha1.CoreDump, e
 	if d.Spec.DumpKind() == v1alpha1.KindCore { // the core of a GPU only resembles one
 		c.describe(b.info)
 	}
+	if c.findHeap != nil {
+		st.Summary = publish.HeapSummary(c.findHeap())
+	}
 	return d, nil
 }
 

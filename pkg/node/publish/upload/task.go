@@ -31,6 +31,8 @@ type task struct {
 	since     time.Time
 	failures  int                // failed attempts
 	record    *v1alpha1.CoreDump // nil until the dump is open
+	// replaceWorker starts another worker. The current one then ends after this attempt.
+	replaceWorker func()
 
 	cancel       context.CancelCauseFunc // of the attempt; Pool.mu protects it
 	lastProgress atomic.Int64            // in Unix nanoseconds, or 0 between attempts
@@ -98,6 +100,9 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 		Context:       t.crashContext(ctx, o),
 		CheckWritable: t.failures > 0 || t.pool.AccessError() != nil,
 	}
+	if o.FindHeap != nil {
+		o.findHeap = func() *v1alpha1.HeapProfile { return t.findHeap(ctx, o) }
+	}
 	err := storeFile(ctx, t.pool.dumps, &o.Core, &reader{o.File, t.progress}, stored, t.pool.opts)
 	result := "uploaded"
 	switch {
@@ -127,6 +132,19 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 		"bytes", st.Size, "storedBytes", st.StoredSize, "contextBytes", len(stored.Context.Data),
 		"truncated", st.Truncated, "duration", duration.Round(time.Millisecond))
 	return nil
+}
+
+// findHeap calls FindHeap of a dump, after it has started a worker that replaces the current one.
+func (t *task) findHeap(ctx context.Context, o *Opened) *v1alpha1.HeapProfile {
+	t.replaceWorker()
+	ctx, cancel := context.WithCancel(klog.NewContext(ctx, t.logger(ctx)))
+	defer cancel()
+	defer context.AfterFunc(t.pool.running, cancel)()
+	if t.pool.running.Err() != nil { // AfterFunc does not wait for cancel
+		cancel()
+	}
+	defer t.progress()
+	return o.FindHeap(ctx)
 }
 
 // quarantine moves a file that cannot be uploaded to the quarantine.
