@@ -51,8 +51,8 @@ func searchHeapDump() error {
 }
 
 // uncachedFile reads a large file forward or backward, and keeps only the windows around the last
-// read in the page cache. The cache counts toward the memory of the node handler, and would displace
-// the files of other programs. The kernel itself reads ahead only forward.
+// read in the page cache. The cache counts toward the memory of the node handler, and would
+// displace the files of other programs. The kernel itself reads ahead only forward.
 type uncachedFile struct {
 	file    *os.File
 	size    int64

@@ -118,8 +118,8 @@ type measured struct {
 	peakMiB   float64
 }
 
-// runMeasured runs a program. It polls its memory, because the peak in getrusage(2) includes that of
-// the parent.
+// runMeasured runs a program. It polls its memory, because the peak in getrusage(2) includes that
+// of the parent.
 func runMeasured(cmd *exec.Cmd) (m measured, err error) {
 	var out bytes.Buffer
 	cmd.Stdout = &out

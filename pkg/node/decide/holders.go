@@ -32,8 +32,8 @@ type HolderSearch struct {
 	// Quota is that of the spool.
 	Quota spool.Quota
 
-	// running is locked until corestack has ended. It is independent of the Tracer, so that no crash
-	// waits for a search.
+	// running is locked until corestack has ended. It is independent of the Tracer, so that no
+	// crash waits for a search.
 	running sync.Mutex
 }
 

@@ -9,8 +9,8 @@ const (
 	// A node is light if it leads to less than one in lightShare samples. Referrers of light nodes
 	// may only fill three quarters of the graph, and each sample gets allowance of them in a pass.
 	lightShare, allowance = 100, 32
-	// maxAlike limits the referrers of a node that have the same field, and maxReferrers all of them.
-	// Both double with each breadth of the node, up to maxBreadth.
+	// maxAlike limits the referrers of a node that have the same field, and maxReferrers all of
+	// them. Both double with each breadth of the node, up to maxBreadth.
 	maxAlike, maxReferrers, maxBreadth = 2, 16, 3
 	// longRun is the number of steps by the same field that show a linked list.
 	longRun = 12
@@ -44,8 +44,8 @@ type graph struct {
 type node struct {
 	class *class
 	root  *root
-	// via contains the first two fields on the way from the node to its sample. run is the number of
-	// steps for which such fields have repeated.
+	// via contains the first two fields on the way from the node to its sample. run is the number
+	// of steps for which such fields have repeated.
 	via [2]*field
 	// referrers is the first edge to the node.
 	referrers int32

@@ -6,7 +6,8 @@
 //
 // The first pass over the file picks about 2,000 samples: objects, with a probability that is
 // proportional to their size. Each further pass adds the objects that refer to those already known,
-// until the samples are connected to roots, such as static fields. If 1,500 of 2,000 samples lead to
+// until the samples are connected to roots, such as static fields. If 1,500 of 2,000 samples lead
+// to
 //
 //	Shop.CACHE ─▶ HashMap ─table─▶ Node[] ─┬─▶ Node ─value─▶ Order (a sample)
 //	                                       ├─▶ Node ─key───▶ String ─value─▶ byte[] (a sample)

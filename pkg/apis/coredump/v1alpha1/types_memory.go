@@ -170,8 +170,8 @@ type PythonHeap struct {
 // JavaDump lists the fields that hold the memory in a heap dump of Java. It contains the names of
 // classes, methods and fields, but no keys or values.
 type JavaDump struct {
-	// objectBytes is an estimate of the size that all objects had in the heap. It is 0 if the search
-	// gave up before it had read them.
+	// objectBytes is an estimate of the size that all objects had in the heap. It is 0 if the
+	// search gave up before it had read them.
 	ObjectBytes int64 `json:"objectBytes"`
 	// variables are up to 3 holders of at least a tenth of the objects, largest first. No object
 	// counts for two of them.
@@ -189,7 +189,8 @@ type JavaDump struct {
 // HeapVariable is a variable of a Python program, or a field of a Java program.
 type HeapVariable struct {
 	// name is the path from a module or a running function to the variable, such as
-	// app.Cache.items. In Java, it begins at a static field or another root, as in Shop.ORDERS.queue.
+	// app.Cache.items. In Java, it begins at a static field or another root, as in
+	// Shop.ORDERS.queue.
 	Name string `json:"name"`
 	// type is the type of its value, such as dict.
 	Type string `json:"type"`

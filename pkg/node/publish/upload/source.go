@@ -74,9 +74,9 @@ type Opened struct {
 	// record has been identified, and must return soon after ctx ends. If it fails, or if the files
 	// are invalid or exceed storage.MaxContextSize, the dump is uploaded without a context.
 	Context func(ctx context.Context) ([]contextarchive.File, error)
-	// FindHeap returns the summary of a heap dump, or nil. It may be nil. It is called after the body
-	// is stored and before the record, and may take minutes, during which other uploads have all
-	// workers. It must return soon after ctx ends, as it does when the shutdown begins.
+	// FindHeap returns the summary of a heap dump, or nil. It may be nil. It is called after the
+	// body is stored and before the record, and may take minutes, during which other uploads have
+	// all workers. It must return soon after ctx ends, as it does when the shutdown begins.
 	FindHeap func(ctx context.Context) *v1alpha1.HeapProfile
 	// Quarantine moves a damaged file to the quarantine, where it is kept but not uploaded. Only
 	// compressed files need it.
