@@ -28,8 +28,10 @@ type Onset struct {
 	// Pods contains the sorted names of the pods that have failed in the episode, by revision.
 	Pods map[string][]string
 	// Failing contains the revisions in which the container has failed repeatedly, in any group,
-	// from just before the episode on. It also contains those with an earlier loop of the group.
+	// from just before the episode on.
 	Failing map[string]bool
+	// Looped contains the revisions that have had a loop of the group at any time.
+	Looped map[string]bool
 	// Later contains the beginning of the failures in each further revision, even without a loop.
 	Later map[string]*Onset
 }
@@ -78,22 +80,25 @@ func (h *History) onsetOf(g *v1alpha1.CrashGroup, e *Episode, s *Series) *Onset 
 	first := s.First()
 	o := &Onset{
 		Time: first.Time, Revision: first.Revision(), PodStart: first.PodStart(), FromStart: h.fromStart(s),
-		IsLoop: s.IsLoop(), Until: e.Until, Pods: podsOf(e), Failing: map[string]bool{}, OldestPod: true,
+		IsLoop: s.IsLoop(), Until: e.Until, Pods: podsOf(e), OldestPod: true,
+		Failing: map[string]bool{}, Looped: map[string]bool{},
 	}
 	for _, other := range h.Series {
 		if f := other.First(); f.Revision() == o.Revision && o.PodStart.Sub(f.PodStart()) > timeline.StartPeriod {
 			o.OldestPod = false
 		}
 		sameContainer := other.First().Record.Spec.ContainerName == first.Record.Spec.ContainerName
-		stillFails := len(other.Failures) > 1 && sameContainer && other.overdue().After(o.Time)
-		if stillFails || other.Loops(g.Name) {
+		if len(other.Failures) > 1 && sameContainer && other.overdue().After(o.Time) {
 			o.Failing[other.First().Revision()] = true
+		}
+		if other.Loops(g.Name) {
+			o.Looped[other.First().Revision()] = true
 		}
 	}
 	for _, v := range g.Status.Versions { // before the records, only the average pause shows a loop
 		frequent := v.Count >= timeline.LoopFailures && v.LastTime.Sub(v.FirstTime.Time)/time.Duration(v.Count-1) < crash.LoopEndsAfter
 		if frequent && v.FirstTime.Time.Before(h.since) {
-			o.Failing[v.Revision] = true
+			o.Looped[v.Revision] = true
 		}
 	}
 	return o

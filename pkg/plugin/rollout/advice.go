@@ -31,8 +31,10 @@ func (w *Workload) advise(j *Judgment, good, bad *timeline.Version, start time.T
 	}
 	clearPods := len(pods) <= maxUndoPods && !slices.ContainsFunc(pods, isInvalidName)
 	ownControl := w.Paused || w.Argo || w.Primary != nil || w.isPrimary
+	// A loop also ends with its pods, so only pods that still serve show a recovery.
+	unrecovered := o.Looped[good.Revision] && !good.Available
 	switch {
-	case o.Failing[good.Revision]:
+	case o.Failing[good.Revision], unrecovered:
 		j.Advice = "The version before, " + previous + ", has failed repeatedly too."
 	case w.managerAdvice != "":
 		j.Advice = w.managerAdvice
