@@ -52,9 +52,13 @@ func TestFilesAreCollectedWhereThePodWritesThem(t *testing.T) {
 		"host-path": func(t *testing.T, _ mode) { f.checkHostPath(t, heapDumpIn(watched)) },
 	}
 	for name, w := range map[string]writtenFile{
-		"subpath": {
-			image: languagesImage, command: heapDumpIn("/tmp"), mount: "/tmp", subPath: "tmp-dir", dir: "/tmp",
-			format: v1alpha1.FormatHPROF, suffix: "java_pid1.hprof", text: "Shop$Order",
+		"subpath": { // the JVM of the image is below /tmp
+			image: languagesImage, mount: "/tmp", subPath: "tmp-dir", dir: "/tmp",
+			command: []string{
+				"node", "--max-old-space-size=16", "--heapsnapshot-near-heap-limit=1", "--diagnostic-dir=/tmp",
+				"-e", "for (const keptOrders = []; ; ) keptOrders.push(new Array(10000).fill(1))",
+			},
+			format: v1alpha1.FormatHeapSnapshot, suffix: ".heapsnapshot", text: "keptOrders",
 		},
 		"hs-err": {
 			image: languagesImage, command: shop("-XX:+CrashOnOutOfMemoryError", "-XX:ErrorFile=/dumps/hs_err_pid%p.log"),
@@ -62,7 +66,7 @@ func TestFilesAreCollectedWhereThePodWritesThem(t *testing.T) {
 			format: v1alpha1.FormatFile, suffix: "hs_err_pid1.log", text: "\nEND.\n",
 		},
 		"subdirectory": {
-			image: languagesImage, command: heapDumpIn("/tmp/heap"), mount: "/tmp", dir: "/tmp/heap",
+			image: languagesImage, command: heapDumpIn("/dumps/heap"), mount: "/dumps", dir: "/dumps/heap",
 			format: v1alpha1.FormatHPROF, suffix: "java_pid1.hprof", text: "Shop$Order",
 		},
 		"createdump": {
@@ -155,7 +159,6 @@ func (f *fixture) checkWrittenFile(t *testing.T, name string, w writtenFile) {
 			if !strings.Contains(downloadAtEnd.FindString(info), d.Name) || !strings.Contains(info, "1 crash") {
 				return fmt.Errorf("info must show one crash, and end with the download of %s:\n%s", d.Name, info)
 			}
-			t.Log(info)
 			return nil
 		})
 	}
