@@ -16,11 +16,20 @@
 // spool. pod/exits finds it, pod/podcontext reads the trace in its log, and pod/memoryusage has the
 // samples of its memory.
 //
-// Three other sources of dumps skip the first steps:
+// Pods also write dumps themselves. Package collect moves those in an emptyDir to the spool, and
+// dumpdir finds those in the dump directory. Not all rules apply to them:
 //
-//	collect     moves heap dumps and cores from the emptyDir of a pod to the spool; they begin at 3
-//	dumpdir     finds the core files that pods write, which begin at 4; see decide/join.go
-//	ibmarchive  reads the archives of core-dump-handler, which are only uploaded
+//	source                          spool  limits, opt-outs  steps in decide/steps.go
+//	pipe, socket                    yes    yes               all
+//	emptyDir: heap dump, other      yes    yes               all
+//	  file, or second core
+//	emptyDir: the only core         yes    yes               identify and identifyCluster, then
+//	                                                         decide/corefiles.go
+//	dump directory                  no     no                none; only decide/corefiles.go
+//
+// The dump directory bypasses the spool because an entry needs free space. On a full disk, only a
+// direct upload can free some. Package ibmarchive reads the archives of core-dump-handler, which
+// are only uploaded.
 //
 // The other packages serve all of them:
 //
@@ -48,8 +57,20 @@
 // tries again while uploads continue. The kernel setting core_pattern, which names corepipe, stays
 // in place when the node handler stops, so that updates lose no dumps.
 //
-// The node learns of ends from the container runtime, because the status of a pod is late. The
+// The node learns of exits from the container runtime, because the status of a pod is late. The
 // kubelet can remove a run within a second, so a log that is closed makes the node look at once.
 // The node saves the end of the log and the memory usage in the spool while the verdict waits. It
 // does not subscribe to the events of the runtime, because a stuck subscriber blocks containerd.
+//
+// Where to begin a change:
+//
+//	a file of /proc in the crash context      capture/process/files.go
+//	sockets of container runtimes             pod/identity/cri.go
+//	evidence about an exit                    decide/exits.go
+//	which exits are OOM kills                 pod/memoryusage/kills.go
+//	what waits for kube-apiserver             decide/confirm.go, decide/provisional.go
+//	when a snapshot begins                    decide/snapshotbegin.go
+//	how tenants share captures and snapshots  pod/admission/admitter.go, spool/share.go
+//	a counter of crashes                      CaptureEnded in publish/reporting
+//	how often a loop writes a record or log   publish/pace/pace.go
 package node

@@ -27,7 +27,7 @@ type collectedCore struct {
 func (h *Handler) loadCollected(ctx context.Context, name string, wanted func(*publish.Crash) bool) (c *collectedCore, err error) {
 	err = h.withEntry(name, func(e *spool.Entry) (err error) {
 		j := &job{entry: e, attempt: h.opts.Resolver.Resolve}
-		if j.Crash, err = publish.LoadOutline(e); err != nil || !j.Meta.IsCoreFile() || !wanted(j.Crash) {
+		if j.Crash, err = publish.LoadOutline(e); err != nil || !j.Meta.IsCrashFromVolume() || !wanted(j.Crash) {
 			return err
 		}
 		outcome, err := os.Stat(filepath.Join(h.opts.Spool.ReadyPath(), name, spool.OutcomeFile))

@@ -30,10 +30,10 @@ const minWaitingOfPod = 32
 // identity.Kubernetes.Confirm.
 type Confirm func(ctx context.Context, c identity.Container, since time.Time) (identity.Container, error)
 
-// checkOptOut runs confirm early where the steps before it would be in vain: if the pod seems to
-// have opted out, and in a scan, which repeats them while the API server is unavailable.
+// checkOptOut confirms the pod's settings first if it seems to have opted out, so that its log is
+// not read. A scan always does so, because it repeats all steps while the API server is down.
 func (h *Handler) checkOptOut(ctx context.Context, j *job) error {
-	if j.dump == nil && h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) {
+	if !j.inScan() && h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) {
 		return nil
 	}
 	return h.confirm(ctx, j)

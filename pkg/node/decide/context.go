@@ -44,7 +44,7 @@ func (h *Handler) gatherContext(ctx context.Context, j *job) error {
 	}
 	if err := errors.Join(errs...); err != nil {
 		klog.FromContext(ctx).Error(err, "[coredump] Failed to save crash context; files may be missing in the upload", "dump", j.Entry)
-		if j.dump != nil {
+		if j.inScan() {
 			j.dump.unsaved.Store(true)
 		}
 	}

@@ -123,7 +123,7 @@ func (f *file) Close() error { return errors.Join(f.core.Close(), f.entry.Close(
 // the crash. An error of the records is only logged, because the disk may be full, and the removal
 // creates free space.
 func (f *file) Remove() error {
-	if f.crash.Meta.IsCoreFile() { // openCoreFile has recorded it
+	if f.crash.Meta.IsCrashFromVolume() { // openCoreFile has recorded it
 		return f.opts.Spool.Remove(f.crash.Entry)
 	}
 	r := f.opts.Recorder

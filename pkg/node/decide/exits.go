@@ -144,6 +144,10 @@ func released(c *publish.Crash) (id cgroup.ID, at time.Time, ok bool) {
 	return id, at, err == nil && !c.Meta.Snapshot
 }
 
+// exitAfterDump is the time from the end of a dump within which the exit of its container belongs
+// to the same crash. A launcher or a shell can need that long to pass the failure on.
+const exitAfterDump = 10 * time.Second
+
 // hasDumped reports whether the kernel has reported a crash in the container just before its end.
 // That crash has the record, which is hidden if the process was privileged. A process of kubectl
 // exec does not count.
@@ -151,7 +155,7 @@ func (h *Handler) hasDumped(exit *exits.Exit) (dumped bool, err error) {
 	if exit.Ending == v1alpha1.EndingWorkerKilled {
 		return false, nil
 	}
-	recent := func(at time.Time) bool { return exit.Finished.Sub(at) < echoTime }
+	recent := func(at time.Time) bool { return exit.Finished.Sub(at) < exitAfterDump }
 	// In this order, an entry cannot be missed: noteCrash precedes its removal.
 	names, err := h.opts.Spool.EntriesOf(exit.PodUID)
 	if err != nil {

@@ -45,7 +45,7 @@ func (h *Handler) identify(ctx context.Context, j *job) (err error) {
 		err = fmt.Errorf("%w: no more attempts, because too many suppressed dumps wait for their pod identity: %w",
 			identity.ReasonUnavailable, err)
 	}
-	if j.dump != nil && !j.dump.finished() && j.Suppressed() == "" {
+	if j.inScan() && !j.dump.finished() && j.Suppressed() == "" {
 		klog.FromContext(ctx).Info("[coredump] Uploading dump of an unidentified pod; it is only available in the bucket, below _unknown/",
 			"dump", j.Entry, "reason", err.Error())
 	}
@@ -56,7 +56,7 @@ func (h *Handler) identify(ctx context.Context, j *job) (err error) {
 
 // isExcess reports whether a scan has found an entry without a core while too many of them wait.
 func (h *Handler) isExcess(ctx context.Context, j *job) bool {
-	return ctx.Err() == nil && j.dump != nil && j.Suppressed() != "" && h.excess > 0
+	return ctx.Err() == nil && j.inScan() && j.Suppressed() != "" && h.excess > 0
 }
 
 // retryIdentity returns the identity at the time of the decision. If that was not available, it

@@ -36,7 +36,7 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 	id, _ := cgroup.Parse(j.Meta.Cgroup)
 	limited, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
-	if j.dump == nil { // a scan runs in sequence anyway
+	if !j.inScan() { // a scan runs in sequence anyway
 		defer h.awaitLogTurn(limited, j.Container.Namespace)()
 	}
 	trace, err := h.opts.FatalTrace(limited, id, j.Container, j.Time())

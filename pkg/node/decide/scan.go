@@ -110,7 +110,7 @@ func (h *Handler) inspect(ctx context.Context, name string, b *backlog) error {
 		} else if err != nil || c.Outcome == nil {
 			return err
 		}
-		if c.Meta.IsCoreFile() {
+		if c.Meta.IsCrashFromVolume() {
 			core, err := h.loadCollected(ctx, name, func(*publish.Crash) bool { return true })
 			if core != nil {
 				h.OfferFile(core)

@@ -36,7 +36,8 @@ const (
 // steps completes a crash after the decision, in this order. A crash runs each step as early as it
 // can, and does not wait for those of an earlier moment. The scan runs all steps of a crash, so any
 // finished entry is enough: the node handler may have been killed or absent before. What needs the
-// files of the process is not a step: see trace.go, modules.go and copy.go.
+// files of the process is not a step: see trace.go, modules.go and copy.go. A core file runs few or
+// no steps; see the table in pkg/node/doc.go.
 //
 // Most steps leave a file in the entry, and do nothing if it exists. After an error, the next scan
 // begins again with the first step. The steps of an exit keep their results in the job, and begin
@@ -73,7 +74,7 @@ type job struct {
 	// pod is the container of the process. Unlike Container, it is also set if the users of the pod
 	// must not see the crash.
 	pod identity.Container
-	// dump is what earlier scans have done with the entry. It is nil during the crash.
+	// dump is what earlier scans have done with the entry. It is nil outside a scan.
 	dump *dump
 	// claims is nil unless the job is for an exit that can still find its core file. coreFile is
 	// the file with which it is joined, or nil.
@@ -83,6 +84,10 @@ type job struct {
 	// again.
 	again bool
 }
+
+// inScan reports whether a scan has found the finished entry of the job. Otherwise the job belongs
+// to a capture in progress, to an exit, or to a core from a volume.
+func (j *job) inScan() bool { return j.dump != nil }
 
 // runSteps runs the steps of a moment for an entry, until one fails.
 func (h *Handler) runSteps(ctx context.Context, at moment, entry string, j *job) error {
@@ -141,7 +146,7 @@ func (h *Handler) report(ctx context.Context, j *job) error {
 
 // record records a crash. If there is no core, that removes the entry.
 func (h *Handler) record(ctx context.Context, j *job) error {
-	if j.Suppressed() != "" && j.dump == nil {
+	if j.Suppressed() != "" && !j.inScan() {
 		return nil // the scan reports the crash first
 	}
 	err := h.opts.Recorder.Add(ctx, j.entry, j.Crash)

@@ -95,8 +95,8 @@ type Collected struct {
 	Version string `json:"version"`
 }
 
-// IsCoreFile reports whether the dump is from an emptyDir, and counts as a crash.
-func (m *Meta) IsCoreFile() bool { return m.Collected != nil && !m.Snapshot }
+// IsCrashFromVolume reports whether the dump is from an emptyDir, and counts as a crash.
+func (m *Meta) IsCrashFromVolume() bool { return m.Collected != nil && !m.Snapshot }
 
 // ProcessID identifies a process since the boot of the node, like the same fields of Meta.
 type ProcessID struct {
