@@ -77,11 +77,11 @@
 // crashes of the host, systemd-sysctl, a reboot and the uninstallation. "make e2e-vm VM=NAME"
 // selects another machine, which CI does not run:
 //
-//   - linux-5.10 has passed all these tests.
+//   - linux-5.10 supports all these tests.
 //   - selinux has Debian 13, Linux 6.12, containerd 1.7, and SELinux enforcing for all but
-//     containerd. It has passed all, except for AppArmor and a process in its own user namespace.
-//   - arm64 has Linux 6.1 and kubelet 1.37. It has passed crashes, pod identity, snapshots and
-//     crashes of the host. The others have not run.
+//     containerd. It supports all, except for AppArmor and a process in its own user namespace.
+//   - arm64 has Linux 6.1 and kubelet 1.37. It supports crashes, pod identity, snapshots and
+//     crashes of the host. The others are not tested on it.
 //
 // "make soak" checks that no crash is lost or counted twice, that dumps have the right bytes, and
 // that nothing leaks. It runs for an hour, or as long as SOAK says, and prints its SEED. Its
