@@ -9,6 +9,9 @@
 // (this project), COREDUMP_CONTROLPLANE (kube-apiserver, etcd, kubectl and those of a node) and
 // COREDUMP_S3SERVER (the S3 server). The programs that crash must be in its own directory. The
 // cluster stays available until Ctrl-C. With DEMO_EXIT=1, the demo exits immediately.
+//
+// A workload has its program in shop/main.go, its Deployment in shop.go, and its commands in
+// tour.go.
 package main
 
 import (

@@ -27,4 +27,20 @@
 // Memory in Python is assigned to a variable, not to a type, because counts of types include
 // garbage. corestack follows references from modules and running functions. Its limits count work,
 // not time, so a busy node gets the same answer later.
+//
+// Where to begin a change:
+//
+//	words for an error, or its kind          text, cause/kind.go
+//	the rule for groups                      frames; never change a row of a released rule
+//	the log line that counts as last words   lastwords/dump.go, lastwords/exit.go
+//	the class of an error                    lastwords/class.go; it determines groups
+//	the level or meaning of a log line       pkg/stacktrace/logline; its roles determine groups
+//	when a logged trace is the cause         pkg/stacktrace/logtrace/logged.go
+//	evidence about an exit                   podexit/evidence.go
+//	the cause of an OOM kill, and advice     memory/kill.go, memory/blame.go, memory/next.go
+//	the Python variable that holds memory    pkg/stacktrace/language/python/heap.go
+//	when a crash loop has begun              crashloop/series.go
+//	a version's name, or a known crash       timeline/names.go, timeline/known.go
+//	the frame at which debug opens           cause.go
+//	a column of a table                      table/columns.go
 package crash

@@ -22,4 +22,7 @@
 // for one workload skips the records of the others.
 //
 // All watches together can reserve two thirds of the memory budget of the server (package budget).
+// cmd/apiserver/app/memory.go has its size. The size of a request is limited in inflight/memory.go
+// for lists, in storage/journal/limits.go for watches, and in storage/history/listing.go for
+// groups. storage/crashwindow.go decides when a list of all namespaces skips one.
 package registry
