@@ -50,6 +50,7 @@ type node struct {
 	*Collector
 	dir                        string // of the volume
 	deleted, unlisted, apiDown atomic.Bool
+	announcedRemoval           atomic.Bool
 	shared                     bool
 	subDir                     string // VolumeRequest.Dir
 	stop                       func()
@@ -131,7 +132,10 @@ func (n *node) InvalidSettings(_ context.Context, _ identity.Container, settings
 	}
 }
 
-func (n *node) FileRefused(_ context.Context, c *publish.Crash, _ bool) {
+func (n *node) FileRefused(_ context.Context, c *publish.Crash, replaceable bool) {
+	if replaceable {
+		n.announcedRemoval.Store(true)
+	}
 	n.event(string(c.Suppressed()))
 }
 

@@ -145,6 +145,42 @@ func TestRefusedFilesOfALoopStay(t *testing.T) {
 			t.Errorf("the spool has %d files, want five, without a limit for repeats", got)
 		}
 		n.expectFiles(t, 3)
+		if n.announcedRemoval.Load() {
+			t.Error("an Event says that the node can remove a file, want that it stays")
+		}
+	})
+}
+
+func TestFilesDoNotEndTheRulesForLoops(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.annotate(coredump.CollectFilesAnnotation, "report*")
+		n.play(t, "run a.hprof run b.hprof run c.hprof run d.hprof run e.hprof")
+		for i := range 2 * maxRecent {
+			n.write(t, fmt.Sprint("report", i), "x")
+		}
+		n.runFor(t, 2*time.Minute)
+		n.play(t, "run f.hprof")
+		if _, err := os.Stat(filepath.Join(n.dir, "e.hprof")); !os.IsNotExist(err) {
+			t.Errorf("Stat = %v, want that the refused heap dump of the later run replaces the earlier one", err)
+		}
+	})
+}
+
+func TestFileGivesUpItsPlaceBeforeAnIncompleteDump(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.annotate(coredump.CollectFilesAnnotation, "report*")
+		for _, file := range [][2]string{{"cut.hprof", hprof[:999]}, {"report1", "x"}, {"report2", "x"}, {"report3", "x"}, {"core", core[:999]}} {
+			nextFileTime(t)
+			n.write(t, file[0], file[1])
+			n.runFor(t, 2*scanPause)
+		}
+		must(t, os.RemoveAll(n.dir))
+		n.runFor(t, time.Minute)
+		if got := fmt.Sprint(n.formats(t)); got != "map[:1 file:2 hprof:1]" {
+			t.Errorf("the spool has %s, want the core, the heap dump and two files", got)
+		}
 	})
 }
 
