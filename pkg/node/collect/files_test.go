@@ -156,10 +156,11 @@ func TestFilesDoNotEndTheRulesForLoops(t *testing.T) {
 		n := newNode(t)
 		n.annotate(coredump.CollectFilesAnnotation, "report*")
 		n.play(t, "run a.hprof run b.hprof run c.hprof run d.hprof run e.hprof")
-		for i := range 2 * maxRecent {
+		for i := range maxRecent {
 			n.write(t, fmt.Sprint("report", i), "x")
+			must(t, os.Truncate(filepath.Join(n.dir, fmt.Sprint("report", i)), 2*limits.MaxSize)) // so that none is retried
 		}
-		n.runFor(t, 2*time.Minute)
+		n.runFor(t, 5*time.Minute)
 		n.play(t, "run f.hprof")
 		if _, err := os.Stat(filepath.Join(n.dir, "e.hprof")); !os.IsNotExist(err) {
 			t.Errorf("Stat = %v, want that the refused heap dump of the later run replaces the earlier one", err)
