@@ -128,7 +128,7 @@ func Describe(g *v1alpha1.CrashGroup, now time.Time) (beginning, present string)
 		first = append(first, "Earlier crashes may be unknown.")
 	}
 	if s.PastUncertain {
-		first = append(first, "That is uncertain: an earlier release could not distinguish this bug from others.")
+		first = append(first, "That is uncertain: earlier records do not distinguish this bug from others.")
 	}
 	if s.EndedWith != "" {
 		last = append(last, "Ended with version "+EndedWith(s)+".")

@@ -6,6 +6,7 @@ package crashgroup
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -14,12 +15,15 @@ import (
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/util/duration"
 )
 
 // Publish returns all groups of a namespace as users see them. If two rules assign a crash to
 // different groups, each one inherits the past of the other. A known bug is therefore not new after
 // an upgrade, on whichever node it crashes, and also for clients that do not know about rules.
+//
+// The same applies if new settings turn the exits of Go or Java into cores.
 //
 // Groups only inherit the crashes that the other one counts itself, so the bugs that an earlier
 // rule has merged stay apart. If the other group only possibly has the same bug,
@@ -29,6 +33,7 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 	groups := make([]*v1alpha1.CrashGroup, len(counted))
 	index := map[string][]int{} // by name, and by the name that an alias would have
 	corrected := map[string][]int{}
+	uncaught := map[string][]int{} // by workload
 	for i, g := range counted {
 		groups[i] = new(g.CrashGroup)
 		index[g.Name] = []int{i}
@@ -36,14 +41,12 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 			shared := name(g.Spec.Workload, alias)
 			index[shared] = append(index[shared], i)
 		}
-		if canBeCorrected(groups[i]) {
-			for _, alias := range []string{
-				signature.Corrected(g.Spec.Program, g.Status.Reason),
-				signature.Coarser(g.Spec.Program, g.Status.Reason, g.Status.ErrorClass),
-			} {
-				shared := name(g.Spec.Workload, alias)
-				corrected[shared] = append(corrected[shared], i)
-			}
+		for _, alias := range correctionAliases(groups[i]) {
+			shared := name(g.Spec.Workload, alias)
+			corrected[shared] = append(corrected[shared], i)
+		}
+		if isUncaught(groups[i]) {
+			uncaught[g.Spec.Workload] = append(uncaught[g.Spec.Workload], i)
 		}
 	}
 	related := map[int][]*Group{}
@@ -66,6 +69,10 @@ func Publish(counted []*Group) []*v1alpha1.CrashGroup {
 				k := kinshipAfterCorrection(groups[i], groups[j])
 				kin[k] = append(kin[k], j)
 			}
+		}
+		for _, j := range uncaught[g.Spec.Workload] {
+			k := kinshipAfterSettings(groups[i], groups[j])
+			kin[k] = append(kin[k], j)
 		}
 		chosen := kin[certain]
 		if len(chosen) == 0 {
@@ -215,6 +222,19 @@ func kinshipOf(g, old *v1alpha1.CrashGroup) kinship {
 	return kinshipByTime(g, old)
 }
 
+// correctionAliases returns the aliases by which later releases name a group of exits.
+func correctionAliases(g *v1alpha1.CrashGroup) (aliases []string) {
+	program := g.Spec.Program
+	s := &g.Status
+	if canBeCorrected(g) {
+		aliases = []string{signature.Corrected(program, s.Reason), signature.Coarser(program, s.Reason, s.ErrorClass)}
+	}
+	if crash.GroupExitKind(g) == v1alpha1.ErrorExit && !isRefined(g) {
+		aliases = append(aliases, signature.Unexplained(program, s.Reason))
+	}
+	return aliases
+}
+
 // canBeCorrected reports whether release 6252763b can have put exits into a group by mistake: for a
 // handled error, an error after a stop signal, a failed hook, a guessed probe, or because it missed
 // a class or a trace in the log.
@@ -223,13 +243,35 @@ func canBeCorrected(g *v1alpha1.CrashGroup) bool {
 	return g.Status.Rule < int32(frames.Fourth) && (isUncaught(g) || isExit(g) && unnamed)
 }
 
-// kinshipAfterCorrection compares g with a group of canBeCorrected that has the former error of g.
+// kinshipAfterCorrection compares g with a group that it names by one of correctionAliases.
 func kinshipAfterCorrection(g, old *v1alpha1.CrashGroup) kinship {
 	hasOwnPast := g.Status.Rule < int32(frames.Fourth)
 	if hasOwnPast || !old.Status.FirstTime.Before(&g.Status.FirstTime) {
 		return unrelated
 	}
 	return kinshipByTime(g, old)
+}
+
+// kinshipAfterSettings compares g with a group of exits with a trace. Go and Java dump core only
+// with some settings, so their crashes move to a group of cores with the rollout that adds these.
+// The report of a JVM names only the innermost function, which the group of the cores can omit.
+func kinshipAfterSettings(g, old *v1alpha1.CrashGroup) kinship {
+	if isExit(g) || len(g.Status.Frames) == 0 || len(old.Status.Frames) == 0 || !old.Status.FirstTime.Before(&g.Status.FirstTime) {
+		return unrelated
+	}
+	stack := frames.Current.Classify(g.Status.Frames)
+	logged := frames.Current.Classify(old.Status.Frames)
+	function := logged[0].Function
+	hasFunction := slices.ContainsFunc(stack, func(f frames.Frame) bool { return f.Function == function })
+	bySignal := logtrace.IsSignal(old.Status.Reason)
+	byJVM := bySignal && strings.HasPrefix(old.Status.Reason, logtrace.JavaSignal)
+	switch {
+	case bySignal && hasFunction, logged[0].Is(frames.Go) && stack[0].Function == function:
+		return certain
+	case byJVM && g.Spec.Program == "java" && !cause.HadFullHeap(&g.Status):
+		return kinshipByTime(g, old)
+	}
+	return unrelated
 }
 
 // kinshipByTime compares g with a group that can contain its earlier crashes.

@@ -41,7 +41,9 @@ type Onset struct {
 // exits once while it waits for its proxy has begun nothing.
 func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 	last := func(loops bool) (found *Episode) {
-		ofGroup := func(s *Series) bool { return s.IsLoop() == loops && contains(s.Failures, g.Name) }
+		ofGroup := func(s *Series) bool {
+			return s.IsLoop() == loops && slices.ContainsFunc(namesOf(g), func(name string) bool { return contains(s.Failures, name) })
+		}
 		for _, e := range h.Episodes(ofGroup) {
 			if !e.First().Time.After(by) {
 				found = e
@@ -75,6 +77,12 @@ func (h *History) Onset(g *v1alpha1.CrashGroup, by time.Time) *Onset {
 	return o
 }
 
+// namesOf returns the names of a group and of those that share its past. A loop continues if a
+// rollout only moves its crashes to another of them.
+func namesOf(g *v1alpha1.CrashGroup) []string {
+	return append([]string{g.Name}, g.Status.RelatedGroups...)
+}
+
 // onsetOf returns the onset of an episode of a group as if it had begun with one of its series.
 func (h *History) onsetOf(g *v1alpha1.CrashGroup, e *Episode, s *Series) *Onset {
 	first := s.First()
@@ -91,7 +99,7 @@ func (h *History) onsetOf(g *v1alpha1.CrashGroup, e *Episode, s *Series) *Onset 
 		if len(other.Failures) > 1 && sameContainer && other.overdue().After(o.Time) {
 			o.Failing[other.First().Revision()] = true
 		}
-		if other.Loops(g.Name) {
+		if slices.ContainsFunc(namesOf(g), other.Loops) {
 			o.Looped[other.First().Revision()] = true
 		}
 	}

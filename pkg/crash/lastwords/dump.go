@@ -102,8 +102,11 @@ func Start(log [][]byte) int {
 func lastError(lines []logline.Line, end time.Time) (found []int) {
 	fatal := func(i int) bool {
 		l := lines[i]
-		return logline.Plain(l.Head()).Is(logline.Abort) ||
-			len(lines)-i <= maxLeveled && logline.Read(l).Level == logline.Fatal && !reportsCrash(l)
+		if logline.Plain(l.Head()).Is(logline.Abort) {
+			return true
+		}
+		return len(lines)-i <= maxLeveled &&
+			(reportSignal.MatchString(l.Head()) || logline.Read(l).Level == logline.Fatal && !reportsCrash(l))
 	}
 	since := end.Add(-reportTime)
 	for i, l := range slices.Backward(lines) {

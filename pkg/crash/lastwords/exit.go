@@ -66,13 +66,20 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 	errors := slices.SortedStableFunc(slices.Values(b.errors), func(x, y *message) int { return y.weight - x.weight })
 	remarks := lastRemarks(all, end)
 	var class Class
-	best := messageOf(traceIn(lines, end), all)
-	switch {
+	trace := traceIn(lines, end)
+	best := messageOf(trace, all)
+	byJVM := trace != nil && strings.HasPrefix(trace.Error, logtrace.JavaSignal) // its report can contain any words
+	if len(errors) > 0 && !byJVM {
+		class = b.class(errors[0], end)
+	}
+	switch reported := reportedReason(all, end); {
 	case best != nil:
 		class = best.class
+	case reported != nil && class == "":
+		return choose(end, "", reported)
 	case len(errors) > 0:
 		best = errors[0]
-		if class = b.class(best, end); class == "" {
+		if class == "" {
 			best = clearest(errors, remarks)
 		}
 	case len(remarks) > 0:
@@ -121,7 +128,7 @@ func errorBefore(all []*message, symptom *message) []*message {
 
 // messageOf returns the line with the error of a trace. Both can be nil.
 func messageOf(trace *logtrace.Trace, all []*message) (found *message) {
-	if trace == nil || trace.Handled {
+	if trace == nil || trace.Handled || logtrace.IsSignal(trace.Error) {
 		return nil
 	}
 	name, _, _ := strings.Cut(trace.Error, ":")

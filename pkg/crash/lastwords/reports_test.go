@@ -4,11 +4,14 @@
 package lastwords
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
 func TestReportedFailuresHaveTheirLineClassAndTrace(t *testing.T) {
@@ -35,6 +38,61 @@ func TestReportedFailuresHaveTheirLineClassAndTrace(t *testing.T) {
 		isWanted := func(f stacktrace.Frame) bool { return f.Function == want.function }
 		if trace == nil || !trace.Logged || trace.Error != want.err || !slices.ContainsFunc(trace.Frames, isWanted) {
 			t.Errorf("%s: the trace is %+v, want the logged error %q in %q", s.Failure, trace, want.err, want.function)
+		}
+	}
+}
+
+func TestReportOfARuntimeHasItsReasonFirst(t *testing.T) {
+	const java = "fatal error of Java: SIGSEGV"
+	wanted := map[string]struct {
+		line, err, function string
+		long                bool
+	}{
+		"java-jni":      {"#  SIGSEGV (0xb)", java, "read_barcode", true},
+		"java-cpp":      {"#  SIGSEGV (0xb)", java, "zx::Reader<int>::read", true},
+		"java-unsafe":   {"#  SIGSEGV (0xb)", java, "Unsafe_PutLong", true},
+		"java-stripped": {"#  SIGSEGV (0xb)", java, "", true},
+		"java-heap":     {"Java heap space", "java.lang.OutOfMemoryError", "", false},
+		"go-cgo":        {"SIGSEGV: segmentation violation", "SIGSEGV", "runtime.cgocall", false},
+		"go-cgo-crash":  {"SIGSEGV: segmentation violation", "SIGSEGV", "runtime.cgocall", false},
+		"erlang-badkey": {line: "{badkey,topic}"},
+		"erlang-boot":   {line: "{undef,[{nosuch,run"},
+		"erlang-halt":   {line: "queue store is corrupt"},
+		"mariadb":       {line: "got signal 11", long: true},
+		"redis":         {line: "crashed by signal: 11", long: true},
+		"ruby":          {"[BUG] Segmentation fault", "invalid memory access", "[]", true},
+	}
+	for _, s := range readSamples(t, "runtimes") {
+		want := wanted[s.Failure]
+		all := []Words{OfExit(s.log, s.Exit, s.End)}
+		if s.Exit == 139 { // it can also dump core
+			all = append(all, Find(s.log, s.End))
+		}
+		for _, w := range all {
+			if w.Lines == nil || !strings.Contains(w.Lines[0], want.line) || w.Class != "" || strings.Contains(w.Gist(), "PC=") {
+				t.Errorf("%s: the words are %+v, want %q first, and neither a class nor registers", s.Failure, w, want.line)
+			}
+		}
+		trace := cmp.Or(Trace(s.log, s.End), &logtrace.Trace{})
+		if first := append(trace.Frames, stacktrace.Frame{})[0]; trace.Error != want.err || first.Function != want.function {
+			t.Errorf("%s: the trace is %+v, want the error %q in %q", s.Failure, trace, want.err, want.function)
+		}
+		if got := EndsWithReport(s.log); got != want.long {
+			t.Errorf("%s: EndsWithReport returns %t, want %t", s.Failure, got, want.long)
+		}
+	}
+}
+
+func TestAssertionOutranksTheSignalOfItsAbort(t *testing.T) {
+	end := time.Now()
+	for want, lines := range map[string][]string{
+		"Assertion": {"app: scale.c:3: scale: Assertion `width > 0' failed.", "SIGABRT: abort", "PC=0x1 m=0 sigcode=1"},
+		"SIGABRT":   {"SIGABRT: abort", "PC=0x1 m=0 sigcode=1"},
+		"SIGSEGV":   {"ERROR thumbnail is invalid", "SIGSEGV: segmentation violation", "PC=0x1 m=0 sigcode=1"},
+	} {
+		prefix := "\n" + end.Format(time.RFC3339Nano) + " stderr "
+		if w := OfExit([]byte(prefix+strings.Join(lines, prefix)), 2, end); w.Lines == nil || !strings.Contains(w.Lines[0], want) {
+			t.Errorf("the words of %q are %q, want %s first", lines, w.Lines, want)
 		}
 	}
 }

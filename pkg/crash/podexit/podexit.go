@@ -114,7 +114,7 @@ func (e *Evidence) SetRecord(c *v1alpha1.PodCrash, v Verdict) {
 
 // formerGroups returns the aliases of the groups to which release 6252763b can have assigned a
 // crash. It does not repeat how that release read logs. It names the groups of the same exit
-// without its class, and without its logged trace.
+// without its class, and without its logged trace. Release 0.4.0 also missed the report of a JVM.
 func (e *Evidence) formerGroups(c *v1alpha1.PodCrash, v Verdict) (aliases []string) {
 	program, class, s := c.Spec.Process.Executable, c.Spec.Process.Exit.ErrorClass, c.Status.Summary
 	if former := e.formerError(v); former != "" {
@@ -126,6 +126,9 @@ func (e *Evidence) formerGroups(c *v1alpha1.PodCrash, v Verdict) (aliases []stri
 	}
 	if s.Logged && class != "" {
 		aliases = append(aliases, signature.Coarser(program, code, class))
+	}
+	if strings.HasPrefix(s.Code, logtrace.JavaSignal) {
+		aliases = append(aliases, signature.Unexplained(program, code))
 	}
 	return aliases
 }

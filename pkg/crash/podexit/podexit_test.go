@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/logtrace"
+	"example.io/coredump/pkg/storage"
 )
 
 func second(n int64) metav1.Time { return metav1.Unix(1<<30+n, 0) }
@@ -176,5 +177,41 @@ func TestLongTerminationMessageHasFewLines(t *testing.T) {
 	lines := e.TerminationLines()
 	if n := strings.Count(strings.Join(lines, ""), "x"); len(lines) != maxTerminationLines || n != 700 {
 		t.Errorf("%d lines contain %d of the 700 lines of the message, want %d with all", len(lines), n, maxTerminationLines)
+	}
+}
+
+func TestReportOfAJVMInheritsFromItsExitCode(t *testing.T) {
+	const report = "# A fatal error has been detected by the Java Runtime Environment:\n#  SIGSEGV (0xb) at pc=0x1, pid=1, tid=7"
+	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	for name, test := range map[string]struct {
+		code             int32
+		hours            int
+		known, uncertain bool
+	}{
+		"a loop of days":    {127, 48, true, false},
+		"a loop of an hour": {127, 1, true, true},
+		"another exit code": {1, 48, false, false},
+	} {
+		var set crashgroup.Set
+		record := func(hoursAgo int, code int32, log string) *v1alpha1.PodCrash {
+			end := now.Add(-time.Duration(hoursAgo) * time.Hour)
+			e := &Evidence{Run: Run{Code: code, Finished: end}, Status: &Status{}}
+			prefix := end.Format(time.RFC3339) + " stdout "
+			text := []byte(prefix + strings.ReplaceAll(log, "\n", "\n"+prefix))
+			e.SetLog(text, lastwords.Trace(text, end))
+			c := e.Record(&corev1.Pod{}, "app", Verdict{})
+			set.Add(storage.NewID(end, "app"), c)
+			return c
+		}
+		for hoursAgo := test.hours; hoursAgo > 0; hoursAgo-- {
+			record(hoursAgo, test.code, "") // release 0.4.0 has read nothing from the report
+		}
+		reported := crashgroup.Name(record(0, 127, report))
+		groups := crashgroup.Publish(set.Groups())
+		s := groups[slices.IndexFunc(groups, func(g *v1alpha1.CrashGroup) bool { return g.Name == reported })].Status
+		if known := s.FirstTime.Time.Before(now); s.Count != 1 || known != test.known || s.PastUncertain != test.uncertain {
+			t.Errorf("%s: the group has %d crashes, a past: %t, and is uncertain: %t; want 1, %t and %t",
+				name, s.Count, known, s.PastUncertain, test.known, test.uncertain)
+		}
 	}
 }

@@ -102,3 +102,7 @@ func Corrected(program, formerError string) string {
 func Coarser(program, formerError, formerClass string) string {
 	return alias(program, "", "coarser", formerError, formerClass)
 }
+
+// Unexplained returns the alias of the group of a program's exits that have only an exit code. An
+// exit has it among its earlier signatures if release 0.4.0 did not read its trace.
+func Unexplained(program, exitCode string) string { return alias(program, "", "unexplained", exitCode) }

@@ -19,6 +19,7 @@ import (
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/podcontext"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 )
 
 // LogTraceFile contains Crash.LogTrace in an entry, or null if the log has none.
@@ -40,10 +41,11 @@ func (c *Crash) exitRecord(p *v1alpha1.PodCrash) {
 	if !e.Started.IsZero() {
 		p.Spec.Process.Exit.RunMilliseconds = max(e.Length().Milliseconds(), 1)
 	}
+	faulted := crash.IsFault(e.Code) || logtrace.IsSignal(p.Status.Summary.Code)
 	if e.ModeNone {
 		p.Status.Core.Reason = crash.ReasonModeNone
 		p.Status.Core.Message = "the node handler runs in mode none, which captures no cores"
-	} else if e.NoCores && crash.IsFault(e.Code) {
+	} else if e.NoCores && faulted {
 		p.Status.Core.Reason = crash.ReasonNotCapturing
 		p.Status.Core.Message = "the kernel does not pass cores to the node handler"
 	}

@@ -32,6 +32,7 @@ var unread = []struct {
 }{
 	{lines: newPattern("goroutine ", `^goroutine .*\}:$`)},
 	{lines: goCode},
+	{lines: newPattern(javaReportBegin, `^#`)},
 	{lines: newPattern(goNextThread, `^-+$`), instead: "-"},
 	{lines: goOtherPlace, except: goPlace},
 	{lines: newPattern(`  File "`, `  File ".*, in `), except: newPattern("", `, in [\w<>. ]+$`)},

@@ -67,6 +67,12 @@ type Trace struct {
 	Missed  bool   `json:",omitempty"`
 }
 
+// IsSignal reports whether Trace.Error names a signal that native code has raised in a program in
+// Go or Java. A panic is not such an error, and neither is a signal from another process.
+func IsSignal(err string) bool { return fatalSignal.MatchString(err) }
+
+var fatalSignal = regexp.MustCompile(`^(` + JavaSignal + `)?SIG(SEGV|BUS|ILL|FPE|TRAP|SYS|ABRT)$`)
+
 // parser reads one trace.
 type parser interface {
 	// read reports whether a line belongs to the trace. It returns false for the first line of
@@ -93,6 +99,7 @@ var runtimes = [...]runtime{
 	{begin: beginNode, words: []string{"node:", ".js:", ".mjs:", ".cjs:", ".ts:", "Error", "Exception"}},
 	{begin: beginJava, starts: []string{`Exception in thread "main"`, "Terminating due to ", "Aborting due to "},
 		others: []string{"UncaughtExceptionHandler"}},
+	{begin: beginJavaReport, starts: []string{"# A fatal error "}},
 	{begin: beginRust, starts: []string{"thread '"}},
 	{begin: beginDotNet, starts: []string{"Unhandled ", "Fatal error.", "Stack overflow.", "Process terminated."}},
 	{begin: beginRuby, words: []string{":in "}},

@@ -21,6 +21,12 @@ func find(log string) *Trace {
 	return f.Trace()
 }
 
+// jvmReport returns the report of HotSpot about a signal in a frame.
+func jvmReport(sender, frame string) string {
+	return javaReportBegin + "\n#\n#  SIGSEGV (0xb) at pc=0x00007f12" + sender + ", pid=1, tid=7\n#\n# Problematic frame:\nSECRET\n# " + frame +
+		"\n#\n# C  [libother.so+0x1]  other+0x1"
+}
+
 // logs contains the error and the functions that each log must give.
 var logs = map[string]string{
 	"Go panic: index out of range: runtime.gopanic total": "panic: runtime error: index out of range [5]\n\tpanic: SECRET\n\ngoroutine 7 [running]:\n" +
@@ -35,7 +41,14 @@ var logs = map[string]string{
 	"TypeError: total": "Error: handled\n    at request (/a.js:1:1)\n/a.js:2\nTypeError: a\nSecretError: b\n    at total (/a.js:2:1)\n\nNode.js v24.1.0",
 	"a.Inner: A.total A.main": "Exception in thread \"main\" a.Outer: SECRET\n\tat A.wrap(A.java:1)\n\tat A.main(A.java:2)\n" +
 		"Caused by: a.Inner\n\tat A.total(A.java:3)\n\t... 1 more",
-	"a.Outer: A.main": "Exception in thread \"main\" a.Outer\n\tat A.main(A.java:2)\na.Logged: in a hook\n\tat A.stop(A.java:4)\nCaused by: a.Other",
+	"a.Outer: A.main":                            "Exception in thread \"main\" a.Outer\n\tat A.main(A.java:2)\na.Logged: in a hook\n\tat A.stop(A.java:4)\nCaused by: a.Other",
+	"fatal error of Java: SIGSEGV: total":        jvmReport("", "C  [libshop.so+0x1117]  total+0x7"),
+	"fatal error of Java: SIGSEGV: shop::total":  jvmReport("", "C  [libshop.so+0x1117]  (anonymous namespace)::shop::total(int)+0x7"),
+	"fatal error of Java: SIGSEGV: a.A.total":    jvmReport("", "J 812% c2 a.A.total([I)I shop@1 (31 bytes) @ 0x00007f12 [0x00007f10+0x2]"),
+	"fatal error of Java: SIGSEGV: a.A$B.<init>": jvmReport("", "j  a.A$B.<init>()V+12"),
+	"fatal error of Java: SIGSEGV: Stub::copy":   jvmReport("", "v  ~Stub::copy 0x00007f12"),
+	"fatal error of Java: SIGSEGV:":              jvmReport("", "C  [libshop.so+0x1117]  token=SECRET"),
+	"fatal error of Java: SIGSEGV sent by kill:": jvmReport(" (sent by kill)", "C  [libc.so.6+0x1117]  poll+0x7"),
 	"Rust panic: shop::total": "thread 'main' panicked at a.rs:1:2:\nSECRET\nstack backtrace:\n" +
 		"   0: 0x1 - shop[0123456789abcdef]::total\n      at ./a.rs:1:2",
 	"System.Inner: A.Total":  "Unhandled exception. System.Outer: SECRET\n ---> System.Inner: SECRET\n   at A.Total[T](T a) in /A.cs:line 4",
@@ -69,6 +82,7 @@ func TestHandledErrorsAreNoTrace(t *testing.T) {
 		"TypeError: a\n    at total (/a.js:2:1)",
 		"Exception in thread \"worker\" a.Outer\n\tat A.run(A.java:2)",
 		"thread 'worker' panicked at a.rs:1:2:",
+		"#  SIGSEGV (0xb) at pc=0x00007f12, pid=9, tid=7",
 		"System.Outer: logged\n   at A.Total()",
 		"a.rb:1:in 'block in <main>': other thread (KeyError)",
 	} {
