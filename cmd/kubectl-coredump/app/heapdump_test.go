@@ -203,42 +203,36 @@ func TestInfoSaysHowToGetAHeapDumpOnlyAfterAFullHeap(t *testing.T) {
 	}
 }
 
-func TestInfoRecommendsNoSettingThatThePodHas(t *testing.T) {
-	const wrote = "Dumping heap to /dumps/java_pid1.hprof ..."
+func TestInfoQuotesWhyAHeapDumpStaysInItsVolume(t *testing.T) {
 	const refusal = "java_pid1.hprof in the volume dumps is not collected"
 	for name, test := range map[string]struct {
-		log, volume, reason, message, want string
-		deleted, olderDump                 bool
+		reason, message, want string
+		olderDump             bool
 	}{
-		"not yet recorded": {log: wrote, volume: "dumps", want: "only finished files"},
-		"without a log":    {volume: "dumps", want: "If none follows"},
-		"deleted pod":      {log: wrote, volume: "dumps", deleted: true, want: "No heap dump was found so far"},
-		"only the flags":   {log: wrote, want: "To keep the heap dump"},
-		"refused":          {volume: "dumps", reason: coredump.FileRefusedReason, message: refusal, want: refusal},
-		"refused later":    {volume: "dumps", reason: coredump.FileRefusedReason, message: refusal, olderDump: true, want: refusal},
-		"wrong volume":     {volume: "logs", reason: coredump.InvalidSettingReason, message: coredump.CollectVolumeAnnotation, want: "An Event"},
-		"other setting":    {volume: "dumps", reason: coredump.InvalidSettingReason, message: "max-size", want: "If none follows"},
+		"refused":       {reason: coredump.FileRefusedReason, message: refusal, want: refusal},
+		"refused later": {reason: coredump.FileRefusedReason, message: refusal, olderDump: true, want: refusal},
+		"wrong volume":  {reason: coredump.InvalidSettingReason, message: coredump.CollectVolumeAnnotation, want: "An Event"},
+		"other setting": {reason: coredump.InvalidSettingReason, message: "max-size", want: "For a heap dump"},
 	} {
 		c := clustertest.New(t, Command)
-		crash := endOrders(c, fullJavaHeap, test.log)
-		uid := types.UID(crash.Spec.PodUID)
-		if !test.deleted {
-			pod := c.Pod("orders", 2*time.Hour, true)
-			pod.UID = uid
-			pod.Annotations = map[string]string{coredump.CollectVolumeAnnotation: test.volume}
-		}
+		crash := endOrders(c, fullJavaHeap, "")
 		if test.olderDump {
 			c.HeapDump("orders", 24*time.Hour, nil)
 		}
-		c.Events = []corev1.Event{{
-			ObjectMeta: clustertest.Meta("event", time.Hour), InvolvedObject: corev1.ObjectReference{UID: uid}, Reason: test.reason, Message: test.message,
-		}}
+		addEvent(c, crash, test.reason, test.message)
 		c.Expect(0, []string{test.want}, "info", "orders")
-		out := c.Out.String()
-		if strings.Contains(out, "For a heap dump, run") || strings.Contains(out, "Name that volume") != (test.volume == "") {
-			t.Errorf("%s: info must recommend only the missing settings:\n%s", name, out)
+		if out := c.Out.String(); strings.Contains(out, "An Event") == strings.Contains(out, "For a heap dump") {
+			t.Errorf("%s: info must either quote the Event or recommend settings:\n%s", name, out)
 		}
 	}
+}
+
+// addEvent sets the only Event of the pod of a crash.
+func addEvent(c *clustertest.Cluster, crash *v1alpha1.PodCrash, reason, message string) {
+	c.Events = []corev1.Event{{
+		ObjectMeta: clustertest.Meta("event", time.Hour), InvolvedObject: corev1.ObjectReference{UID: types.UID(crash.Spec.PodUID)},
+		Reason: reason, Message: message,
+	}}
 }
 
 func TestInfoQuotesWhyTheCoreOfAnExitStaysInItsVolume(t *testing.T) {
@@ -246,10 +240,7 @@ func TestInfoQuotesWhyTheCoreOfAnExitStaysInItsVolume(t *testing.T) {
 		c := clustertest.New(t, Command)
 		exit := endOrders(c, clustertest.Death{Code: 139, Reason: "Error"}, "")
 		exit.Status.Core.Reason = "not-capturing"
-		c.Events = []corev1.Event{{
-			ObjectMeta: clustertest.Meta("event", time.Hour), InvolvedObject: corev1.ObjectReference{UID: types.UID(exit.Spec.PodUID)},
-			Reason: coredump.FileRefusedReason, Message: file + " in the volume dumps is not collected",
-		}}
+		addEvent(c, exit, coredump.FileRefusedReason, file+" in the volume dumps is not collected")
 		for _, target := range []string{"orders", "group/" + crashgroup.Name(exit)} {
 			c.Expect(0, []string{want}, "info", target)
 		}

@@ -196,7 +196,7 @@ func (r Reader) withoutRecord(ctx context.Context, t cluster.Target, args []stri
 		a.Explanation = a.Run.Explanation
 		end = a.Run.Record
 		if missing && end != nil {
-			a.Advice = append(a.Advice, r.HeapDumpAdvice(ctx, end, a.Log.Text, false)...)
+			r.adviseDump(ctx, &a.Explanation, end)
 		}
 	} else if unknown := s == nil && runs == nil && cluster.HasNoRecord(err); unknown && r.namesNothing(ctx, t, args) {
 		return nil, cli.NotFoundf("no pod, workload or stored crash is named %s in namespace %s\n"+

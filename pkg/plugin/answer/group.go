@@ -50,7 +50,7 @@ func (r Reader) Crash(ctx context.Context, c cluster.Record) (e explain.Explanat
 	parts.Go(func() { files = r.files(ctx, &own) })
 	g, extent := r.groupOf(ctx, own)
 	parts.Wait()
-	e.Files = files
+	e.SetFiles(files)
 	e.Extent = extent
 	e.Extent[0] += readiness
 	if g != nil {
@@ -73,9 +73,9 @@ func (r Reader) Group(ctx context.Context, g *v1alpha1.CrashGroup, crashes []v1a
 		e.SetLog(r.GroupLog(ctx, crashes), g.Namespace, g.Status.NewestCrash)
 	}
 	if len(crashes) > 0 {
-		e.Files = r.files(ctx, &crashes[0])
 		r.setRefusedCore(ctx, &e, &crashes[0])
 		r.setHeapDump(ctx, &e, &crashes[0])
+		e.SetFiles(r.files(ctx, &crashes[0]))
 	}
 	e.Extent[0] += r.readiness(ctx, g.Spec.Workload)
 	limited, cancel := context.WithTimeout(ctx, groupTimeout)
@@ -149,25 +149,24 @@ func (r Reader) setRefusedCore(ctx context.Context, e *explain.Explanation, c *v
 	e.SetRefusedCore(events)
 }
 
-// setHeapDump adds the heap dump of a crash to an explanation that has its log. After a full heap
-// without one, it adds another heap dump of the workload, and advice.
+// setHeapDump adds the heap dump of a crash to an explanation that has its log, or else another one
+// of the workload. It then says how to get a dump that is missing.
 func (r Reader) setHeapDump(ctx context.Context, e *explain.Explanation, c *v1alpha1.PodCrash) {
-	full := explain.FullHeap(c, e.Log.Text) != nil
-	if !full && !explain.CanFollowFullHeap(c) {
-		return
-	}
 	ctx, cancel := context.WithTimeout(ctx, groupTimeout)
 	defer cancel()
-	dump, err := r.WithoutStacks().RecentHeapDump(ctx, c)
-	if dump == nil && full {
-		dump, err = r.WithoutStacks().StoredHeapDump(ctx, c)
+	var dump *v1alpha1.PodCrash
+	var err error
+	if e.CanHaveHeapDump() {
+		dump, err = r.WithoutStacks().RecentHeapDump(ctx, c)
+		if dump == nil && e.NeedsHeapDump() {
+			dump, err = r.WithoutStacks().StoredHeapDump(ctx, c)
+		}
 	}
 	if dump != nil {
 		e.SetHeapDump(dump, c, r.Now())
 	}
-	hasOwn := dump != nil && explain.IsHeapDumpOf(&dump.Spec, c)
-	if !hasOwn && !r.Failed(cluster.PartRecords, err) {
-		e.Advice = append(e.Advice, r.HeapDumpAdvice(ctx, c, e.Log.Text, dump != nil)...)
+	if !r.Failed(cluster.PartRecords, err) {
+		r.adviseDump(ctx, e, c)
 	}
 }
 

@@ -7,8 +7,6 @@ import (
 	"context"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
@@ -75,30 +73,6 @@ func (s *Session) StoredHeapDump(ctx context.Context, c *v1alpha1.PodCrash) (*v1
 	slices.Reverse(dumps)
 	own := slices.IndexFunc(dumps, func(d Record) bool { return explain.IsHeapDumpOf(&d.Spec, c) })
 	return dumps[max(own, 0)].PodCrash, nil
-}
-
-// HeapDumpAdvice returns sentences about a crash that has no heap dump, or nil unless its heap was
-// full. They say why the node has left the dump, or else how to get one. collects means that the
-// workload has other heap dumps, and so needs no settings.
-func (s *Session) HeapDumpAdvice(ctx context.Context, c *v1alpha1.PodCrash, log []byte, collects bool) []string {
-	heap := explain.FullHeap(c, log)
-	if heap == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, DetailTimeout)
-	defer cancel()
-	events, _ := s.PodEvents(ctx, c.Namespace, c.Spec.PodUID) // the advice is useful without them
-	if problem := explain.VolumeProblem(events); problem != "" {
-		return []string{problem}
-	}
-	if collects {
-		return nil
-	}
-	pod, err := s.Core.CoreV1().Pods(c.Namespace).Get(ctx, c.Spec.PodName, metav1.GetOptions{})
-	if err != nil || string(pod.UID) != c.Spec.PodUID {
-		pod = nil
-	}
-	return heap.Advice(log, pod)
 }
 
 func isCore(r Record) bool { return r.Spec.DumpKind() == v1alpha1.KindCore }

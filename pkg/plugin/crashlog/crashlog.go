@@ -30,6 +30,11 @@ type Log struct {
 	Note string
 	// Similar is true if the log is from another crash with the same error.
 	Similar bool
+	// FullHeap is the error of a full heap before a kill, or zero. It precedes Words, and replaces
+	// Last in an excerpt. The log of a similar crash has none.
+	FullHeap Line
+	// OmitsEnd is true if the last lines would add nothing to a stack.
+	OmitsEnd bool
 
 	// ranked is true if the best line of Words comes first. The lines of a dump keep their order.
 	ranked bool
@@ -66,6 +71,9 @@ func (l Log) Brief() string { return l.Words.Brief() }
 // End returns up to ten last lines that are no frames, in their order, with repeats folded. They
 // have no time and no stream, and are not escaped.
 func (l Log) End() []string {
+	if l.OmitsEnd {
+		return nil
+	}
 	end := lastwords.Tail(l.Text)
 	if l.ByKubelet { // nodes store the message of the kubelet in place of an empty log
 		end = slices.DeleteFunc(end, func(line string) bool { return slices.Contains(l.Words.Lines, line) })
@@ -81,6 +89,9 @@ func (l Log) IsBlank() bool {
 // Excerpt returns up to three lines, for an output that lacks End. They are not escaped.
 func (l Log) Excerpt() []Line {
 	lines := l.labeled(l.Words.Lines)
+	if l.FullHeap != (Line{}) {
+		return slices.Insert(lines, 0, l.FullHeap)
+	}
 	for _, text := range l.Last {
 		lines = append(lines, Line{"end of the log", text})
 	}
@@ -170,6 +181,9 @@ func (l Log) Causes() (lines []Line, note string) {
 		for i := range lines[1:] {
 			lines[i+1].Label = "earlier error"
 		}
+	}
+	if l.FullHeap != (Line{}) {
+		lines = slices.Insert(lines, 0, l.FullHeap)
 	}
 	if l.MarkOrigin(lines) {
 		return lines, ""

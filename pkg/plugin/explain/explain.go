@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/crashlog"
@@ -74,6 +75,11 @@ type Explanation struct {
 	// annotation kubernetes.io/change-cause of Change.
 	Log         crashlog.Log
 	ChangeCause string
+
+	// crash is the explained crash, the newest one of a group, or nil.
+	crash *v1alpha1.PodCrash
+	// hasOwnHeapDump is true if HeapDump downloads a dump from the run of that crash.
+	hasOwnHeapDump bool
 }
 
 // Stack is the stack of one or more threads.
@@ -120,6 +126,11 @@ func OfCrash(c *v1alpha1.PodCrash) Explanation {
 		Subject: c.Workload(), Title: Title(c), SinceStart: sinceStart(c), Hang: s.Hang,
 		Notes: nonEmpty(crash.FormatRemark(p), workerNote(p)), Advice: advice(c),
 		Symbols: symbolsHint(crash.SummaryCause(s), *c), Memory: memory.Explain(c), Stacks: stacksOf(p, s),
+		crash: c,
+	}
+	if isCrashInVolume(&c.Spec) && isDotNet(c) {
+		e.HeapDump = DownloadHeapDump(c)
+		e.hasOwnHeapDump = true
 	}
 	e.Heading, e.Location = crashHeading(c)
 	if c.Spec.WorkloadName == crash.SharedWorkload {
@@ -153,6 +164,7 @@ func OfGroup(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, now time.Time)
 	if len(crashes) > 0 {
 		e.Notes = nonEmpty(workerNote(&crashes[0].Spec.Process))
 		e.Advice = advice(&crashes[0])
+		e.crash = &crashes[0]
 	}
 	if HasStack(s.Frames) {
 		e.Stacks = []Stack{{Title: "Stack of a typical crash", Frames: s.Frames, Fault: newestFault(crashes)}}
@@ -206,8 +218,9 @@ var startsProgram = regexp.MustCompile(`exec|interpreter|env: `)
 // The program then does not hang.
 const probeWasAnswered = "HTTP probe failed with statuscode"
 
-// SetLog sets Log, and removes the advice that it refutes. If no command follows yet and the log is
-// longer than its end, the next command prints the log of the crash with a name.
+// SetLog sets Log, adds what only the log shows, and removes the advice that it refutes. If no
+// command follows yet and the log is longer than its end, the next command prints the log of the
+// crash with a name.
 func (e *Explanation) SetLog(log crashlog.Log, namespace, name string) {
 	e.Log = log
 	if why := log.Words.Lines; len(why) > 0 && !startsProgram.MatchString(why[0]) {
@@ -216,7 +229,11 @@ func (e *Explanation) SetLog(log crashlog.Log, namespace, name string) {
 	if why := log.Words.Lines; log.ByKubelet && len(why) > 0 && strings.Contains(why[0], probeWasAnswered) {
 		e.Advice = slices.DeleteFunc(e.Advice, func(s string) bool { return strings.Contains(s, "snapshot") })
 	}
-	longer := bytes.Count(log.Text, []byte("\n")) > len(log.End())
+	e.Log.OmitsEnd = len(e.Stacks) > 0 && lastwords.EndsWithReport(log.Text)
+	if e.crash != nil {
+		e.nameFullHeap()
+	}
+	longer := bytes.Count(log.Text, []byte("\n")) > len(e.Log.End())
 	if longer && e.Next == (Command{}) && IsCrashName(namespace, name) {
 		e.Next = Command{MoreLog, "logs " + name}
 	}

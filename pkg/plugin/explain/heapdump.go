@@ -5,35 +5,35 @@ package explain
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
-	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/duration"
-	"example.io/coredump/pkg/util/safetext"
 )
 
 // HeapTools returns a sentence with the programs that open a heap dump, or "" for other formats.
 func HeapTools(c v1alpha1.Capture) string {
-	switch c.Format {
-	case v1alpha1.FormatHPROF:
-		return "Open the heap dump with VisualVM or Eclipse Memory Analyzer."
-	case v1alpha1.FormatHeapSnapshot:
-		return "Open the heap dump in the panel Memory of Chrome DevTools."
+	if r := findRuntime(func(r *Runtime) bool { return r.format == c.Format }); r != nil && c.Format != "" {
+		return "Open the heap dump " + r.tools + "."
 	}
 	return ""
 }
 
 // IsHeapDumpOf reports whether a dump is a heap dump from the run of a crash, or of its repeats.
+// For a crash of .NET, that is the file of createdump.
 func IsHeapDumpOf(dump *v1alpha1.CoreDumpSpec, c *v1alpha1.PodCrash) bool {
-	return dump.DumpKind() == v1alpha1.KindHeapDump && isFromRun(dump, c)
+	ofCreatedump := dump.Process.Snapshot && isCrashInVolume(dump) && isDotNet(c)
+	return (dump.DumpKind() == v1alpha1.KindHeapDump || ofCreatedump) && isFromRun(dump, c)
+}
+
+// isCrashInVolume reports whether a dump is a core with a signal that a pod has written.
+func isCrashInVolume(dump *v1alpha1.CoreDumpSpec) bool {
+	return dump.DumpKind() == v1alpha1.KindCore && dump.Capture.Volume != "" && dump.Process.SignalName != ""
 }
 
 // isFromRun reports whether a dump was written during the run of a crash, or of its repeats. The
@@ -53,115 +53,90 @@ func isFromRun(dump *v1alpha1.CoreDumpSpec, c *v1alpha1.PodCrash) bool {
 	}
 }
 
-// DownloadHeapDump returns the command that downloads a heap dump. It returns the zero value for
-// other kinds, and if the file is not kept.
+// DownloadHeapDump returns the command that downloads a heap dump, or the file of createdump. It
+// returns the zero value for other kinds, and if the file is not kept.
 func DownloadHeapDump(d *v1alpha1.PodCrash) Command {
 	state := d.Status.Core.State
-	if d.Spec.DumpKind() != v1alpha1.KindHeapDump || state == v1alpha1.CoreMissing || !IsCrashName(d.Namespace, d.Name) {
+	c := Command{"To download the heap dump", "download " + d.Name}
+	switch {
+	case state == v1alpha1.CoreMissing, !IsCrashName(d.Namespace, d.Name):
+		return Command{}
+	case isCrashInVolume(&d.Spec):
+		c.Purpose = "To download the file of createdump, and open it " + dotNet.tools
+	case d.Spec.DumpKind() != v1alpha1.KindHeapDump:
 		return Command{}
 	}
-	c := Command{"To download the heap dump", "download " + d.Name}
 	if state == v1alpha1.CorePending {
 		c.Arguments += " --wait"
 	}
 	return c
 }
 
-// HeapRuntime is a runtime that can write a heap dump when its heap is full.
-type HeapRuntime struct {
-	program, flag, pathFlag string
-	// full matches the reason of a crash with a full heap, or a line of its log.
-	full *regexp.Regexp
-	// wrote is what the runtime logs about a heap dump.
-	wrote string
-}
-
-var (
-	javaHeap = &HeapRuntime{
-		program: "java", flag: "-XX:+HeapDumpOnOutOfMemoryError", pathFlag: "-XX:HeapDumpPath", wrote: "Dumping heap to ",
-		full: regexp.MustCompile(`^Java heap is full|java\.lang\.OutOfMemoryError: (Java heap space|GC overhead)`),
-	}
-	nodeHeap = &HeapRuntime{
-		program: "node", flag: "--heapsnapshot-near-heap-limit=1", pathFlag: "--diagnostic-dir", wrote: "Wrote snapshot to ",
-		full: regexp.MustCompile(`^JavaScript heap is full|FATAL ERROR: .*JavaScript heap out of memory`),
-	}
-)
-
-// FullHeap returns the runtime of a crash, or nil unless the heap of Java or JavaScript was full.
-// log is the log of the crash, and can be empty.
-func FullHeap(c *v1alpha1.PodCrash, log []byte) *HeapRuntime {
-	const javaError = "java.lang.OutOfMemoryError"
-	evidence := crash.Reason(c) + "\n" + string(log)
-	// Only the message of that error can name another limit, such as the number of threads.
-	withoutMessage := c.Status.Summary != nil && c.Status.Summary.Code == javaError && !strings.Contains(string(log), javaError+": ")
-	switch {
-	case withoutMessage, javaHeap.full.MatchString(evidence):
-		return javaHeap
-	case nodeHeap.full.MatchString(evidence):
-		return nodeHeap
-	}
-	return nil
-}
-
-// Advice returns sentences that say how to get a heap dump. It recommends no setting that the log
-// or the pod of the crash shows. pod is nil if it is unknown.
-func (h *HeapRuntime) Advice(log []byte, pod *corev1.Pod) []string {
-	const annotation = coredump.CollectVolumeAnnotation
-	const nameVolume = "Name that volume in the pod annotation " + annotation + ". Nodes need capture.collectVolumes=true."
-	wrote := strings.Contains(string(log), h.wrote)
-	switch {
-	case pod != nil && pod.Annotations[annotation] != "":
-		pending := "No heap dump from the volume " + safetext.Quote(pod.Annotations[annotation], 64) + " was found so far."
-		if wrote {
-			return []string{pending + " The node collects only finished files directly in that volume."}
-		}
-		return []string{pending + " If none follows, check that " + h.program + " has " + h.flag + ", and that " + h.pathFlag + " is there."}
-	case !wrote:
-		return []string{"For a heap dump, run " + h.program + " with " + h.flag + " " + h.pathFlag + "=/dumps, and mount an emptyDir there.", nameVolume}
-	case pod == nil:
-		return []string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation " + annotation + "."}
-	}
-	return []string{"To keep the heap dump, mount an emptyDir at its directory.", nameVolume}
-}
-
-// VolumeProblem quotes the newest Event of a pod that says why the node has left a dump in its
-// volume, or returns "".
-func VolumeProblem(events []corev1.Event) string {
-	problem := newestMessage(events, func(e corev1.Event) bool {
-		invalid := e.Reason == coredump.InvalidSettingReason && strings.Contains(e.Message, coredump.CollectVolumeAnnotation)
-		isFile := strings.HasPrefix(e.Message, string(v1alpha1.KindFile)+" ")
-		return invalid || e.Reason == coredump.FileRefusedReason && !isFile
-	})
-	if problem == "" {
-		return ""
-	}
-	return "No heap dump of this crash was found. An Event of the pod says: " + problem
-}
-
-// newestMessage returns the escaped message of the newest wanted Event, or "".
-func newestMessage(events []corev1.Event, wanted func(corev1.Event) bool) string {
-	events = slices.DeleteFunc(slices.Clone(events), func(e corev1.Event) bool { return !wanted(e) })
-	if len(events) == 0 {
-		return ""
-	}
-	newest := slices.MaxFunc(events, func(a, b corev1.Event) int { return a.EventTime.Compare(b.EventTime.Time) })
-	return safetext.Line(newest.Message, 1024)
-}
-
-// CanFollowFullHeap reports whether a crash is a kill that a full heap can cause. The program can
+// canFollowFullHeap reports whether a crash is a kill that a full heap can cause. The program can
 // stop answering its probes, or need too much memory for its heap dump.
-func CanFollowFullHeap(c *v1alpha1.PodCrash) bool {
+func canFollowFullHeap(c *v1alpha1.PodCrash) bool {
 	exit := c.Spec.Process.Exit
 	return exit != nil && (exit.Ending.ByKubelet() || isOOMKill(c))
+}
+
+// fullHeap is like FullHeap. The log of a similar kill proves nothing about this one.
+func (e *Explanation) fullHeap() *Runtime {
+	if e.Log.Similar && canFollowFullHeap(e.crash) {
+		return nil
+	}
+	return FullHeap(e.crash, e.Log.Text)
+}
+
+// CanHaveHeapDump reports whether a heap dump from the run of the crash would help to explain it.
+func (e *Explanation) CanHaveHeapDump() bool {
+	return e.crash != nil && !e.hasOwnHeapDump && (e.fullHeap() != nil || canFollowFullHeap(e.crash) || isDotNet(e.crash))
+}
+
+// NeedsHeapDump is like CanHaveHeapDump, for a heap dump from any run of the workload. A JVM
+// survives its full heap, so the log before a failed probe can lack the error.
+func (e *Explanation) NeedsHeapDump() bool {
+	exit := e.crash.Spec.Process.Exit
+	return e.fullHeap() != nil || exit != nil && exit.Ending.ByProbe()
+}
+
+// nameFullHeap names a full heap that only the log shows.
+func (e *Explanation) nameFullHeap() {
+	c := e.crash
+	switch r := e.fullHeap(); {
+	case r == dotNet && crash.KindOf(c.Spec.Process.SignalName, c.Status.Summary) != v1alpha1.ErrorUncaught:
+		const title = ".NET heap is full" // the stack shows only the abort of the runtime
+		e.Title = title
+		e.Heading = title
+		e.Location = ""
+		e.Symbols = ""
+		e.Stacks = nil
+	case r != nil && canFollowFullHeap(c):
+		e.Log.FullHeap = r.lastError(e.Log.Text, c.Spec.Process.Time.Time)
+		if CanHang(c.Spec.Process.Exit) {
+			e.Advice = slices.DeleteFunc(e.Advice, func(s string) bool { return s == evidenceAdvice(c) })
+		}
+	}
+}
+
+// lastError returns the last error about a full heap in the log of a kill.
+func (r *Runtime) lastError(log []byte, kill time.Time) crashlog.Line {
+	for _, l := range slices.Backward(logline.Last(log, len(log))) {
+		if text := r.full.Find(l.Content); text != nil {
+			before := duration.Words(max(kill.Sub(l.Time), time.Second))
+			return crashlog.Line{Label: "full heap, " + before + " before the kill", Text: logline.Shorten(string(text), logline.MaxLine)}
+		}
+	}
+	return crashlog.Line{}
 }
 
 // SetHeapDump adds a heap dump of the workload to the explanation of a crash.
 func (e *Explanation) SetHeapDump(dump, c *v1alpha1.PodCrash, now time.Time) {
 	e.HeapDump = DownloadHeapDump(dump)
+	e.hasOwnHeapDump = IsHeapDumpOf(&dump.Spec, c)
 	e.Notes = append(e.Notes, nonEmpty(truncatedHeapNote(dump))...)
 	switch before := c.LastTime().Sub(dump.LastTime()); {
 	case e.HeapDump == Command{}:
-	case !IsHeapDumpOf(&dump.Spec, c):
+	case !e.hasOwnHeapDump:
 		e.HeapDump.Purpose = "To download the newest heap dump of the workload, from " + duration.Words(now.Sub(dump.LastTime())) + " ago"
 	case before >= time.Minute:
 		e.HeapDump.Purpose += " from " + duration.Words(before) + " before the crash"

@@ -1,0 +1,265 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/yaml"
+
+	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/stacktrace/logtrace"
+	"example.io/coredump/pkg/storage/contextarchive"
+	"example.io/coredump/test/required"
+)
+
+// traced returns a death with an error in a function.
+func traced(code int32, language stacktrace.Language, err string) clustertest.Death {
+	frames := []stacktrace.Frame{{Function: "decode", Language: language}}
+	return clustertest.Death{Code: code, Reason: "Error", Trace: &logtrace.Trace{Language: language, Error: err, Frames: frames}}
+}
+
+// endWithSpec is like endOrders, for a log with several lines. spec has the fields of the pod and
+// of its container in YAML. The pod is deleted if spec is "".
+func endWithSpec(t *testing.T, c *clustertest.Cluster, death clustertest.Death, log, spec string) *v1alpha1.PodCrash {
+	end := endOrders(c, death, "")
+	prefix := end.Spec.Process.Time.Add(-10*time.Second).UTC().Format(time.RFC3339) + " stdout "
+	c.Logs[end.Name].Text = prefix + strings.ReplaceAll(log, "\n", "\n"+prefix) + "\n"
+	if spec != "" {
+		pod := c.Pod("orders", 2*time.Hour, true)
+		pod.UID = types.UID(end.Spec.PodUID)
+		pod.Spec.Containers = []corev1.Container{{Name: end.Spec.ContainerName}}
+		for _, part := range []any{&pod.ObjectMeta, &pod.Spec, &pod.Spec.Containers[0]} {
+			required.NoError(t, yaml.Unmarshal([]byte("{"+spec+"}"), part))
+		}
+	}
+	return end
+}
+
+// adviceOf returns the lines of info that name a setting or a file.
+func adviceOf(c *clustertest.Cluster, target string) []string {
+	c.Expect(0, nil, "info", target)
+	head, _, _ := strings.Cut(c.Out.String(), "\n\n")
+	return slices.DeleteFunc(strings.Split(head, "\n")[1:], func(line string) bool {
+		mentions := func(word string) bool { return strings.Contains(line, word) }
+		return !slices.ContainsFunc([]string{"dump", "snapshot", "core", "hs_err"}, mentions) || strings.HasPrefix(line, "log")
+	})
+}
+
+func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
+	const (
+		plain      = "workingDir: /app"
+		tmp        = "volumes: [{name: v, emptyDir: {}}], volumeMounts: [{name: v, mountPath: /tmp}]"
+		annotate   = "add the pod annotation coredump.example.io/collect-volume: "
+		nodes      = ". Nodes need capture.collectVolumes=true."
+		mount      = "Also mount an emptyDir at /dumps, and " + annotate + "/dumps" + nodes
+		javaOn     = "args: [-XX:+HeapDumpOnOutOfMemoryError, -XX:HeapDumpPath=/tmp], "
+		report     = "#  SIGSEGV (0xb) at pc=0x1, pid=1, tid=2\n# An error report file with more information is saved as:"
+		leave      = "set shareProcessNamespace: true in the pod, or start it with an init such as tini."
+		javaFirst  = "Java dumps no core as PID 1, so " + leave
+		goFirst    = "Go dumps no core as PID 1. If it is PID 1, " + leave
+		traceback  = "For a core, set the environment variable GOTRACEBACK=crash."
+		manual     = `, see "Crash reports" in docs/languages.md of the manual.`
+		nodeFull   = "[1:0x1] 641 ms: Mark-Compact 54.6 (73.1) -> 48.3 (85.2) MB\nFATAL ERROR: Reached heap limit - JavaScript heap out of memory"
+		warning    = "Writing a heap snapshot can take 20 times the memory of the heap"
+		nodeFlags  = " For a heap dump, run node with --heapsnapshot-near-heap-limit=1 --diagnostic-dir=/dumps."
+		small      = "resources: {limits: {memory: 256Mi}}"
+		snapshotOn = small + ", env: [{name: NODE_OPTIONS, value: --heapsnapshot_near_heap_limit=3 --max-old-space-size=64}]"
+	)
+	collects := func(value string) string {
+		return tmp + ", annotations: {" + coredump.CollectVolumeAnnotation + ": " + value + "}"
+	}
+	wrote := func(path string) string { return "Dumping heap to " + path + " ..." }
+	jni := traced(127, stacktrace.Java, "fatal error of Java: SIGSEGV")
+	cgo := traced(2, stacktrace.Go, "SIGSEGV")
+	abort := clustertest.Death{Code: 134, Reason: "Error"}
+	for name, test := range map[string]struct {
+		death     clustertest.Death
+		log, spec string
+		want      []string
+	}{
+		"JNI":                {jni, report, plain, []string{javaFirst, "To keep the file hs_err" + manual}},
+		"JNI without a log":  {jni, "", "", []string{javaFirst}},
+		"JNI with a PID":     {jni, "#  SIGSEGV (0xb) at pc=0x1, pid=7, tid=8", plain, nil},
+		"JNI with all":       {jni, report, "shareProcessNamespace: true, annotations: {" + coredump.CollectFilesAnnotation + ": hs_err*}", nil},
+		"cgo":                {cgo, "", plain, []string{traceback + " " + goFirst}},
+		"cgo with the spec":  {cgo, "", "env: [{name: GOTRACEBACK, value: crash}]", []string{goFirst}},
+		"cgo with the log":   {cgo, "-----\nSIGQUIT: quit", "", []string{goFirst}},
+		"cgo with a PID":     {cgo, "", "shareProcessNamespace: true", []string{traceback}},
+		"panic":              {traced(2, stacktrace.Go, "Go panic: nil pointer"), "[signal SIGSEGV: segmentation violation]", plain, nil},
+		"signal from a user": {traced(2, stacktrace.Go, "SIGABRT sent by kill"), "SIGABRT: abort", plain, nil},
+		"Erlang":             {clustertest.ExitCode, "Crash dump is being written to: erl_crash.dump...done", plain, []string{"To keep the file erl_crash.dump" + manual}},
+
+		"Java": {fullJavaHeap, "", plain, []string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/dumps.", mount}},
+		"Java that crashes": {fullJavaHeap, "Aborting due to java.lang.OutOfMemoryError: Java heap space\n# An error report file with more information is saved as:",
+			collects("v"), []string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/tmp."}},
+		"working directory":   {fullJavaHeap, wrote("a.hprof"), plain, []string{"To keep the heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
+		"working emptyDir":    {fullJavaHeap, wrote("a.hprof"), tmp + ", workingDir: /tmp", []string{"To keep the heap dump, " + annotate + "/tmp" + nodes}},
+		"no annotation":       {fullJavaHeap, wrote("/tmp/heap/a.hprof"), tmp, []string{"To keep the heap dump, " + annotate + "/tmp/heap" + nodes}},
+		"only the spec":       {fullJavaHeap, "", javaOn + tmp, []string{"To keep the heap dump, " + annotate + "/tmp" + nodes}},
+		"beside the emptyDir": {fullJavaHeap, wrote("/tmp2/a.hprof"), collects("/tmp"), []string{"To keep the heap dump, run java with -XX:HeapDumpPath=/tmp."}},
+		"no emptyDir": {fullJavaHeap, wrote("/dumps/a.hprof"), plain,
+			[]string{"To keep the heap dump, mount an emptyDir at /dumps, and " + annotate + "/dumps" + nodes}},
+		"not yet collected": {fullJavaHeap, "", javaOn + collects("v"), []string{"No heap dump from /tmp was found so far. The node collects only finished files."}},
+		"deleted pod": {fullJavaHeap, wrote("/tmp/a.hprof"), "",
+			[]string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation coredump.example.io/collect-volume."}},
+
+		"Node.js": {abort, nodeFull, small,
+			[]string{warning + ". For that run, raise the memory limit to 1216Mi, and keep the heap at its size with --max-old-space-size=48." + nodeFlags, mount}},
+		"Node.js with a heap limit": {abort, nodeFull, small + ", args: [--max-old-space-size=100]",
+			[]string{warning + ". For that run, raise the memory limit to 2256Mi." + nodeFlags, mount}},
+		"Node.js with enough": {abort, nodeFull, "resources: {limits: {memory: 2Gi}}", []string{warning + ", here 1216 MiB in all." + nodeFlags, mount}},
+		"OOM kill":            {clustertest.OOMKill, "", small, nil},
+		"OOM kill with the flag": {clustertest.OOMKill, "", snapshotOn, []string{"The heap snapshot of --heapsnapshot-near-heap-limit can be the cause of this kill. " +
+			warning + ". For that run, raise the memory limit to 1536Mi."}},
+
+		".NET": {traced(134, stacktrace.DotNet, "System.OutOfMemoryException"), "", plain,
+			[]string{"For a heap dump, set the environment variables DOTNET_DbgEnableMiniDump=1 DOTNET_DbgMiniDumpName=/dumps/dump.%t.", mount}},
+		"not .NET": {abort, "Out of memory.", plain, nil},
+	} {
+		c := clustertest.New(t, Command)
+		end := endWithSpec(t, c, test.death, test.log, test.spec)
+		for _, target := range []string{end.Name, "group/" + crashgroup.Name(end)} {
+			if got := adviceOf(c, target); !slices.Equal(got, test.want) {
+				t.Errorf("%s: info %s advises\n%q, want\n%q", name, target, got, test.want)
+			}
+		}
+	}
+}
+
+func TestAdviceAboutTheCaptureModeComesFirst(t *testing.T) {
+	c := clustertest.New(t, Command)
+	end := endWithSpec(t, c, traced(127, stacktrace.Java, "fatal error of Java: SIGSEGV"), "# An error report file with more information is saved as:", "")
+	end.Status.Core.Reason = crash.ReasonModeNone
+	if got := adviceOf(c, end.Name); len(got) != 3 || !strings.Contains(got[0], "capture.mode=pipe") || !strings.Contains(got[1], "PID 1") {
+		t.Errorf("info advises %q, want three lines, with the mode before the settings", got)
+	}
+}
+
+func TestFailedProbeNamesAFullHeapOnlyWithItsError(t *testing.T) {
+	const refusal = "java_pid1.hprof in the volume dumps is not collected"
+	for _, logged := range []bool{true, false} {
+		c := clustertest.New(t, Command)
+		log := "INFO Stopping service [Tomcat]"
+		if logged {
+			log = "Caused by: java.lang.OutOfMemoryError: Java heap space\n" + log
+		}
+		end := endWithSpec(t, c, clustertest.Death{Code: 143, Reason: "Error"}, log, "")
+		end.Spec.Process.Exit.Ending = v1alpha1.EndingLivenessProbe
+		crash.SetExit(end, nil)
+		older := c.HeapDump("orders", 3*time.Hour, nil)
+		addEvent(c, end, coredump.FileRefusedReason, refusal)
+		c.Expect(0, []string{"liveness probe failed", refusal, "of the workload, from 3 hours ago, run kubectl coredump download " + older.Name}, "info", end.Name)
+		out := c.Out.String()
+		named := strings.Split(out, "\n")[1] == "full heap, 10 seconds before the kill: java.lang.OutOfMemoryError: Java heap space"
+		if named != logged || strings.Contains(out, "full heap") != logged || strings.Contains(out, "For a snapshot") == logged {
+			t.Errorf("the log has the error: %t; info must name the full heap in its second line only then, and else a snapshot:\n%s", logged, out)
+		}
+	}
+}
+
+func TestEndOfAReportIsOmittedOnlyBesideAStack(t *testing.T) {
+	const log = "a.rb:1: [BUG] Segmentation fault at 0x8\n7fff0000-7fff1000 rw-p 00000000 00:00 0 [stack]"
+	for death, shown := range map[clustertest.Death]bool{traced(139, stacktrace.Ruby, "invalid memory access"): false, {Code: 139}: true} {
+		c := clustertest.New(t, Command)
+		c.Expect(0, nil, "info", endWithSpec(t, c, death, log, "").Name)
+		if out := c.Out.String(); strings.Contains(out, "End of the log") != shown {
+			t.Errorf("info shows the end of the log: %t, want the opposite:\n%s", !shown, out)
+		}
+	}
+}
+
+func TestRolloutThatFollowsTheAdviceIsNotBlamed(t *testing.T) {
+	native := v1alpha1.CrashFrame{Function: "decode", File: "decode.c", Language: "c"}
+	method := v1alpha1.CrashFrame{Function: "Shop.write", File: "Shop.java", Language: "java"}
+	goFunction := v1alpha1.CrashFrame{Function: "decode", File: "main.go", Language: "go"}
+	otherGoFunction := v1alpha1.CrashFrame{Function: "main.parse", File: "main.go", Language: "go"}
+	jni := traced(127, stacktrace.Java, "fatal error of Java: SIGSEGV")
+	panicked := traced(2, stacktrace.Go, "Go panic: nil pointer")
+	for name, test := range map[string]struct {
+		before            clustertest.Death
+		program           string
+		stack             []v1alpha1.CrashFrame
+		uncertain, blamed bool
+	}{
+		"JNI":             {before: jni, program: "java", stack: []v1alpha1.CrashFrame{native, method}},
+		"Unsafe":          {before: jni, program: "java", stack: []v1alpha1.CrashFrame{method}, uncertain: true},
+		"cgo":             {before: traced(2, stacktrace.Go, "SIGSEGV"), program: "shop", stack: []v1alpha1.CrashFrame{{Function: "scale", File: "a.c"}, goFunction}},
+		"panic":           {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{goFunction}},
+		"another panic":   {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{otherGoFunction, goFunction}, blamed: true},
+		"another program": {before: jni, program: "proxy", stack: []v1alpha1.CrashFrame{{Function: "route", File: "a.c"}}, blamed: true},
+	} {
+		for kind, ages := range map[string]struct{ exitMinutes, coreSeconds []time.Duration }{
+			"loop":         {[]time.Duration{22, 21, 20, 19, 16, 11}, []time.Duration{590, 570, 520, 400, 200}},
+			"single crash": {[]time.Duration{120}, []time.Duration{590}},
+		} {
+			c := &incident{Cluster: clustertest.New(t, Command)}
+			c.deployment = c.RollOut(3)
+			c.rollOut("1.0.0", 5*time.Hour)
+			for _, minutes := range ages.exitMinutes {
+				c.crashCurrent("1.0.0", minutes*time.Minute)
+				exit := test.before.Record(&c.Crashes[len(c.Crashes)-1])
+				exit.Spec.Process.Exit.StartTime.Time = exit.Spec.Process.Time.Add(-5 * time.Second)
+			}
+			c.deployment.Spec.Template.Spec.ShareProcessNamespace = new(true)
+			c.apply("shared", 10*time.Minute)
+			var core *v1alpha1.PodCrash
+			for _, seconds := range ages.coreSeconds {
+				c.crashCurrent("shared", seconds*time.Second)
+				core = &c.Crashes[len(c.Crashes)-1]
+				core.Spec.Process.Executable = test.program
+				core.Status.Summary.Frames = test.stack
+				crash.SetGroup(core)
+			}
+			c.Expect(0, nil, "info", "group/"+crashgroup.Name(core))
+			out := c.Out.String()
+			blamed := strings.Contains(out, "Changed in") || strings.Contains(out, "rollout undo") || strings.Contains(out, "New in")
+			if blamed != test.blamed || strings.Contains(out, "uncertain") != test.uncertain {
+				t.Errorf("%s, %s: want blame: %t, and doubt: %t; info prints:\n%s", name, kind, test.blamed, test.uncertain, out)
+			}
+		}
+	}
+}
+
+func TestFileOfCreatedumpIsOfferedAfterACrashOfDotNet(t *testing.T) {
+	for module, offered := range map[string]bool{"/usr/share/dotnet/libcoreclr.so": true, "/app/server": false} {
+		c := clustertest.New(t, Command)
+		file := c.Dump("orders", time.Hour+time.Second, nil)
+		file.Spec.ContainerID = "containerd://first"
+		file.Spec.Process.Snapshot = true
+		file.Spec.Capture = v1alpha1.Capture{Mode: v1alpha1.CaptureFile, Volume: "dumps", File: "dump.1"}
+		command := "dotnet-dump analyze, run kubectl coredump download " + file.Name
+		core := c.Dump("orders", time.Hour, nil)
+		core.Spec.ContainerID = "containerd://first"
+		core.Status.Summary = &v1alpha1.CrashSummary{Text: "abort", Frames: []v1alpha1.CrashFrame{{Module: module, Address: "0x1", Offset: "0x1"}}}
+		log := clustertest.Now.Add(-time.Hour).Format(time.RFC3339) + " stderr Out of memory.\n"
+		c.AddContext(core, contextarchive.File{Name: contextarchive.LogFile, Data: []byte(log)})
+		c.Expect(0, nil, "info", core.Name)
+		out := c.Out.String()
+		if strings.HasPrefix(out, "pod/orders: .NET heap is full\n") != offered || strings.Contains(out, command) != offered {
+			t.Errorf("a crash in %s must have the full heap as its title, and %q: %t\n%s", module, command, offered, out)
+		}
+	}
+}
+
+func TestCollectedReportNeedsNoAdvice(t *testing.T) {
+	c := clustertest.New(t, Command)
+	end := endWithSpec(t, c, clustertest.ExitCode, "Crash dump is being written to: erl_crash.dump...done", "")
+	c.HeapDump("orders", time.Hour+time.Second, nil).Spec.Capture.Format = v1alpha1.FormatFile
+	for _, target := range []string{end.Name, "group/" + crashgroup.Name(end)} {
+		if got := adviceOf(c, target); len(got) > 0 || !strings.Contains(c.Out.String(), "coredump download") {
+			t.Errorf("info %s must offer the file of the deleted pod, and advise nothing:\n%s", target, &c.Out)
+		}
+	}
+}

@@ -1,0 +1,207 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/util/safetext"
+)
+
+// Pod reads the pod of a crash. AdviseDump calls a function only if it needs the result, which is
+// nil if it is unknown.
+type Pod struct {
+	Get    func() *corev1.Pod
+	Events func() []corev1.Event
+}
+
+// AdviseDump adds at most two lines of advice, which say how to get the dump that a crash lacks.
+// Call it after SetLog and SetHeapDump. It omits the settings that the pod or the log shows.
+func (e *Explanation) AdviseDump(pod Pod) {
+	c := e.crash
+	if c == nil {
+		return
+	}
+	read := func() *setup { return newSetup(pod.Get(), c.Spec.ContainerName, e.Log.Text) }
+	full := e.fullHeap()
+	var advice []string
+	switch faulted := nativeCrash(c); {
+	case faulted != nil:
+		advice = nonEmpty(faulted.coreAdvice(read()), reportAdvice(e.Log.Text, read))
+	case isOOMKill(c) && full == nil:
+		advice = e.blameSnapshot(read())
+	case e.hasOwnHeapDump:
+	case e.NeedsHeapDump():
+		advice = nonEmpty(volumeProblem(pod.Events()))
+		collects := e.HeapDump != Command{} // so the workload needs no settings
+		if len(advice) == 0 && full != nil && !collects {
+			advice = full.heapAdvice(read())
+		}
+	default:
+		advice = nonEmpty(reportAdvice(e.Log.Text, read))
+	}
+	e.Advice = append(e.Advice, advice...)
+}
+
+// coreAdvice returns the settings for a core after a crash in native code, or "".
+func (r *Runtime) coreAdvice(s *setup) string {
+	var sentences []string
+	if r.coreSetting != "" && !s.has(r.coreSetting) && !strings.Contains(s.log, r.coreShown) {
+		sentences = append(sentences, "For a core, "+r.apply+" "+r.coreSetting+".")
+	}
+	hasOtherPID := r.pid != nil && cmp.Or(lastMatch(r.pid, s.log), "1") != "1"
+	if !hasOtherPID && !s.sharesProcesses() {
+		sentences = append(sentences, r.asFirst)
+	}
+	return strings.Join(sentences, " ")
+}
+
+// reportAdvice says how to keep the report file that a log announces, or returns "".
+func reportAdvice(log []byte, read func() *setup) string {
+	r := findRuntime(func(r *Runtime) bool { return r.report != "" && bytes.Contains(log, []byte(r.reportShown)) })
+	if r == nil || read().pod.Annotations[coredump.CollectFilesAnnotation] != "" {
+		return ""
+	}
+	return keepFile + r.report + `, see "Crash reports" in docs/languages.md of the manual.`
+}
+
+const keepFile = "To keep the file "
+
+// SetFiles sets Files after AdviseDump, and removes the advice that they refute.
+func (e *Explanation) SetFiles(download Command) {
+	e.Files = download
+	if download != (Command{}) {
+		e.Advice = slices.DeleteFunc(e.Advice, func(s string) bool { return strings.HasPrefix(s, keepFile) })
+	}
+}
+
+// dumpDirectory is the directory that the advice proposes. An emptyDir there hides no files.
+const dumpDirectory = "/dumps"
+
+// heapAdvice returns at most two lines with the missing settings for a heap dump.
+func (r *Runtime) heapAdvice(s *setup) []string {
+	const annotation = coredump.CollectVolumeAnnotation
+	wrote := r.wrote.MatchString(s.log)
+	dir := s.dumpDirectory(r)
+	if wrote && path.IsAbs(dir) && !s.isKnown() {
+		return []string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation " + annotation + "."}
+	}
+	target := cmp.Or(s.collected(), dumpDirectory)
+	if s.collected() == "" && s.inEmptyDir(dir) {
+		target = dir
+	}
+	shown := safetext.Line(target, 256)
+	var volume string
+	if s.collected() == "" {
+		volume = "add the pod annotation " + annotation + ": " + shown + ". Nodes need capture.collectVolumes=true"
+	}
+	if !s.inEmptyDir(target) {
+		volume = "mount an emptyDir at " + shown + ", and " + volume
+	}
+	var settings []string
+	var warning string
+	purpose := "To keep the heap dump, "
+	if !wrote && !s.has(r.dumpSetting) {
+		purpose = "For a heap dump, "
+		settings = append(settings, r.dumpSetting)
+		if r == node {
+			warning = snapshotWarning(s) + " "
+		}
+	}
+	if dir != target {
+		settings = append(settings, r.pathSetting+"="+shown+r.file)
+	}
+	apply := r.apply + " " + strings.Join(settings, " ")
+	switch {
+	case settings == nil && volume == "":
+		return []string{"No heap dump from " + shown + " was found so far. The node collects only finished files."}
+	case settings == nil:
+		return []string{purpose + volume + "."}
+	case volume == "":
+		return []string{warning + purpose + apply + "."}
+	}
+	return []string{warning + purpose + apply + ".", "Also " + volume + "."}
+}
+
+// Node.js 20, 24 and 26 have needed up to 19 times a heap of 48 or 128 MiB to write its snapshot,
+// and 543 MiB for one of 16 MiB. Small objects need the most.
+const (
+	snapshotFactor  = 20
+	snapshotBaseMiB = 256
+)
+
+// nodeHeapSetting is the heap limit of Node.js in MiB. By default, it follows the memory limit.
+const nodeHeapSetting = "--max-old-space-size"
+
+// nodeHeapInLog matches the size of the heap in the last garbage collections, in MiB.
+var nodeHeapInLog = regexp.MustCompile(` ms: [\w -]+(?:\(\w+\) )?[\d.]+ \([\d.]+\) -> (\d+)`)
+
+// snapshotWarning says how much memory Node.js can need to write a heap snapshot.
+func snapshotWarning(s *setup) string {
+	need := fmt.Sprintf("Writing a heap snapshot can take %d times the memory of the heap", snapshotFactor)
+	limited := s.value(nodeHeapSetting)
+	heap, err := strconv.ParseUint(cmp.Or(limited, lastMatch(nodeHeapInLog, s.log)), 10, 32)
+	if err != nil || heap == 0 {
+		return need + ". For that run, keep the heap at its size with " + nodeHeapSetting + ", and raise the memory limit that far."
+	}
+	var steps []string
+	needed := int64(heap)*snapshotFactor + snapshotBaseMiB
+	if limit := s.container.Resources.Limits.Memory().Value(); !s.isKnown() || 0 < limit && limit < needed<<20 {
+		steps = append(steps, fmt.Sprintf("raise the memory limit to %dMi", needed))
+	}
+	if limited == "" && steps != nil {
+		steps = append(steps, fmt.Sprintf("keep the heap at its size with %s=%d", nodeHeapSetting, heap))
+	}
+	if steps == nil {
+		return fmt.Sprintf("%s, here %d MiB in all.", need, needed)
+	}
+	return need + ". For that run, " + strings.Join(steps, ", and ") + "."
+}
+
+// blameSnapshot returns advice if Node.js can have been writing a heap snapshot at an OOM kill.
+func (e *Explanation) blameSnapshot(s *setup) []string {
+	if !s.has(node.dumpSetting) {
+		return nil
+	}
+	if e.Memory != nil && e.Memory.Next != "" {
+		e.Memory.Next = "Rule out the heap snapshot first. " + e.Memory.Next
+	}
+	flag, _, _ := strings.Cut(node.dumpSetting, "=")
+	return []string{"The heap snapshot of " + flag + " can be the cause of this kill. " + snapshotWarning(s)}
+}
+
+// volumeProblem quotes the newest Event of a pod that says why the node has left a dump in its
+// volume, or returns "".
+func volumeProblem(events []corev1.Event) string {
+	problem := newestMessage(events, func(e corev1.Event) bool {
+		invalid := e.Reason == coredump.InvalidSettingReason && strings.Contains(e.Message, coredump.CollectVolumeAnnotation)
+		isFile := strings.HasPrefix(e.Message, string(v1alpha1.KindFile)+" ")
+		return invalid || e.Reason == coredump.FileRefusedReason && !isFile
+	})
+	if problem == "" {
+		return ""
+	}
+	return "No heap dump of this crash was found. An Event of the pod says: " + problem
+}
+
+// newestMessage returns the escaped message of the newest wanted Event, or "".
+func newestMessage(events []corev1.Event, wanted func(corev1.Event) bool) string {
+	events = slices.DeleteFunc(slices.Clone(events), func(e corev1.Event) bool { return !wanted(e) })
+	if len(events) == 0 {
+		return ""
+	}
+	newest := slices.MaxFunc(events, func(a, b corev1.Event) int { return a.EventTime.Compare(b.EventTime.Time) })
+	return safetext.Line(newest.Message, 1024)
+}

@@ -1,0 +1,132 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"bytes"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/stacktrace/logtrace"
+)
+
+// Runtime is what the plugin knows about the runtime of a language. Any field can be empty.
+// docs/languages.md has the same settings.
+type Runtime struct {
+	// apply begins the step that changes its settings.
+	apply string
+
+	// fault matches the error of an exit after a crash in native code. coreSetting lets the runtime
+	// abort then, and pid matches the ID of its process in the log.
+	fault, pid  *regexp.Regexp
+	coreSetting string
+	// coreShown is what it logs only with coreSetting.
+	coreShown string
+	// asFirst says that it dumps no core as PID 1, and how to change that.
+	asFirst string
+
+	// full matches the reason of a crash with a full heap, or the error in its log.
+	full *regexp.Regexp
+	// dumpSetting turns its heap dump on. The value of pathSetting is a directory, followed by
+	// file. Without that setting, the dump is in defaultDirectory, or else the working directory.
+	dumpSetting, pathSetting, file, defaultDirectory string
+	// wrote matches the path of a heap dump in the log.
+	wrote *regexp.Regexp
+	// format is that of its heap dump, and tools says what opens it.
+	format v1alpha1.DumpFormat
+	tools  string
+
+	// report is the file in which it describes a crash, and reportShown announces that in the log.
+	report, reportShown string
+}
+
+const leaveFirst = "set shareProcessNamespace: true in the pod, or start it with an init such as tini."
+
+var (
+	java = &Runtime{
+		apply: "run java with",
+		fault: regexp.MustCompile(`^` + logtrace.JavaSignal + `SIG[A-Z]+$`), pid: regexp.MustCompile(` at pc=\w+, pid=(\d+)`),
+		asFirst:     "Java dumps no core as PID 1, so " + leaveFirst,
+		full:        regexp.MustCompile(`^Java heap is full|java\.lang\.OutOfMemoryError: (Java heap space|GC overhead[a-z ]*)`),
+		dumpSetting: "-XX:+HeapDumpOnOutOfMemoryError", pathSetting: "-XX:HeapDumpPath",
+		wrote:  regexp.MustCompile(`Dumping heap to (\S+)`),
+		format: v1alpha1.FormatHPROF, tools: "with VisualVM or Eclipse Memory Analyzer",
+		report: "hs_err", reportShown: "# An error report file with more information is saved as:",
+	}
+	golang = &Runtime{
+		apply:       "set the environment variable",
+		fault:       regexp.MustCompile(`^(SIG(SEGV|BUS|ILL|FPE|TRAP|SYS|ABRT)|fatal error of Go: invalid memory access)$`),
+		coreSetting: "GOTRACEBACK=crash", coreShown: " SIGQUIT: quit\n", // for its other threads
+		asFirst: "Go dumps no core as PID 1. If it is PID 1, " + leaveFirst,
+	}
+	node = &Runtime{
+		apply:       "run node with",
+		full:        regexp.MustCompile(`^JavaScript heap is full|FATAL ERROR: .*JavaScript heap out of memory`),
+		dumpSetting: "--heapsnapshot-near-heap-limit=1", pathSetting: "--diagnostic-dir",
+		wrote:  regexp.MustCompile(`Wrote snapshot to (\S+)`),
+		format: v1alpha1.FormatHeapSnapshot, tools: "in the panel Memory of Chrome DevTools",
+	}
+	// The heap dump of .NET is a core, which its program createdump writes after any crash.
+	dotNet = &Runtime{
+		apply:       "set the environment variables",
+		full:        regexp.MustCompile(`^System\.OutOfMemoryException|\n\S+ \S+ Out of memory\.\n`),
+		dumpSetting: "DOTNET_DbgEnableMiniDump=1", pathSetting: "DOTNET_DbgMiniDumpName", file: "/dump.%t", defaultDirectory: "/tmp",
+		wrote: regexp.MustCompile(`\[createdump\] Writing .* to file (\S+)`),
+		tools: "with dotnet-dump analyze",
+	}
+	erlang = &Runtime{report: "erl_crash.dump", reportShown: "Crash dump is being written to: "}
+
+	runtimes = []*Runtime{java, golang, node, dotNet, erlang}
+)
+
+// findRuntime returns the first runtime that is wanted, or nil.
+func findRuntime(wanted func(*Runtime) bool) *Runtime {
+	if i := slices.IndexFunc(runtimes, wanted); i >= 0 {
+		return runtimes[i]
+	}
+	return nil
+}
+
+// FullHeap returns the runtime of a crash, or nil unless its heap was full. log is the log of the
+// crash, and can be empty.
+func FullHeap(c *v1alpha1.PodCrash, log []byte) *Runtime {
+	const javaError = "java.lang.OutOfMemoryError"
+	// Only the message of that error can name another limit, such as the number of threads.
+	if errorOf(c) == javaError && !bytes.Contains(log, []byte(javaError+": ")) {
+		return java
+	}
+	evidence := crash.Reason(c) + "\n" + string(log)
+	return findRuntime(func(r *Runtime) bool {
+		possible := r != dotNet || isDotNet(c) // other programs log the same words
+		return r.full != nil && possible && r.full.MatchString(evidence)
+	})
+}
+
+// nativeCrash returns the runtime that has reported a crash in native code without a core, or nil.
+func nativeCrash(c *v1alpha1.PodCrash) *Runtime {
+	return findRuntime(func(r *Runtime) bool {
+		return r.fault != nil && c.Spec.Process.Exit != nil && r.fault.MatchString(errorOf(c))
+	})
+}
+
+// errorOf returns the error of a trace in the log, if a crash has one.
+func errorOf(c *v1alpha1.PodCrash) string {
+	if c.Status.Summary == nil {
+		return ""
+	}
+	return c.Status.Summary.Code
+}
+
+// isDotNet reports whether the stack or the error of a crash belongs to .NET.
+func isDotNet(c *v1alpha1.PodCrash) bool {
+	s := c.Status.Summary
+	return s != nil && (strings.HasPrefix(s.Code, "System.") || slices.ContainsFunc(s.Frames, func(f v1alpha1.CrashFrame) bool {
+		return f.Language == string(stacktrace.DotNet) || strings.HasPrefix(path.Base(f.Module), "libcoreclr.so")
+	}))
+}

@@ -1,0 +1,47 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/test/required"
+)
+
+func TestManualHasTheSettingsOfEachRuntime(t *testing.T) {
+	manual, err := os.ReadFile("../../../docs/languages.md")
+	required.NoError(t, err)
+	for _, r := range runtimes {
+		wanted := []string{"## Crash reports", r.coreSetting, r.report}
+		if r.dumpSetting != "" {
+			wanted = append(wanted, r.dumpSetting+" "+r.pathSetting+"="+dumpDirectory+r.file)
+		}
+		for _, text := range wanted {
+			if !strings.Contains(string(manual), text) {
+				t.Errorf("languages.md lacks %q, want all that the advice names", text)
+			}
+		}
+	}
+}
+
+func FuzzHeapAdviceHasAtMostTwoLines(f *testing.F) {
+	f.Add("Dumping heap to /tmp/a.hprof", "-XX:HeapDumpPath=/tmp\n", "/tmp")
+	f.Add("1 ms: Mark-Compact 5.6 (7.1) -> 4.3 (8.2) MB", "--max-old-space-size=99999999999", "")
+	f.Fuzz(func(t *testing.T, log, argument, mount string) {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{
+			Containers: []corev1.Container{{Name: "app", Args: []string{argument}, VolumeMounts: []corev1.VolumeMount{{Name: "v", MountPath: mount}}}},
+			Volumes:    []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}},
+		}}
+		for _, r := range []*Runtime{java, node, dotNet} {
+			advice := r.heapAdvice(newSetup(pod, "app", []byte(log)))
+			if text := strings.Join(advice, ""); len(advice) == 0 || len(advice) > 2 || len(text) > 2000 || strings.Contains(text, "\n") {
+				t.Errorf("the advice is %q, want one or two short lines", advice)
+			}
+		}
+	})
+}

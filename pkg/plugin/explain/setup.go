@@ -1,0 +1,123 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/apis/coredump"
+)
+
+// setup is what the spec and the log show about the settings of a container.
+type setup struct {
+	// pod and container are empty if the pod is unknown.
+	pod       *corev1.Pod
+	container corev1.Container
+	log       string
+	// settings contains the log, the environment and the command line. Later settings win.
+	settings string
+}
+
+// newSetup returns the setup of a container. pod can be nil.
+func newSetup(pod *corev1.Pod, container string, log []byte) *setup {
+	s := &setup{pod: &corev1.Pod{}, log: string(log)}
+	if pod != nil {
+		s.pod = pod
+	}
+	for _, c := range slices.Concat(s.pod.Spec.InitContainers, s.pod.Spec.Containers) {
+		if c.Name == container {
+			s.container = c
+		}
+	}
+	words := []string{s.log} // Java logs the options of its environment
+	for _, v := range s.container.Env {
+		words = append(words, v.Name+"="+v.Value)
+	}
+	s.settings = strings.Join(slices.Concat(words, s.container.Command, s.container.Args), " ")
+	return s
+}
+
+// isKnown reports whether the spec of the container is known.
+func (s *setup) isKnown() bool { return s.container.Name != "" }
+
+// has reports whether a setting is shown. Any number above 0 counts for a setting that ends in =1.
+func (s *setup) has(setting string) bool {
+	if name, isSwitch := strings.CutSuffix(setting, "=1"); isSwitch {
+		return strings.TrimLeft(s.value(name), "0") != ""
+	}
+	return strings.Contains(s.settings, setting)
+}
+
+// value returns the value of a setting, or "". Node.js also accepts underscores in place of dashes.
+func (s *setup) value(name string) string {
+	name = strings.ReplaceAll(regexp.QuoteMeta(name), "-", "[-_]")
+	return lastMatch(regexp.MustCompile(name+`[= ]"?([^\s"']+)`), s.settings)
+}
+
+// lastMatch returns the first group of the last match of a pattern, or "".
+func lastMatch(pattern *regexp.Regexp, text string) string {
+	all := pattern.FindAllStringSubmatch(text, -1)
+	if all == nil {
+		return ""
+	}
+	return all[len(all)-1][1]
+}
+
+// sharesProcesses reports whether no container of the pod has PID 1.
+func (s *setup) sharesProcesses() bool {
+	spec := &s.pod.Spec
+	return spec.HostPID || spec.ShareProcessNamespace != nil && *spec.ShareProcessNamespace
+}
+
+// dumpDirectory returns the directory to which a runtime writes its heap dump. The result is
+// relative if that depends on the working directory of the image.
+func (s *setup) dumpDirectory(r *Runtime) string {
+	dir := r.defaultDirectory
+	written := lastMatch(r.wrote, s.log)
+	switch chosen := s.value(r.pathSetting); {
+	case written != "":
+		dir = path.Dir(written)
+	case chosen == "":
+	case r.file != "", path.Ext(chosen) != "": // Java accepts a file or a directory
+		dir = path.Dir(chosen)
+	default:
+		dir = chosen
+	}
+	if path.IsAbs(dir) {
+		return path.Clean(dir)
+	}
+	return path.Join(s.container.WorkingDir, dir)
+}
+
+// inEmptyDir reports whether a directory of the container is in a writable emptyDir.
+func (s *setup) inEmptyDir(dir string) bool {
+	var longest corev1.VolumeMount
+	for _, m := range s.container.VolumeMounts {
+		contains := strings.HasPrefix(dir+"/", path.Clean(m.MountPath)+"/")
+		if contains && len(m.MountPath) > len(longest.MountPath) {
+			longest = m
+		}
+	}
+	isEmptyDir := func(v corev1.Volume) bool { return v.Name == longest.Name && v.EmptyDir != nil }
+	return !longest.ReadOnly && longest.SubPathExpr == "" && slices.ContainsFunc(s.pod.Spec.Volumes, isEmptyDir)
+}
+
+// collected returns the directory of the container that the node collects, or "".
+func (s *setup) collected() string {
+	dir := s.pod.Annotations[coredump.CollectVolumeAnnotation]
+	for _, m := range s.container.VolumeMounts {
+		if m.Name == dir && m.SubPath == "" {
+			dir = m.MountPath
+		}
+	}
+	if dir = path.Clean(dir); !s.inEmptyDir(dir) {
+		return ""
+	}
+	return dir
+}
