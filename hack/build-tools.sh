@@ -12,6 +12,7 @@
 #   hack/build-tools.sh runtimes       versions of Node.js and Python, one directory for each file in
 #                                      hack/external/runtimes; needs micromamba
 #   hack/build-tools.sh azurite        an emulator of Azure Blob Storage; needs Node.js and npm
+#   hack/build-tools.sh heapparser     the parser of VS Code for heap snapshots; needs Node.js and npm
 #   hack/build-tools.sh node           kube-scheduler kubelet
 #   hack/build-tools.sh node-arm64     the same, with a kubelet for ARM64
 #   hack/build-tools.sh kube-proxy     kube-proxy; needs micromamba
@@ -289,6 +290,8 @@ build_azurite() {
   cp package.json package-lock.json "$1"
   npm ci --prefix="$1" --ignore-scripts --no-audit --no-fund --loglevel=error >&2
 }
+
+build_heapparser() { build_azurite "$1"; }
 
 build_corpus() {
   ./build.sh "$1" all >&2

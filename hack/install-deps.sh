@@ -53,6 +53,7 @@ ip          iproute2        node    configures the network namespace
 openssl     openssl         node    artifacts/make-certs.sh
 prometheus-alertmanager prometheus-alertmanager node delivers the alerts of notify
 visualvm    visualvm        node    reads a downloaded heap dump
+tomcat      libtomcat10-java node fills its heap in a pod
 rclone      rclone          node    lists the bucket in the README
 gcc         libseccomp-dev  node    required by runc
 ip          iproute2        nested  connects the nodes
@@ -77,8 +78,8 @@ aws         awscli          ceph    applies the policy, and copies a backup
 templates=/usr/share/prometheus/alertmanager
 
 # unpack PACKAGE: unpacks a package into _output/PACKAGE. These packages are not installed, because
-# systemd-coredump would handle all crashes of this machine, visualvm would need a desktop, and the
-# others would start servers.
+# systemd-coredump would handle all crashes of this machine, visualvm would need a desktop, only
+# pods run Tomcat, and the others would start servers.
 unpack() {
   local dir
   dir=$(mktemp -d)
@@ -102,6 +103,7 @@ have() {
   libseccomp-dev) [ -e /usr/include/seccomp.h ] ;;
   awscli | rclone | pigz) [ -x "/usr/bin/$1" ] ;;
   systemd-coredump) [ -x _output/systemd-coredump/lib/systemd/systemd-coredump ] ;;
+  libtomcat*) [ -d "_output/$2/usr/share/java" ] ;;
   visualvm) [ -d _output/visualvm/usr/share/visualvm ] ;;
   prometheus) [ -x _output/prometheus/usr/bin/promtool ] || command -v promtool >/dev/null ;;
   prometheus-alertmanager) [[ -x _output/$2/usr/bin/$1 && -d $templates ]] || command -v "$1" >/dev/null ;;
@@ -129,7 +131,7 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     wanted=()
     for package in "${packages[@]}"; do
       case $package in
-      systemd-coredump | prometheus* | visualvm) unpack "$package" || echo "failed to unpack $package" >&2 ;;
+      systemd-coredump | prometheus* | visualvm | libtomcat*) unpack "$package" || echo "failed to unpack $package" >&2 ;;
       *) wanted+=("$package") ;;
       esac
     done

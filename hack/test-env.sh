@@ -34,7 +34,8 @@ for programs in "$@"; do
     # The tests on a node have no network. If this download fails, one of them is skipped.
     go -C hack/external/argo mod download github.com/argoproj/argo-rollouts || true
     COREDUMP_ARGO=$(go -C hack/external/argo list -m -f '{{.Dir}}' github.com/argoproj/argo-rollouts)
-    export COREDUMP_CONTAINERD COREDUMP_RUNC COREDUMP_CNI COREDUMP_ARGO
+    if command -v npm >/dev/null; then COREDUMP_HEAP_PARSER=$(hack/build-tools.sh heapparser)/node_modules/@vscode/v8-heap-parser; fi
+    export COREDUMP_CONTAINERD COREDUMP_RUNC COREDUMP_CNI COREDUMP_ARGO COREDUMP_HEAP_PARSER
     ;;
   kubelet-arm64)
     COREDUMP_NODE=$(hack/build-tools.sh node-arm64)

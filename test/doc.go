@@ -55,7 +55,7 @@
 //	test/e2e/testdata/tickets/build-image.sh /tmp/tickets.tar
 //	COREDUMP_TICKETS=/tmp/tickets.tar make e2e E2E=TestTickets
 //
-// The tests of .NET and Erlang need large downloads, so they run only with "make e2e RUNTIMES=all".
+// The tests of .NET, Erlang and cgo need time, so they run only with "make e2e RUNTIMES=all".
 //
 // With COREDUMP_BACKOFF=1, the kubelet uses its default back-off of five minutes. This command
 // checks the counts of 312 quick deaths on an idle node:

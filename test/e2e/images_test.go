@@ -24,24 +24,27 @@ const (
 	shellImage = "registry.example.com/shell:1"
 	// poolImage contains /pool (crash/pool.c).
 	poolImage = "registry.example.com/pool:1"
-	// runtimesImage contains erl and dotnet with the program payDLL. Only "make e2e RUNTIMES=all"
-	// builds it; other runs skip the tests that load it.
+	// runtimesImage contains erl, thumbnails, and dotnet with the program payDLL. Only "make e2e
+	// RUNTIMES=all" builds it; other runs skip the tests that load it.
 	runtimesImage = "registry.example.com/runtimes:1"
 	dotnet        = "/opt/conda/lib/dotnet/dotnet"
 	payDLL        = "/opt/app/Pay.dll"
+	// adviceImage contains Java with Tomcat, and the programs in test/e2e/advice.
+	adviceImage = "registry.example.com/advice:1"
 	// imageFiles contains the programs of other images.
 	imageFiles = "testdata/images/"
 )
 
 // images contains the functions that build images for load, by the names of the images.
 var images = map[string]func(*testing.T) image.Image{
-	shellImage:                                 buildShell,
-	"registry.example.com/shell:2":             buildShell,
-	poolImage:                                  buildPool,
-	runtimesImage:                              buildRuntimes,
-	toolImage:                                  buildDebugger,
-	"registry.example.com/reports-base:1":      buildDebian,
-	"registry.example.com/user/cart:3.0.0":     buildCart,
+	shellImage:                             buildShell,
+	"registry.example.com/shell:2":         buildShell,
+	poolImage:                              buildPool,
+	adviceImage:                            buildAdvice,
+	runtimesImage:                          buildRuntimes,
+	toolImage:                              buildDebugger,
+	"registry.example.com/reports-base:1":  buildDebian,
+	"registry.example.com/user/cart:3.0.0": buildCart,
 	"registry.example.com/user/catalog:2.0.0":  buildCatalog,
 	"registry.example.com/user/checkout:1.0.0": buildCheckout,
 }
@@ -112,7 +115,9 @@ func buildRuntimes(t *testing.T) image.Image {
 	if packages == "" {
 		t.Skip("runs only with RUNTIMES=all, which downloads .NET and Erlang")
 	}
-	return image.Image{Archive: packages, Entrypoint: []string{"sh"}}
+	copyFile(t, "advice/thumbnails.go.txt", thumbnails+".go")
+	stacktest.Run(t, "env", "CGO_ENABLED=1", "go", "build", "-o", thumbnails, thumbnails+".go")
+	return image.Image{Archive: packages, Files: map[string]string{thumbnails[1:]: thumbnails}, Entrypoint: []string{"sh"}}
 }
 
 func buildCart(t *testing.T) image.Image {

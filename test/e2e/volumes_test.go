@@ -108,11 +108,7 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 		}
 		f.downloadHeap(t, user, d, "java_pid1.hprof")
 	}
-	reader := filepath.Join(f.repo, "_output/visualvm/usr/share/visualvm/visualvm/modules/*")
-	orders := stacktest.Run(t, "java", "-cp", reader, "heap/Count.java", f.downloadHeap(t, user, dumps[0], ".hprof"), "Shop$Order")
-	if n, _ := strconv.Atoi(strings.TrimSpace(orders)); n < 10_000 {
-		t.Errorf("VisualVM counts %q orders, want those that have filled the heap", orders)
-	}
+	checkObjects(t, f.downloadHeap(t, user, dumps[0], ".hprof"), "Shop$Order", 10_000)
 
 	await(t, func(ctx context.Context) error {
 		dumps, err := f.dumps(ctx, user, ns, once.Name)
@@ -133,6 +129,16 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// checkObjects checks that VisualVM finds at least n objects of a class in a heap dump.
+func checkObjects(t *testing.T, file, class string, n int) {
+	t.Helper()
+	reader := filepath.Join(shared.repo, "_output/visualvm/usr/share/visualvm/visualvm/modules/*")
+	out := stacktest.Run(t, "java", "-cp", reader, "heap/Count.java", file, class)
+	if got, _ := strconv.Atoi(strings.TrimSpace(out)); got < n {
+		t.Errorf("VisualVM counts %q objects of %s, want the %d or more that have filled the heap", out, class, n)
+	}
 }
 
 // heapLoop fills its heap in each of its first runs, and then overflows its stack once. As in a
