@@ -19,16 +19,17 @@ const echoDelay = 15 * time.Minute
 // any. The next plan for the inventory treats them differently:
 //
 //   - It removes the dumps of launchers that only repeated the signal of their child first.
-//   - It counts collected files separately for RuleMaxPerContainer.
+//   - It counts collected files separately for Limits.MaxPerContainer and Limits.KeepLast.
 //
-// It reads only the records of containers that p finds above that limit, or in which p removes a
-// dump but keeps one that followed it closely. inv must be the result of Scan.
+// It reads only the records of containers in which p removes a dump because of such a count, or
+// keeps one that followed a removed one closely. inv must be the result of Scan.
 func (p *Plan) ReadKinds(ctx context.Context, b storage.Bucket, inv *Inventory) (found bool, err error) {
 	removed := map[*Dump]bool{}
 	aboveLimit := map[string]bool{}
 	for _, a := range p.Actions {
 		removed[a.Dump] = true
-		if a.Rule == RuleMaxPerContainer {
+		beyondLast := a.Rule == RuleMaxAge && p.Policy.limits(a.Dump.Key).KeepLast > 0
+		if a.Rule == RuleMaxPerContainer || beyondLast {
 			aboveLimit[a.Dump.Dir] = true
 		}
 	}

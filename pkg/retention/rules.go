@@ -76,7 +76,7 @@ func (p *planner) leftovers(incomplete []*Dump, uploads []storage.Upload) {
 // dumps removes complete dumps and modules.
 func (p *planner) dumps(dumps []*Dump) {
 	slices.SortFunc(dumps, func(a, b *Dump) int {
-		return cmp.Or(compareDir(a.Key, b.Key), newestFirst(a, b))
+		return cmp.Or(compareCounted(a, b), newestFirst(a, b))
 	})
 	kept := dumps[:0]
 	for ns := range groups(dumps, func(a, b *Dump) bool { return a.Namespace == b.Namespace }) {
@@ -96,6 +96,18 @@ func (p *planner) dumps(dumps []*Dump) {
 			p.plan.Kept.add(d.Bytes)
 		}
 	}
+}
+
+// compareCounted compares the sets in which dumps are counted. Each container has one for its
+// collected files, and one for all other dumps.
+func compareCounted(a, b *Dump) int {
+	switch byDir := compareDir(a.Key, b.Key); {
+	case byDir != 0, a.file == b.file:
+		return byDir
+	case a.file:
+		return 1
+	}
+	return -1
 }
 
 // newestFirst compares dumps by their age. The time of a crash is in whole seconds, so the upload
@@ -130,11 +142,11 @@ func (p *planner) gone(namespace string, from *Origin) bool {
 	return missed && p.age(since) > p.GoneNamespaceGrace
 }
 
-// perContainer applies RuleMaxAge and RuleMaxPerContainer. The dumps must be sorted by container,
-// the newest first.
+// perContainer applies RuleMaxAge and RuleMaxPerContainer. The dumps must be sorted by
+// compareCounted, and then the newest first.
 func (p *planner) perContainer(dumps []*Dump) []*Dump {
 	kept := dumps[:0]
-	for c := range groups(dumps, func(a, b *Dump) bool { return compareDir(a.Key, b.Key) == 0 }) {
+	for c := range groups(dumps, func(a, b *Dump) bool { return compareCounted(a, b) == 0 }) {
 		l := p.limits(c[0].Key)
 		if l.MaxAge > 0 {
 			newest := min(l.KeepLast, len(c))
@@ -144,11 +156,8 @@ func (p *planner) perContainer(dumps []*Dump) []*Dump {
 			c = c[:newest+len(others)]
 		}
 		if l.MaxPerContainer > 0 && len(c) > l.MaxPerContainer {
-			counts := map[bool]int{} // of the files, and of the others
-			c = p.remove(RuleMaxPerContainer, c, func(d *Dump) bool {
-				counts[d.file]++
-				return counts[d.file] > l.MaxPerContainer
-			})
+			p.remove(RuleMaxPerContainer, c[l.MaxPerContainer:], func(*Dump) bool { return true })
+			c = c[:l.MaxPerContainer]
 		}
 		kept = append(kept, c...)
 	}

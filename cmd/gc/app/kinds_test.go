@@ -38,19 +38,22 @@ func TestLimitsApplyIfEchoesCannotBeRead(t *testing.T) {
 }
 
 func TestFilesAreCountedSeparately(t *testing.T) {
-	e := newEnvironment(t, "a")
-	want := map[string]bool{}
-	for i := range 6 {
-		d := e.dump("a/web/main", time.Duration(10+i)*day, 10)
-		if isFile := i < 3; isFile {
-			e.put(d.Record(), strings.Replace(e.files()[d.Record()], `"process": {`, `"capture": {"format": "file"}, "process": {`, 1), 10*day)
+	for _, args := range [][]string{{"--max-per-container=2"}, {"--max-age=7d", "--keep-last=2"}} {
+		e := newEnvironment(t, "a")
+		want := map[string]bool{}
+		for i := range 6 {
+			d := e.dump("a/web/main", time.Duration(10+i)*day, 10)
+			if isFile := i < 3; isFile {
+				e.put(d.Record(), strings.Replace(e.files()[d.Record()], `"process": {`, `"capture": {"format": "file"}, "process": {`, 1), 10*day)
+			}
+			want[d.Record()] = i%3 < 2
 		}
-		want[d.Record()] = i%3 < 2
-	}
-	code := e.run("--max-per-container=2")
-	for record, stays := range want {
-		if _, exists := e.files()[record]; exists != stays || code != exitDone {
-			t.Errorf("exit code %d, and %s exists: %t; want that the two newest files and the two newest cores remain:\n%s", code, record, exists, e.log)
+		code := e.run(args...)
+		for record, stays := range want {
+			if _, exists := e.files()[record]; exists != stays || code != exitDone {
+				t.Errorf("%q: exit code %d, and %s exists: %t; want that the two newest files and the two newest cores remain:\n%s",
+					args, code, record, exists, e.log)
+			}
 		}
 	}
 }
