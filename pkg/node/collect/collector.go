@@ -176,6 +176,8 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 			var problem string
 			pause, problem = c.scan(w, r)
 			c.report(ctx, w, r, problem)
+		} else {
+			v.CloseLogs()
 		}
 		for _, d := range v.Finished() {
 			c.collect(ctx, w, r, d)
@@ -222,6 +224,18 @@ func (c *Collector) scan(w *watch, r *identity.VolumeRequest) (pause time.Durati
 		problem = fmt.Sprintf("the node reads only %d files of the directory, and can miss dumps: use a directory only for dumps", files)
 	}
 	return scanPause + time.Duration(files)*pausePerFile, problem
+}
+
+// scanner returns a function that scans the volume if a scan is due. The copy of another file calls
+// it, so that a new core or heap dump is opened in time.
+func (c *Collector) scanner(w *watch) func() {
+	due := time.Now().Add(scanPause)
+	return func() {
+		if r := w.request.Load(); r != nil && !time.Now().Before(due) {
+			pause, _ := c.scan(w, r) // watch reports problems
+			due = time.Now().Add(pause)
+		}
+	}
 }
 
 // report creates an Event for each invalid setting of a request, and for a problem of its volume

@@ -63,6 +63,8 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	h := w.history
 	if d.Kind() == v1alpha1.KindFile {
 		h = w.fileHistory
+		d.ScanWhileReading(c.scanner(w))
+		defer d.ScanWhileReading(nil)
 	}
 	past := c.findOrAdd(ctx, w, h, r, d)
 	writer, err := c.Pods.VolumeWriter(ctx, r, d.Time())
@@ -185,6 +187,9 @@ func (c *Collector) admit(ctx context.Context, h *history, past pastDump, dump *
 	length, used := d.Size()
 	if length > maxSize {
 		return refusal{reason: spool.ReasonTooLarge}
+	}
+	if d.Kind() == v1alpha1.KindFile {
+		used *= 4 // a pod can use half of the spool, and half of that remains for its other dumps
 	}
 	if _, err := c.freeSpace(dump.Entry, used); err != nil {
 		return err

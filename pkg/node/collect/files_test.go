@@ -6,6 +6,7 @@ package collect
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -47,6 +48,7 @@ func TestNamedFileIsCollectedAsItIsAfterItHasSettled(t *testing.T) {
 		"hs_err_packed.gz":  zipped(report),
 		"hs_err_damaged.gz": zipped(report)[:20],
 		"hs_err_mini.dmp":   "MDMP" + report,
+		"hs_err_cert.p12":   report,
 		"erl_crash.dump":    "x",
 		"cuda.nvcudmp":      gpuCore(190),
 		"core.7.gpu":        gpuCore(224),
@@ -84,7 +86,7 @@ func TestSomeMatchingFilesStay(t *testing.T) {
 		n.annotate(podcopy.Annotation, "/dumps/a-copy-%p")
 		must(t, os.Mkdir(filepath.Join(n.dir, "a-dir"), 0o700))
 		for name, content := range map[string]string{
-			"a-empty": "", "a-copy-7": core, "a.hprof.p0": hprof[31:], "a-dir/a": report, "b": report, "a-open": report, "../secret": report,
+			"a-empty": "", "a-copy-7": core, "a-empty.p0": hprof[31:], "a-dir/a": report, "b": report, "a-open": report, "../secret": report,
 		} {
 			n.write(t, name, content)
 		}
@@ -315,5 +317,67 @@ func TestInvalidPatternsAreReportedOnceAndDumpsAreStillCollected(t *testing.T) {
 		n.write(t, "a.hprof", hprof)
 		n.runFor(t, time.Minute)
 		n.expect(t, hprof, "a.hprof hprof crash=false")
+	})
+}
+
+func TestOpenLogDoesNotKeepTheEarlierDirectoryWatched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.annotate(coredump.CollectFilesAnnotation, "*.log")
+		n.write(t, "gc.log", report)
+		log, err := os.OpenFile(filepath.Join(n.dir, "gc.log"), os.O_WRONLY, 0)
+		must(t, errors.Join(err, os.Mkdir(filepath.Join(n.dir, "heap"), 0o700)))
+		n.runFor(t, time.Minute)
+		n.mu.Lock()
+		n.subDir = "heap"
+		n.mu.Unlock()
+		n.write(t, "heap/a.hprof", hprof)
+		n.runFor(t, 5*podInterval)
+		n.expect(t, hprof, "a.hprof hprof crash=false")
+		must(t, log.Close())
+		n.runFor(t, time.Minute)
+		n.expect(t, hprof, "a.hprof hprof crash=false")
+	})
+}
+
+func TestFileLeavesSpaceForTheDumpsOfItsPod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.Config.MaxBytes = 390_000
+		n.annotate(coredump.CollectFilesAnnotation, "report")
+		n.write(t, "report", hprof[31:])
+		n.runFor(t, time.Minute)
+		n.write(t, "a.hprof", hprof)
+		n.runFor(t, time.Second)
+		n.expect(t, hprof, "a.hprof hprof crash=false")
+		n.expectEvent(t, "no-space")
+	})
+}
+
+func TestHeapDumpIsOpenedWhileAFileIsCopied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.annotate(coredump.CollectFilesAnnotation, "report*")
+		for i := range 4 {
+			n.write(t, fmt.Sprint("report", i), report)
+		}
+		w := &watch{volume: &dumpdir.Volume{Path: n.dir}, history: &history{}, fileHistory: &history{}}
+		defer w.volume.Close()
+		r := new(n.request())
+		w.request.Store(r)
+		n.scan(w, r)
+		file := w.volume.Finished()[0]
+		file.ScanWhileReading(n.scanner(w))
+		content, err := file.Content(t.Context())
+		must(t, err)
+		n.write(t, "a.hprof", hprof)
+		<-time.After(scanPause)
+		if copied, err := io.ReadAll(content); string(copied) != report {
+			t.Errorf("the copy is %q (%v), want the whole file", copied, err)
+		}
+		must(t, os.RemoveAll(n.dir))
+		if finished := w.volume.Finished(); len(finished) != 1 || finished[0].Name() != "a.hprof" {
+			t.Errorf("%d dumps are finished, want the heap dump", len(finished))
+		}
 	})
 }

@@ -103,7 +103,7 @@ func (v *Volume) Scan(s Selection) (names int, denied error) {
 			f.Close()
 		}
 	}
-	v.allPlacesUsed = len(v.held) == maxHeld && !slices.ContainsFunc(v.held, isFile)
+	v.allPlacesUsed = len(v.held) == maxHeld && !slices.ContainsFunc(v.held, givesWay)
 	v.partial = len(list) == MaxVolumeFiles
 	return len(list), denied
 }
@@ -166,21 +166,20 @@ func (v *Volume) hold(f *File, before closedFile) bool {
 // place.
 //
 //   - A file that is open for writing, such as a log, gives way to all but other such files.
-//   - Other files give way to cores and heap dumps.
+//   - Other files give way to cores and heap dumps, unless they are being copied.
 //   - The incomplete core or heap dump that has been unchanged longest gives way to a new one.
 func (v *Volume) displacedBy(d *VolumeFile, isNew bool) *VolumeFile {
-	isLog := func(d *VolumeFile) bool { return isFile(d) && d.file.hasWriter() == writerOpen }
 	if i := slices.IndexFunc(v.held, isLog); i >= 0 && !isLog(d) {
 		return v.held[i]
 	}
 	if isFile(d) {
 		return nil
 	}
-	if i := slices.IndexFunc(v.held, isFile); i >= 0 {
+	if i := slices.IndexFunc(v.held, givesWay); i >= 0 {
 		return v.held[i]
 	}
 	incomplete := slices.DeleteFunc(slices.Clone(v.held), func(d *VolumeFile) bool {
-		return d.seen.complete || d.seen.since.IsZero() // not yet observed
+		return isFile(d) || d.seen.complete || d.seen.since.IsZero() // not yet observed
 	})
 	if !isNew || len(incomplete) == 0 {
 		return nil
@@ -189,6 +188,10 @@ func (v *Volume) displacedBy(d *VolumeFile, isNew bool) *VolumeFile {
 }
 
 func isFile(d *VolumeFile) bool { return d.Kind() == v1alpha1.KindFile }
+
+func givesWay(d *VolumeFile) bool { return isFile(d) && d.scan == nil }
+
+func isLog(d *VolumeFile) bool { return givesWay(d) && d.file.hasWriter() == writerOpen }
 
 func byTime(a, b *VolumeFile) int { return a.Time().Compare(b.Time()) }
 
@@ -261,6 +264,16 @@ func (v *Volume) Leave(d *VolumeFile, retry time.Time) {
 	v.closed[d.file.base] = closedFile{state: d.seen.state, retry: retry}
 	v.held = slices.DeleteFunc(v.held, func(other *VolumeFile) bool { return other == d })
 	d.file.Close()
+}
+
+// CloseLogs closes the files that are neither cores nor heap dumps, and are open for writing. Their
+// writers can keep them open for as long as they run.
+func (v *Volume) CloseLogs() {
+	for _, d := range slices.Clone(v.held) {
+		if isLog(d) {
+			v.Leave(d, time.Now())
+		}
+	}
 }
 
 // Close closes all dumps.

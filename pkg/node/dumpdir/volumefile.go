@@ -28,9 +28,14 @@ import (
 // small because a scan can examine MaxVolumeFiles files.
 const maxVolumeHead = 4 << 10
 
-// heapDumpPart matches the parts that JDK 22 and later write, close, and then merge into a heap
-// dump. See DumpMerger in heapDumper.cpp of OpenJDK.
-var heapDumpPart = regexp.MustCompile(`\.p[0-9]+$`)
+var partSuffix = regexp.MustCompile(`\.p[0-9]+$`)
+
+// isPart reports whether a file is named like a part of another one. JDK 22 and later write such
+// parts, close them, and then merge them into a heap dump; see DumpMerger in heapDumper.cpp.
+func isPart(f *File) bool {
+	whole := partSuffix.ReplaceAllString(f.base, "")
+	return whole != f.base && unix.Fstatat(f.parent, whole, &unix.Stat_t{}, unix.AT_SYMLINK_NOFOLLOW) == nil
+}
 
 // Selection contains the settings of a pod that decide which files in its volume are dumps.
 type Selection struct {
@@ -50,7 +55,7 @@ func (s Selection) namesFile(name string) bool {
 		ok, _ := path.Match(pattern, name) // an invalid pattern matches nothing
 		return ok
 	}
-	return !heapDumpPart.MatchString(name) && slices.ContainsFunc(s.Files, matches)
+	return slices.ContainsFunc(s.Files, matches)
 }
 
 // VolumeFile is an open dump in a volume.
@@ -58,6 +63,8 @@ type VolumeFile struct {
 	file    *File
 	content content
 	seen    observation
+	// scan is the function of ScanWhileReading, or nil.
+	scan func()
 }
 
 // classify reads the content of the file, and reports whether it is selected.
@@ -68,7 +75,7 @@ func (d *VolumeFile) classify(s Selection) bool {
 	switch {
 	case errors.Is(err, corefile.ErrNotCore), errors.Is(err, storage.ErrCorrupt):
 		d.content = otherFile
-		return f.stat.Size > 0 && s.namesFile(f.base)
+		return f.stat.Size > 0 && s.namesFile(f.base) && !isPart(f)
 	case err != nil:
 		return false
 	case d.Kind() == v1alpha1.KindCore:
@@ -135,7 +142,25 @@ func (d *VolumeFile) Size() (length, used int64) {
 // storage.Codec.NewReader describes its errors. The caller must close it, and then call Unchanged.
 func (d *VolumeFile) Content(ctx context.Context) (io.ReadCloser, error) {
 	d.seen.offered = true
-	return d.content.codec.NewReader(&storage.SourceReader{Context: ctx, Reader: sparse.NewReader(d.file.file, d.file.stat.Size)})
+	r := io.Reader(sparse.NewReader(d.file.file, d.file.stat.Size))
+	if d.scan != nil {
+		r = scanningReader{r, d.scan}
+	}
+	return d.content.codec.NewReader(&storage.SourceReader{Context: ctx, Reader: r})
+}
+
+// ScanWhileReading makes each read of Content call scan first, until it is called again with nil.
+// scan can call Volume.Scan, which then leaves this file open. It must be of KindFile.
+func (d *VolumeFile) ScanWhileReading(scan func()) { d.scan = scan }
+
+type scanningReader struct {
+	io.Reader
+	scan func()
+}
+
+func (r scanningReader) Read(p []byte) (int, error) {
+	r.scan()
+	return r.Reader.Read(p)
 }
 
 // Unchanged returns upload.ErrChanged if the file has changed since it was finished.

@@ -6,6 +6,7 @@ package admission
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump"
@@ -47,7 +48,11 @@ func (p *Pod) Names(key string) *regexp.Regexp {
 }
 
 func (p *Pod) names(key string, invalid *invalidSettings) []string {
-	return append(parseNames(p.NamespaceAnnotations, OnNamespace, key, invalid), parseNames(p.Annotations, OnPod, key, invalid)...)
+	ofNamespace := parseNames(p.NamespaceAnnotations, OnNamespace, key, invalid)
+	checkNames(ofNamespace, OnNamespace, key, invalid)
+	ofPod := parseNames(p.Annotations, OnPod, key, invalid)
+	checkNames(ofPod, OnPod, key, invalid)
+	return append(ofNamespace, ofPod...)
 }
 
 // FilePatterns returns the patterns of path.Match in the annotation collect-files of a pod, or none
@@ -56,11 +61,18 @@ func FilePatterns(annotations map[string]string) ([]string, []InvalidSetting) {
 	const key = coredump.CollectFilesAnnotation
 	var invalid invalidSettings
 	patterns := parseNames(annotations, OnPod, key, &invalid)
-	for _, pattern := range patterns {
-		if _, err := path.Match(pattern, ""); len(invalid) == 0 && (err != nil || strings.ContainsAny(pattern, "/%{")) {
-			invalid.add(OnPod, key, "%s probably matches nothing: write names such as %s, without a directory, in which * stands "+
-				"for any text", quote(pattern), nameExamples[key])
-		}
+	matchesAll := func(pattern string) bool { return strings.Trim(pattern, "*?") == "" }
+	if i := slices.IndexFunc(patterns, matchesAll); i >= 0 {
+		invalid.add(OnPod, key, "%s: must be a name such as %s, and not only * and ?; ignoring the list", quote(patterns[i]), nameExamples[key])
+		return nil, invalid
+	}
+	matchesNothing := func(pattern string) bool {
+		_, err := path.Match(pattern, "")
+		return err != nil || strings.ContainsAny(pattern, `/%{;"'`)
+	}
+	if i := slices.IndexFunc(patterns, matchesNothing); i >= 0 {
+		invalid.add(OnPod, key, "%s probably matches nothing: write names such as %s with commas between them, without a directory "+
+			"or quotes", quote(patterns[i]), nameExamples[key])
 	}
 	return patterns, invalid
 }
@@ -86,6 +98,5 @@ func parseNames(annotations map[string]string, where, key string, invalid *inval
 			names = append(names, name)
 		}
 	}
-	checkNames(names, where, key, invalid)
 	return names
 }

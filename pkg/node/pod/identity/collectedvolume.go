@@ -65,7 +65,7 @@ func (v *collectedVolume) addProblem(key, problem string) {
 }
 
 // find sets the directory for a value of the annotation, and its writers. Errors are texts for the
-// owner of the pod. The directory is set despite an error if only init containers can write to it.
+// owner of the pod. The directory is set despite an error if it only seems to be the wrong one.
 func (v *collectedVolume) find(p *corev1.Pod, value string) error {
 	containers := byPreference(p)
 	at := location{volume: value, dir: "."}
@@ -104,7 +104,13 @@ func (v *collectedVolume) find(p *corev1.Pod, value string) error {
 	}
 	v.Shared = hasOther(at.canBeWrittenThrough)
 	usesPart := func(m corev1.VolumeMount) bool { return m.Name == value && !m.ReadOnly && m.SubPath != "" }
-	if podexit.RoleOf(p, v.Writers[0]).Init && hasOther(usesPart) {
+	switch onlyInit := podexit.RoleOf(p, v.Writers[0]).Init; {
+	case at.skipped != nil:
+		return fmt.Errorf("the node collects only for container %s, because %w", at.container, at.skipped)
+	case onlyInit && at.container != "":
+		return fmt.Errorf("only the init container %s has %s in a writable emptyDir: mount one there in the other containers too",
+			at.container, quote(value))
+	case onlyInit && hasOther(usesPart):
 		return fmt.Errorf("only an init container can write directly into the volume %s: %s", quote(value), usePath)
 	}
 	return nil
@@ -136,6 +142,8 @@ type location struct {
 	volume, dir string
 	// container is the one in which a path was looked up, or "".
 	container string
+	// skipped says why a preferred container that can write to the path was not chosen, or is nil.
+	skipped error
 }
 
 // canBeWrittenThrough reports whether a container with a mount may be able to write to the
@@ -155,7 +163,7 @@ func locatePath(p *corev1.Pod, containers []corev1.Container, dir string) (locat
 	if len(dir) > maxMountBytes || strings.ContainsRune(dir, 0) || slices.ContainsFunc(strings.Split(dir, "/"), isDots) {
 		return location{}, fmt.Errorf("%s must be a path of at most %d bytes without . and .., such as /dumps", quote(dir), maxMountBytes)
 	}
-	var first error
+	var first, skipped error
 	for _, c := range containers {
 		m, rest := innermostMount(c.VolumeMounts, path.Clean(dir))
 		if m == nil {
@@ -170,9 +178,13 @@ func locatePath(p *corev1.Pod, containers []corev1.Container, dir string) (locat
 		case m.SubPathExpr != "":
 			problem = "is mounted with subPathExpr: use subPath, or mount another emptyDir there"
 		default:
-			return location{volume: m.Name, dir: path.Join(".", m.SubPath, rest), container: c.Name}, nil
+			return location{volume: m.Name, dir: path.Join(".", m.SubPath, rest), container: c.Name, skipped: skipped}, nil
 		}
-		first = cmp.Or(first, fmt.Errorf("%s is in the volume %s of container %s, which %s", quote(dir), m.Name, c.Name, problem))
+		err := fmt.Errorf("%s is in the volume %s of container %s, which %s", quote(dir), m.Name, c.Name, problem)
+		first = cmp.Or(first, err)
+		if !m.ReadOnly {
+			skipped = cmp.Or(skipped, err)
+		}
 	}
 	return location{}, cmp.Or(first, fmt.Errorf("%s is not in a volume of any container: mount an emptyDir there", quote(dir)))
 }

@@ -86,12 +86,15 @@ func chartPod(annotations map[string]string) *corev1.Pod {
 		{Name: "reader", VolumeMounts: []corev1.VolumeMount{{Name: "dumps", MountPath: "/dumps", ReadOnly: true}, {Name: "dumps", MountPath: "/read", ReadOnly: true}}},
 		{Name: "app", VolumeMounts: []corev1.VolumeMount{
 			{Name: "token", MountPath: "/dumps/token"},
+			{Name: "token", MountPath: "/data"},
 			{Name: "dumps", MountPath: "/dumps/"},
 			{Name: "empty-dir", MountPath: "/dumps/inner", SubPath: "inner/"},
 			{Name: "empty-dir", MountPath: "/tmp", SubPath: "tmp-dir"},
 			{Name: "empty-dir", MountPath: "/named", SubPathExpr: "$(POD)"},
 		}},
-		{Name: "metrics", VolumeMounts: []corev1.VolumeMount{{Name: "empty-dir", MountPath: "/tmp", SubPath: "metrics"}}},
+		{Name: "metrics", VolumeMounts: []corev1.VolumeMount{
+			{Name: "empty-dir", MountPath: "/tmp", SubPath: "metrics"}, {Name: "empty-dir", MountPath: "/data", SubPath: "metrics"},
+		}},
 	}
 	return p
 }
@@ -156,6 +159,10 @@ func TestSettingsThatCollectNothingAreReported(t *testing.T) {
 		{settings{volume: "dumps", files: "/dumps/a"}, nil, "without a directory"},
 		{settings{volume: "dumps", files: "hs_err_pid%p.log"}, nil, "probably matches nothing"},
 		{settings{volume: "dumps", files: "a["}, nil, "probably matches nothing"},
+		{settings{volume: "dumps", files: "?*"}, nil, "not only *"},
+		{settings{volume: "dumps", files: "a;b"}, nil, "probably matches nothing"},
+		{settings{volume: "/emptydir"}, nil, "only the init container init has"},
+		{settings{volume: "/data"}, nil, "collects only for container metrics, because \"/data\" is in the volume token of container app"},
 		{settings{volume: "empty-dir"}, nil, "only an init container can write directly"},
 	} {
 		p := chartPod(test.annotations)
@@ -163,6 +170,9 @@ func TestSettingsThatCollectNothingAreReported(t *testing.T) {
 		if v := collectedVolumeOf(p); v == nil || len(v.Invalid) != 1 || !strings.Contains(problems(v), test.want) {
 			t.Errorf("with the annotations %v and the labels %v, the result is %+v; want one problem with %q", test.annotations, test.labels, v, test.want)
 		}
+	}
+	if v := collectedVolumeOf(chartPod(settings{volume: "/tmp", files: "[hH]s_err*, a?"})); len(v.Invalid) > 0 {
+		t.Errorf("valid patterns have the problems %v, want none", v.Invalid)
 	}
 	if v := collectedVolumeOf(chartPod(nil)); v != nil {
 		t.Errorf("the result for a pod without settings is %+v, want nil", v)
