@@ -78,3 +78,20 @@ func TestCommandsNameAFile(t *testing.T) {
 	c.Expect(4, []string{"is the file erl_crash.dump, not a core", "kubectl coredump download " + name}, "debug", "orders")
 	c.Expect(2, nil, "download", name, "orders")
 }
+
+func TestFileDoesNotReplaceADumpThatIsBeingUploaded(t *testing.T) {
+	c := clustertest.New(t, Command)
+	heap := c.HeapDump("orders", time.Hour+time.Second, nil).Name
+	delayUpload(c)
+	c.File("orders", "hs_err_pid1.log", time.Hour, nil)
+	c.Expect(4, []string{"download " + heap}, "download", "orders", "-o", "-")
+}
+
+func TestFileOfAnExitGivesNoWarning(t *testing.T) {
+	c := clustertest.New(t, Command)
+	endOrders(c, fullJavaHeap, "")
+	c.File("orders", "hs_err_pid1.log", time.Hour+time.Second, []byte("report"))
+	if c.Expect(0, []string{"report"}, "download", "orders", "-o", "-"); strings.Contains(c.Err.String(), "warning") {
+		t.Errorf("download warns of the crash that has written the file:\n%s", &c.Err)
+	}
+}

@@ -40,6 +40,13 @@ func TestHealthyWorkloadGetsOneLine(t *testing.T) {
 	lacks(t, s.Cluster, "no crash is recorded")
 }
 
+func TestHealthyWorkloadKeepsThePointerToItsGroups(t *testing.T) {
+	s := newScene(t)
+	s.log(s.ready("pay"), "current", time.Minute, "listening")
+	s.Group("pay-0123456789", "charge", 40, 900*time.Hour).Spec.Workload = "statefulset/pay"
+	s.Expect(4, []string{"It runs. The records of its crashes have expired, but list --group"}, "info", "statefulset/pay")
+}
+
 func TestMistypedNameIsNotFound(t *testing.T) {
 	const unknown = "error: no pod, workload or stored crash is named "
 	s := newScene(t)

@@ -10,6 +10,7 @@
 package answer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -207,7 +208,7 @@ func (r Reader) withoutRecord(ctx context.Context, t cluster.Target, args []stri
 	r.relate(ctx, a, end)
 	explained := fails(s) || explains
 	if !explained && cluster.HasNoRecord(err) {
-		a.Healthy = t.String() + ": It runs, and no crash is recorded."
+		a.Healthy = t.String() + ": " + r.healthy(ctx, t)
 		a.Notes = append(a.Notes, a.Healthy)
 		explained = true
 	}
@@ -215,6 +216,18 @@ func (r Reader) withoutRecord(ctx context.Context, t cluster.Target, args []stri
 		err = cli.Exit(code)
 	}
 	return a, err
+}
+
+// healthy returns the sentence for a target that runs and has no record. Its groups can outlive
+// the records.
+func (r Reader) healthy(ctx context.Context, t cluster.Target) string {
+	if workload := cmp.Or(t.Workload, cli.Enclose("pod/", t.Pod, "")); workload != "" && t.Container+t.UID+t.Labels == "" {
+		groups, err := r.WithoutStacks().WorkloadGroups(ctx, r.Namespace, workload)
+		if !r.Failed(cluster.PartRecords, err) && len(groups) > 0 {
+			return "It runs. The records of its crashes have expired, but list --group still counts them."
+		}
+	}
+	return "It runs, and no crash is recorded."
 }
 
 // namesNothing reports whether only a name selects a target that has no state, and no object of

@@ -67,8 +67,10 @@ func (s *Session) findDumps(ctx context.Context, t Target) (dumps []v1alpha1.Cor
 	case c == nil:
 	case missing:
 		return nil, s.NoCoreError(ctx, c)
+	case c.Status.Core.State == v1alpha1.CorePending && crash.FilesLast(&c.Spec, &dumps[0].Spec) < 0:
+		return nil, s.NoCoreError(ctx, c) // a file must not replace a dump that is being uploaded
 	case !c.LastTime().After(dumps[0].Spec.Process.Time.Time):
-	case c.Spec.Process.Exit != nil && explain.IsHeapDumpOf(&dumps[0].Spec, c): // the same crash
+	case c.Spec.Process.Exit != nil && explain.AccompaniesCrash(&dumps[0].Spec, c):
 	case c.Spec.DumpKind() == v1alpha1.KindFile: // it is less important than the dumps
 	case c.Spec.DumpKind() == v1alpha1.KindHeapDump:
 		fmt.Fprintln(s.App.ErrOut, "warning: "+cli.Lines(s.noCore(c)))

@@ -25,6 +25,11 @@ func FilesOf(records []v1alpha1.PodCrash, c *v1alpha1.PodCrash) (files []v1alpha
 	return files
 }
 
+// AccompaniesCrash reports whether a dump is a heap dump or a file from the run of a crash.
+func AccompaniesCrash(dump *v1alpha1.CoreDumpSpec, c *v1alpha1.PodCrash) bool {
+	return dump.DumpKind() != v1alpha1.KindCore && isFromRun(dump, c)
+}
+
 // DownloadFiles returns the command that downloads collected files, or the zero value if none of
 // them is kept.
 func DownloadFiles(files []v1alpha1.PodCrash) Command {
