@@ -18,6 +18,7 @@
 // Where to begin a change:
 //
 //	which log is shown                       cluster/logs.go
+//	the settings for the dump of a runtime   explain/runtimes.go
 //	an exit without a record                 inquiry/runs.go
 //	when a container has recovered           podstate/health.go
 //	when a workload fails, or is linked      now/state.go, now/evidence.go, now/link.go

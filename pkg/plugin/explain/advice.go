@@ -35,7 +35,7 @@ func (e *Explanation) AdviseDump(pod Pod) {
 		return
 	}
 	read := func() *setup { return newSetup(pod.Get(), c.Spec.ContainerName, e.Log.Text) }
-	full := e.fullHeap()
+	full := FullHeap(c, e.Log.Text) // for advice, the log of a similar crash is enough
 	var advice []string
 	switch faulted := nativeCrash(c); {
 	case faulted != nil:

@@ -10,6 +10,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/test/required"
 )
 
@@ -26,6 +29,18 @@ func TestManualHasTheSettingsOfEachRuntime(t *testing.T) {
 				t.Errorf("languages.md lacks %q, want all that the advice names", text)
 			}
 		}
+	}
+}
+
+func TestFullHeapOfASimilarKillIsAdviceButNotTheCause(t *testing.T) {
+	c := &v1alpha1.PodCrash{}
+	c.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: 143, Ending: v1alpha1.EndingLivenessProbe}
+	crash.SetExit(c, nil)
+	e := OfCrash(c)
+	e.SetLog(crashlog.Log{Text: []byte("2026-01-02T03:04:05Z stderr java.lang.OutOfMemoryError: Java heap space\n"), Similar: true}, "", "")
+	e.AdviseDump(Pod{Get: func() *corev1.Pod { return nil }, Events: func() []corev1.Event { return nil }})
+	if e.Log.FullHeap.Text != "" || len(e.Advice) != 3 || !strings.Contains(e.Advice[1], java.dumpSetting) {
+		t.Errorf("the cause is %q, and the advice %q; want no cause, a snapshot, and then a heap dump", e.Log.FullHeap, e.Advice)
 	}
 }
 
