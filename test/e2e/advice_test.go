@@ -45,7 +45,7 @@ func buildAdvice(t *testing.T) image.Image {
 	}
 	stacktest.Run(t, "sh", "-ec", `rm -rf $0; mkdir $0; cp -P $2/*.jar $0
 		$1/javac -g -proc:none -cp "$0/*" -d $0 advice/Cart.java advice/Scanner.java heap/Shop.java
-		$1/jlink --add-modules=java.desktop,java.instrument,java.management,java.security.jgss --output=$0/runtime
+		$1/jlink -J-XX:TieredStopAtLevel=1 --add-modules=java.desktop,java.instrument,java.management,java.security.jgss --output=$0/runtime
 		gcc -O2 -g -shared -fPIC -o $0/libscanner.so advice/scanner.c`, adviceDir, filepath.Dir(compilers[0]), tomcat)
 	files, err := cluster.Programs(t.Context(), adviceDir+"/runtime/bin/java",
 		adviceDir+"/runtime/lib/server/libjvm.so", adviceDir+"/runtime/lib/libzip.so")
