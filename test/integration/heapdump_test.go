@@ -91,7 +91,7 @@ func TestLastReleaseCountsNoCollectedFileAsACrash(t *testing.T) {
 	file := f.storeCollected(t, ns, time.Hour, "hs_err_pid1.log", v1alpha1.FormatFile)
 	f.switchPrograms(t, release)
 	f.updateHistory(t)
-	if got := f.served(t, ns); !slices.Contains(got.names, file) || len(got.groups) != 1 || got.total != 1 {
+	if got := f.served(t, ns); !slices.Contains(got.names, "coredump.coredump.example.io/"+file) || len(got.groups) != 1 || got.total != 1 {
 		t.Errorf("the released server has %+v after gc, want the file, and one crash", got)
 	}
 	for command, want := range map[string]string{
