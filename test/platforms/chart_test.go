@@ -193,7 +193,7 @@ func (c *nested) checkRestart(t *testing.T) {
 	c.awaitRecords(t, "default", []death{{pod: "task", title: "exit code"}})
 	for _, pod := range []string{"jvm", "npm"} {
 		await(t, "the explanation of "+pod, func(ctx context.Context) error {
-			if out, _ := c.run(ctx, "kubectl coredump info "+pod); !strings.Contains(out, "which is no crash") { // its exit code is 4
+			if out, _ := c.run(ctx, "kubectl coredump info "+pod); !strings.Contains(out, "which is not a crash") { // its exit code is 4
 				return fmt.Errorf("info prints %q, want an end with the node", out)
 			}
 			return nil

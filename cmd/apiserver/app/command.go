@@ -39,11 +39,11 @@ lists the records again: after a run of gc, or else every 15s for each 1,000 wat
 up to a minute for each watched namespace. While the store is unavailable, watches stay open. The
 server closes the watch of a client that reads too slowly, and the client can resume it.
 
-A watch can continue from the resource version of an event; get and lists return that of the object
-itself. A DELETED object may contain only the fields that follow from its name. A watch ends with
+A watch can continue from the resource version of an event; get and lists return the version of the
+object itself. A DELETED object may contain only the fields that follow from its name. A watch ends with
 410 Expired after:
-  -  an old version, or that of a list with other selectors
-  -  a deletion that only another replica has seen, or that of the namespace
+  -  an old version, or the version of a list with other selectors
+  -  a deletion that only another replica has seen, or the deletion of the namespace
   -  very many changes at once
   -  the recovery of a namespace that a watch of all crashgroups has skipped
   -  a list from another replica, if it had several pages or crashgroups have changed since

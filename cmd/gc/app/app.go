@@ -65,7 +65,7 @@ against the size limits like dumps. --keep-last does not keep them. With --max-p
 Crash records, below _crashes/<namespace>/ and _unknown/_crashes/<node>/, describe crashes with and
 without a dump. gc counts the crashes of each namespace in a history below _gc/history/, and removes
 their records after 30 days. It removes records that it could not count after --max-crash-age, and
-those of deleted namespaces after --gone-namespace-grace. --max-records-per-group removes most
+the records of deleted namespaces after --gone-namespace-grace. --max-records-per-group removes most
 records of a crash loop after 3 hours. Other rules do not apply to them.
 
 The logs of failed containers are below _crashlogs/<namespace>/. gc removes a log with its crash
@@ -80,7 +80,7 @@ gc removes dumps first, and then handles the records of one namespace at a time,
 --timeout. It adds a dump without a crash record to the history before it removes the dump. After a
 temporary error of the history, such a dump stays for up to 3 days.
 
-gc compares its clock with that of the store. If they differ by more than an hour, or if the store
+gc compares its clock with the store's clock. If they differ by more than an hour, or if the store
 does not report its time, gc skips all rules that compare times. A file system has a separate clock
 only if a server dates the files, as with NFS. If gc cannot write below _gc/, it cannot postpone
 removals: each run then removes at most --max-delete-percent, the oldest dumps first.

@@ -112,7 +112,7 @@ func (o *options) ruleFlags(fs *pflag.FlagSet) {
 			"rule off.")
 	fs.IntVar(&o.maxRecordsPerGroup, "max-records-per-group", o.maxRecordsPerGroup,
 		"Number of newest crash records that stay of each crash group, which contains the crashes of a workload with the "+
-			"same cause. gc also keeps those with a dump, those of the last 3 hours, the first and the newest one of "+
+			"same cause. gc also keeps the records with a dump, all from the last 3 hours, the first and the newest one of "+
 			"each of the last 100 pods, the first one after each of the last 5 long pauses, and some with a new error. "+
 			"It removes the others when the history counts them, regardless of --min-retention "+
 			"and --max-delete-percent. A lost history can then not be rebuilt. 0 turns the rule off.")

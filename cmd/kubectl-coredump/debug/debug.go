@@ -85,7 +85,7 @@ cores that are stored with gzip. delve requires the executable. Specify --execut
 programs that were built with Go before 1.24, because they usually have no build ID.
 
 With --debugger-image, debug starts a pod in the namespace of the dump. The pod contains the image
-of the crashed container, so the executable and its libraries are those of the crash. The pod is
+of the crashed container, so the executable and its libraries are the ones that crashed. The pod is
 deleted when the debugger ends, or after 8 hours. You need permissions to create, get and delete
 pods, and to create pods/exec.
 
@@ -149,7 +149,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringSliceVar(&o.holdCommand, "hold-command", defaultHoldCommand,
 		"with --image-access=process: command that keeps a container with the crashed image running")
 	f.StringSliceVar(&o.pullSecrets, "image-pull-secret", nil,
-		"additional Secrets to pull images; those of the crashed pod are always used while it exists")
+		"additional Secrets to pull images; the crashed pod's Secrets are always used while it exists")
 	f.StringToStringVar(&o.requests, "requests", nil,
 		"requests of the debug pod as `resource=quantity`, such as memory=1Gi. The default is cpu=100m,memory=256Mi; 0 removes a request")
 	f.StringToStringVar(&o.limits, "limits", nil,

@@ -40,7 +40,7 @@ func Command(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "gate WORKLOAD",
 		Short: "Check in a pipeline whether a new version runs without new crashes",
-		Long: "gate compares the crashes of the version that is being rolled out with those of earlier versions. " +
+		Long: "gate compares the crashes of the version that is being rolled out with the crashes of earlier versions. " +
 			"It prints the result, and exits with one of these codes:\n" +
 			"  0  the version has no new crash\n" +
 			"  8  the version has a new crash, or a new crash loop\n" +

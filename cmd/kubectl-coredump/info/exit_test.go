@@ -97,7 +97,7 @@ func TestInfoExplainsAnEndWithoutARecord(t *testing.T) {
 	c := clustertest.New(t, Command)
 	ended(c, 137, "OOMKilled").Labels = map[string]string{"app": "checkout"}
 	for _, arg := range []string{"checkout", "-lapp=checkout"} {
-		c.Expect(4, []string{"This end has no record", outOfMemory, "Container app of pod checkout ended 2 minutes ago.", "Possible reasons:", "capture.exits is off", "opted out"}, "info", arg)
+		c.Expect(4, []string{"This exit has no record", outOfMemory, "Container app of pod checkout ended 2 minutes ago.", "Possible reasons:", "capture.exits is off", "opted out"}, "info", arg)
 	}
 	c.Expect(4, nil, "info", "checkout", "-c", "proxy")
 	lacks(t, c, "out of memory")
@@ -118,7 +118,7 @@ func TestInfoExplainsAnEndWithoutARecord(t *testing.T) {
 	c.Expect(4, []string{": liveness probe failed", "snapshot: app,unready"}, "info", "checkout")
 	c.Events = nil
 	ended(c, 0, "Completed").Spec.RestartPolicy = corev1.RestartPolicyNever
-	c.Expect(4, []string{": exit code 0", "This is no crash."}, "info", "checkout")
+	c.Expect(4, []string{": exit code 0", "This is not a crash."}, "info", "checkout")
 	lacks(t, c, "Possible reasons")
 }
 

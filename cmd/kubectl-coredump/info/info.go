@@ -28,14 +28,14 @@ server has skipped the records of a namespace.
 
 For a pod, a workload or a selector, info explains the newest crash. It skips launchers such as npm that only repeat
 the signal of their child. For a crash group, it shows when, how often and where these crashes happened. If the
-workload now fails for another reason, info begins with that. After a bad rollout, it shows the change and the way back.
+workload now fails for another reason, info begins with that. After a bad rollout, it shows the change and the rollback command.
 
 The explanation has at most 30 lines. The first ones name the error, and quote the line of the log that says why.
 "kubectl coredump logs" prints more of that log. The stack is available seconds after the crash, before the upload of
 the core. --all adds the pod, up to 17 stacks, the executable and up to 32 libraries with their build IDs, and the
 stored files of the dump. Those files contain the other stacks and libraries.
 
-If a crash was not recorded, info explains the last end of a container from the status, the Events and the log of its
+If a crash was not recorded, info explains the last exit of a container from the status, the Events and the log of its
 pod. The exit code is then 4, or 5 if the server is down, or 1 if coredump is not installed in the cluster.
 
 With --output and a NAME, info prints only dumps that can be downloaded. ` + facts.Help + `

@@ -18,7 +18,7 @@ import (
 )
 
 func TestInfoExplainsALaterEndOfAnOldLoop(t *testing.T) {
-	const missing = "This end has no record"
+	const missing = "This exit has no record"
 	c := clustertest.New(t, Command)
 	due := new(ago(-5 * time.Minute))
 	c.Crash("checkout", 25*time.Minute, clustertest.Limited).Status.RepeatsDueTime = due

@@ -25,7 +25,7 @@ func TestInfoSaysWhyAPodWasEvicted(t *testing.T) {
 			Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, LastTransitionTime: ago(time.Minute)}},
 			ContainerStatuses: []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Terminated: state}}},
 		}
-		c.Expect(4, []string{"Pod checkout was evicted, which is no crash.", why}, "info", "checkout")
+		c.Expect(4, []string{"Pod checkout was evicted, which is not a crash.", why}, "info", "checkout")
 		for _, text := range []string{"days ago", "Possible reasons", " logs "} {
 			lacks(t, c, text)
 		}
@@ -36,7 +36,7 @@ func TestInfoSaysWhyAPodWasEvicted(t *testing.T) {
 		lacks(t, c, "\x1b")
 		const own = `Usage of EmptyDir volume "tmp" exceeds the limit "1Mi".`
 		c.Pods["checkout"].Status.Message = own
-		c.Expect(0, []string{"Pod checkout was evicted.", own, "This end has no record."}, "info", "checkout")
+		c.Expect(0, []string{"Pod checkout was evicted.", own, "This exit has no record."}, "info", "checkout")
 	}
 }
 
@@ -123,7 +123,7 @@ func TestRestartOfANodeIsNoCrash(t *testing.T) {
 			test.change(s, p)
 			expectOutput(s.Cluster, "info", test.overview)
 			if test.overview != failing {
-				s.Expect(4, []string{"Container app of pod pay-0 ended with its node", "which is no crash"}, "info", "sts/pay")
+				s.Expect(4, []string{"Container app of pod pay-0 ended with its node", "which is not a crash"}, "info", "sts/pay")
 				lacks(t, s.Cluster, "Possible reasons")
 			}
 		})

@@ -107,7 +107,7 @@ func TestOrdinaryStopHidesNoEarlierEnd(t *testing.T) {
 		c.Expect(4, want, "info", "pay")
 		p.Status.Phase = corev1.PodSucceeded
 		status.LastTerminationState.Terminated.ExitCode = 0
-		c.Expect(4, []string{want[0], "This is no crash."}, "info", "pay")
+		c.Expect(4, []string{want[0], "This is not a crash."}, "info", "pay")
 	})
 }
 

@@ -19,14 +19,14 @@ import (
 	"example.io/coredump/pkg/plugin/podstate"
 )
 
-const long = `logs prints the end of the log of the run that crashed, also after its pod has been deleted. For a pod, a
+const long = `logs prints the end of the log of the run that crashed, even after its pod has been deleted. For a pod, a
 workload or a crash group, it uses the newest crash.
 
 With the recommended settings, nodes store the last 32 KiB of the log of a container that fails. To read them, you
 need the role view or coredump-downloader. The log that is stored with a core dump needs coredump-downloader.
 
 If nothing is stored, logs reads that run from the pod, as kubectl logs does. A crash loop stores only some
-logs, so you can get that of a similar crash. A note on standard error then says so. If the last end of a
+logs, so you can get the log of a similar crash. A note on standard error then says so. If the last exit of a
 container has no record, logs prints the log of that run. If there is no log, the exit code is 4.
 
 The program that crashed controls this text. logs removes colors, and escapes other control characters.`
@@ -85,12 +85,12 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 	if t.Crash+t.Group == "" && cli.ExitCode(ctx, err) != cli.ExitUsage {
 		if end := podstate.LastEnd(s.Runs(ctx, o.filter, args...)); end != nil && end.Follows(r.PodCrash, s.Now()) {
 			text, podErr := s.RunLog(ctx, end, end.EndTime())
-			note := fmt.Sprintf("This is the log of the last end of container %s in pod %s. No record of it was found.",
+			note := fmt.Sprintf("This is the log of the last exit of container %s in pod %s. No record of it was found.",
 				end.Container, end.Pod.Name)
 			if podErr == nil {
 				return crashlog.Log{Text: text, Note: note}, nil
 			}
-			fmt.Fprintf(s.App.ErrOut, "warning: no record of the last end was found, and %s\n", cli.Message(podErr))
+			fmt.Fprintf(s.App.ErrOut, "warning: no record of the last exit was found, and %s\n", cli.Message(podErr))
 		}
 	}
 	if err != nil {

@@ -27,12 +27,12 @@ The file contains names and line numbers of functions, but no memory of the proc
 only with --with-log. It needs no network, and also works after the crash has been deleted.
 
 With --output=markdown, report writes the text for a ticket: the cause, the stack, and what has changed.
-Without a record, both formats explain the last end from its pod, and report exits like info.
+Without a record, both formats explain the last exit from its pod, and report exits like info.
 
 With --output=folded or pprof, report writes the stacks of all threads for flame graphs. For a group, these are the
 threads of its newest crashes, at most 100. flamegraph.pl and speedscope read the format folded. "go tool pprof
 -http=: FILE" opens a profile; its option -tagfocus=thread=crashed selects the threads that crashed, and
--tagfocus=hang=. those of a hang.`
+-tagfocus=hang=. the threads of a hang.`
 
 // formats maps the values of --output to an example of a file name, or to "" if a terminal can show
 // the format.

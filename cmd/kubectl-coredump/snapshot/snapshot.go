@@ -36,7 +36,7 @@ func Command(a *cli.App) *cobra.Command {
 		Use:   "snapshot NAME",
 		Short: "Show what a running process does, and store its core dump",
 		Long: "snapshot prints the stacks of all threads of a running process, which stops briefly and then continues. " +
-			"Its core dump is stored like that of a crash, for info, download and debug.\n\n" +
+			"Its core is stored like the core of a crash, for info, download and debug.\n\n" +
 			"The node copies the memory while the process runs, and corrects the copy in a second stop of at most 500ms. " +
 			"That is enough for about 1.5 GiB. Otherwise the core is not exact: its memory is from different moments. " +
 			"With --exact, the process stops as long as necessary, " + exactPause + ". Its probes and clients can time out meanwhile. " +
@@ -44,7 +44,7 @@ func Command(a *cli.App) *cobra.Command {
 			"A core is exact only up to a smaller size on a busy node, with thousands of threads or mappings, " +
 			"and for memory that is shared with a parent process. Each 100 GiB of unused, but accessible memory take as long as 3 GiB in use. " +
 			"If other processes change shared memory during the stop, only the private memory is exact, even with --exact.\n\n" +
-			"The core omits what the kernel omits after a crash: memory with MADV_DONTDUMP, that of devices, what coredump_filter excludes, " +
+			"The core omits what the kernel omits after a crash: memory with MADV_DONTDUMP, device memory, what coredump_filter excludes, " +
 			"and what a protection key hides from the main thread. It also omits pages of files on volumes that are not loaded. " +
 			"A thread that waits for a disk, or is frozen with cgroup v1, has only a few registers and its innermost function. " +
 			"One that gets no CPU time during the stop has none.\n\n" +

@@ -33,8 +33,8 @@ func Command(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Print the versions of the plugin and of the API server",
-		Long: "version prints the version of this plugin, and that of the coredump API server in the cluster. " +
-			"They do not have to be equal. If the server does not respond, version prints that of the plugin, and fails.",
+		Long: "version prints the version of this plugin and of the coredump API server in the cluster. " +
+			"They do not have to be equal. If the server does not respond, version prints the plugin's version, and fails.",
 		Example:           "  kubectl coredump version\n  kubectl coredump version --client",
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,

@@ -104,7 +104,7 @@ func Remark(p *v1alpha1.Process) string {
 	case p.Stopped:
 		return "This is a stop, not a crash: the kubelet was stopping the container, and this is its stop signal."
 	case p.Manual:
-		return "This is no crash of the workload: a user has started the process with kubectl exec or kubectl debug."
+		return "This is not a crash of the workload: a user has started the process with kubectl exec or kubectl debug."
 	}
 	return ""
 }

@@ -114,7 +114,7 @@ func (r *SnapshotRequests) exact(pod identity.Container, request coredump.Snapsh
 	}
 	container, _, _ := strings.Cut(value, ",")
 	if _, exists := r.Pods.ContainerState(pod.PodUID, container); !exists && container != request.Container {
-		return false, fmt.Errorf("the value %.80q of %s is invalid: it must be that of %s; set both to a new value",
+		return false, fmt.Errorf("the value %.80q of %s is invalid: it must equal the value of %s; set both to a new value",
 			value, coredump.SnapshotExactAnnotation, coredump.SnapshotAnnotation)
 	}
 	exact := value == pod.Annotations[coredump.SnapshotAnnotation]

@@ -15,7 +15,7 @@ var (
 	quarantinedTotal = metrics.Counters("set_aside_total",
 		"Files moved to the quarantine (.aside) because they cannot be uploaded, by reason: not-a-core, unidentified, too-large, corrupt-compression.",
 		metrics.Label("reason", upload.QuarantineReasons...))
-	scansTotal = metrics.Counters("scans_total", "Full scans of the dump directory for core files, by cause: start, interval (also after changes), overflow (lost notifications about changes).",
+	scansTotal = metrics.Counters("scans_total", "Full scans of the dump directory for core files, by cause: start, interval (or after changes), overflow (lost notifications about changes).",
 		metrics.Label("cause", "start", "interval", "overflow"))
 	scanErrors = metrics.Counter("watch_errors_total",
 		"Directories that cannot be watched or read, and core files that cannot be checked. Each is counted once, and retried by each scan.")

@@ -195,7 +195,7 @@ func (s *Session) otherDumps(ctx context.Context, group string) string {
 
 // RemovalHint says why the record of a crash can be gone.
 func (s *Session) RemovalHint() string {
-	return "Records expire, and those of frequent crashes are thinned out: they can be removed after some hours.\n" +
+	return "Records expire, and the records of frequent crashes are thinned out: they can be removed after some hours.\n" +
 		"Their groups still count them: kubectl coredump list --group " + s.App.Scope(s.Namespace)
 }
 

@@ -78,7 +78,7 @@ func (r Reader) Run(ctx context.Context, run *podstate.Run) Run {
 		result.verdict = e.Conclude()
 		result.expected = run.DumpsCore() || result.verdict.IsCrash()
 		if !result.expected {
-			stop += ", which is no crash"
+			stop += ", which is not a crash"
 		}
 		result.Title = "Pod " + run.Pod.Name + " " + stop + "."
 		result.Notes = r.kubeletReports(run.Pod.Status.Message)
@@ -98,7 +98,7 @@ func (r Reader) Run(ctx context.Context, run *podstate.Run) Run {
 	e.Events = r.events(ctx, run.Pod.Namespace, string(run.Pod.UID), run.Container, &e.Run, r.App.ErrOut)
 	result.verdict = e.Conclude()
 	if how := withNode(e, result.verdict); how != "" {
-		result.Title = fmt.Sprintf("Container %s of pod %s %s, which is no crash.", run.Container, run.Pod.Name, how)
+		result.Title = fmt.Sprintf("Container %s of pod %s %s, which is not a crash.", run.Container, run.Pod.Name, how)
 		result.WithNode = true
 		return result
 	}
@@ -147,7 +147,7 @@ func remark(run *podstate.Run, e *podexit.Evidence, isCrash bool) string {
 	case run.Terminated.Reason == crash.OOMKilled && e.Reason == "":
 		return "One of its processes ran out of memory at some time before."
 	case !isCrash:
-		return "This is no crash."
+		return "This is not a crash."
 	case e.Reason != crash.OOMKilled && signal != "":
 		return fmt.Sprintf("Exit code %d usually follows %s.", e.Code, signal)
 	}
@@ -246,10 +246,10 @@ func (r Reader) AddMissing(ctx context.Context, to *Run, exitsOn bool) {
 		why = ""
 	}
 	if why != "" {
-		to.Missing = []string{"This end has no record, because " + podexit.Reasons[why] + "."}
+		to.Missing = []string{"This exit has no record, because " + podexit.Reasons[why] + "."}
 		return
 	}
-	to.Missing = []string{"This end has no record. Possible reasons:"}
+	to.Missing = []string{"This exit has no record. Possible reasons:"}
 	for _, reason := range []struct {
 		possible bool
 		text     string

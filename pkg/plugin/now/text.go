@@ -152,7 +152,7 @@ func (p *printer) item(s *State) []Line {
 	if name := s.outside()[0]; name != shared { // some clients log only the IP address
 		shared = name + " (" + shared + ")"
 	}
-	lines := []Line{{Text: fmt.Sprintf("%d workloads fail to reach %s, which is no Service of this namespace:", len(same), shared)}}
+	lines := []Line{{Text: fmt.Sprintf("%d workloads fail to reach %s, which is not a Service of this namespace:", len(same), shared)}}
 	return append(lines, p.list(same, 1, true)...)
 }
 

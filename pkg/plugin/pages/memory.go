@@ -54,7 +54,7 @@ func memoryChart(curve memory.Curve, limit int64) node {
 	if slices.ContainsFunc(curve, func(s v1alpha1.MemorySample) bool { return s.Shared > most/100 }) {
 		legend = el("text", attributes{"class", "shared", "x", "100%", "y", top - 5, "text-anchor", "end"}, text("■ "+memory.Shared))
 	}
-	return el("svg", attributes{"class", "chart", "height", height, "role", "img", "aria-label", "Memory of the container until its end"},
+	return el("svg", attributes{"class", "chart", "height", height, "role", "img", "aria-label", "Memory of the container until its exit"},
 		el("svg", attributes{"y", top, "height", base - top, "viewBox", "0 0 100 100", "preserveAspectRatio", "none"},
 			area("anonymous", "heap and stacks", memory.Used),
 			area("shared", memory.Shared, func(s v1alpha1.MemorySample) int64 { return s.Shared })),

@@ -114,7 +114,7 @@ func (w *Watcher) ReadJob(ctx context.Context, e *Exit) error {
 		return ctx.Err()
 	}
 	if err != nil {
-		klog.FromContext(ctx).V(2).Info("Failed to read a Job; the end of its pod counts as a stop", "err", err)
+		klog.FromContext(ctx).V(2).Info("Failed to read a Job; the termination of its pod counts as a stop", "err", err)
 	}
 	e.JobExpired = &expired
 	return nil

@@ -77,7 +77,7 @@ func (u *Uploader) Add(files []File) {
 	case u.queue <- c:
 	default:
 		c.close()
-		klog.Background().Info("[coredump] Did not store the programs of a crashed process, because those of earlier crashes are still being stored; will retry after the next crash",
+		klog.Background().Info("[coredump] Did not store the programs of a crashed process, because the programs of earlier crashes are still being stored; will retry after the next crash",
 			"waitingCrashes", maxCrashes)
 	}
 }

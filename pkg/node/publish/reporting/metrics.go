@@ -23,11 +23,11 @@ var (
 		metrics.Label("mode", modes...), metrics.Label("result", "kept", "truncated", "suppressed", "forwarded", "failed"))
 	capturedTotal = metrics.Counters("captured_total",
 		"Complete and truncated dumps, by namespace. Only the first 200 namespaces have their own series; the others "+
-			"share _other. Unidentified dumps are in _unknown, and those of processes that changed their user or privileges in _privileged.",
+			"share _other. Unidentified dumps are in _unknown, and dumps of processes that changed their user or privileges in _privileged.",
 		metrics.Label("namespace", sharedNamespaces...))
 	crashesTotal = metrics.Counters("crashes_total",
 		"Crashes with and without a dump, by namespace, workload (such as deployment/web) and signal. Only the first 200 combinations have "+
-			"their own series; the others share the namespace and the workload _other. Unidentified crashes are in _unknown, and those of processes that changed their user or privileges in _privileged.",
+			"their own series; the others share the namespace and the workload _other. Unidentified crashes are in _unknown, and crashes of processes that changed their user or privileges in _privileged.",
 		metrics.Label("namespace", unknown), metrics.Label("workload", unknown), metrics.Label("signal", unknown))
 	exitsTotal = metrics.Counters("exits_total",
 		"Containers that failed without a core dump (--capture-exits), by namespace, workload and reason: uncaught (panic or exception), "+

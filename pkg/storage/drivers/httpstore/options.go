@@ -62,7 +62,7 @@ func (t *Transfer) Uploader(maxPartSize int64, maxParts int, temporary func(erro
 // PartSize. There is no parameter for the concurrency if it is 1, because the store does not
 // support concurrent parts.
 func (t *Transfer) Parameters(p *storeurl.Parameters, minPart, maxPart int64) {
-	p.String(&t.CAFile, "ca-file", "path", "PEM file with CA certificates to trust in addition to those of the system.")
+	p.String(&t.CAFile, "ca-file", "path", "PEM file with CA certificates to trust in addition to the system's.")
 	p.Size(&t.PartSize, "part-size", minPart, maxPart, "Size of the parts of large uploads.")
 	if t.Concurrency > 1 {
 		p.Int(&t.Concurrency, "concurrency", 1, 64, "Number of parts that an upload sends at the same time.")

@@ -51,13 +51,13 @@ func (o *urlOptions) parameters() (p storeurl.Parameters) {
 	p.Enum(&o.pathStyle, "path-style",
 		"Send the name of the bucket in the path instead of the host name. Default: `true` if `endpoint` is set.",
 		"true", "false")
-	p.Enum(&o.SSE, "sse", "Server-side encryption of new objects. Default: that of the bucket.", "AES256", "aws:kms",
+	p.Enum(&o.SSE, "sse", "Server-side encryption of new objects. Default: the bucket's setting.", "AES256", "aws:kms",
 		"aws:kms:dsse")
 	p.String(&o.KMSKeyID, "kms-key-id", "ID",
 		"Key for `sse=aws:kms` and `sse=aws:kms:dsse`. Default: the key of the account.")
 	p.Func("storage-class", "name",
 		"Storage class of new objects. It must allow immediate reads, unlike `GLACIER` and `DEEP_ARCHIVE`. "+
-			"Default: that of the store.", o.setStorageClass)
+			"Default: the store's setting.", o.setStorageClass)
 	p.Enum(&o.Checksum, "checksum",
 		"Checksum that the store verifies and returns. Use another one if the store does not support the default; "+
 			"all stores support `md5`, which is sent as Content-MD5.", Checksums()...)
