@@ -244,7 +244,7 @@ func TestOnlyTheRequestWithTheSameValueIsExact(t *testing.T) {
 func TestInvalidRequestsForAnExactCoreAreReported(t *testing.T) {
 	for _, tc := range []struct{ value, exact, want string }{
 		{"app,unready", "app,unready", `snapshot-exact is not allowed with ",unready"`},
-		{"app", "true", `the value "true" of coredump.example.io/snapshot-exact is invalid: it must be that of coredump.example.io/snapshot`},
+		{"app", "true", `the value "true" of coredump.example.io/snapshot-exact is invalid: it must equal the value of coredump.example.io/snapshot`},
 		{"other", "other", "the pod has no container other"},
 	} {
 		t.Run(tc.value, func(t *testing.T) {
