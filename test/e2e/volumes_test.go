@@ -63,7 +63,7 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 		required.Missing(t, "the image has no Java, which needs micromamba")
 	}
 	f.deployCollecting(t, pipe)
-	ns := f.namespace(t, "heaps")
+	ns := f.namedNamespace(t, shop)
 	f.admin(t, "label", "namespace", ns, "--overwrite", "pod-security.kubernetes.io/enforce=restricted")
 	user, stranger := inNamespace(t, f.user(t, ns), ns), f.user(t, f.namespace(t, "heaps-other"))
 	newPod := func(name string, medium corev1.StorageMedium, command ...string) *corev1.Pod {
@@ -76,7 +76,7 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 		return pod
 	}
 
-	pod := newPod("", corev1.StorageMediumDefault, java, "-Xmx16m", "-cp", javaDir, "Shop")
+	pod := newPod("", corev1.StorageMediumDefault, java, "-Xmx80m", "-cp", javaDir, "Shop")
 	pod.Labels = map[string]string{"app": "orders"}
 	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	_, err := f.client(t).AppsV1().Deployments(ns).Create(t.Context(), &appsv1.Deployment{
@@ -101,7 +101,7 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 	f.awaitEnd(t, once)
 	f.admin(t, "delete", "pod/feed", "-n", ns)
 
-	f.checkHeapSession(t, user, transcript.Owned(t)[0])
+	f.checkHeapSession(t, ns, user, transcript.Owned(t)[0])
 	for _, d := range dumps[:2] {
 		if _, err := f.get(t.Context(), stranger, api+"/namespaces/"+ns+"/coredumps/"+d.Name+"/dump"); !apierrors.IsForbidden(err) {
 			t.Errorf("the download of another tenant ends with %v, want Forbidden", err)
@@ -226,29 +226,36 @@ func TestHeapLoopFillsNeitherItsVolumeNorItsHour(t *testing.T) {
 	await(t, func(ctx context.Context) error { return f.event(ctx, ns, pod.Name, coredump.FileRefusedReason) })
 }
 
-// checkHeapSession runs the session of the manual, and the command with which its output ends.
-func (f *fixture) checkHeapSession(t *testing.T, user string, info transcript.Command) {
+// checkHeapSession runs the session of the manual with only the role view. user then runs the
+// download that it offers.
+func (f *fixture) checkHeapSession(t *testing.T, ns, user string, info transcript.Command) {
 	t.Helper()
-	home := t.TempDir()
-	shell := newShell(t, home, f.path())
-	shell.run(t, "export KUBECONFIG="+user)
+	f.admin(t, "create", "rolebinding", "-n", ns, "view", "--clusterrole=view", "--user=heap-viewer")
+	viewer, err := f.cluster.Kubeconfig("heap-viewer")
+	required.NoError(t, err)
+	shell := newShell(t, t.TempDir(), f.path())
+	shell.run(t, "export KUBECONFIG="+inNamespace(t, viewer, ns))
 	var out, download string
 	await(t, func(context.Context) error {
 		out = transcript.Screen(shell.run(t, info.Line))
-		if download = downloadAtEnd.FindString(out); download == "" || !strings.Contains(out, "OutOfMemoryError") {
-			return fmt.Errorf("info lacks the error, or does not end with a download:\n%s", out)
+		if download = downloadCommand.FindString(out); download == "" || !holderInTitle.MatchString(out) || strings.Contains(out, "Could not read") {
+			return fmt.Errorf("info prints this, want the holder in the title, a download and no failed request:\n%s", out)
 		}
 		return nil
 	})
 	if os.Getenv("E2E_UPDATE") != "" {
 		info.Update(t, out)
 	}
-	if files := shell.run(t, strings.TrimSpace(download)+" && find . -name '*.hprof' | sed s/^/found:/"); !strings.Contains(files, "found:./") {
+	shell.run(t, "export KUBECONFIG="+user)
+	if files := shell.run(t, download+" && find . -name '*.hprof' | sed s/^/found:/"); !strings.Contains(files, "found:./") {
 		t.Errorf("%s prints %q, want a heap dump", download, files)
 	}
 }
 
-var downloadAtEnd = regexp.MustCompile(`kubectl coredump download .*\s*$`)
+var (
+	downloadCommand = regexp.MustCompile(`kubectl coredump download .*`)
+	holderInTitle   = regexp.MustCompile(`^deployment/orders: Java heap is full: [67]\d of \d+ MiB in Shop\.CACHE \(HashMap\)`)
+)
 
 // downloadHeap downloads a complete heap dump with plain kubectl and with the plugin, and returns
 // the path of one copy. Its name must have the suffix.

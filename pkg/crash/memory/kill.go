@@ -164,7 +164,7 @@ func Set(c *v1alpha1.PodCrash, usage *v1alpha1.MemoryUsage) {
 	if usage != nil {
 		stored := &v1alpha1.MemoryUsage{Samples: usage.Samples}
 		switch {
-		case newKill(c) == nil:
+		case newKill(c) == nil && !isJavaError(c):
 		case newHeap(usage.Heap).language == stacktrace.Go:
 			stored.Heap = usage.Heap
 		default: // the plugin of release 5eb836a2 takes each Heap for that of Go

@@ -2491,7 +2491,7 @@ func schema_pkg_apis_coredump_v1alpha1_MemoryUsage(ref common.ReferenceCallback)
 					},
 					"otherHeap": {
 						SchemaProps: spec.SchemaProps{
-							Description: "otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set.",
+							Description: "otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set. An OutOfMemoryError of Java can also have it.",
 							Ref:         ref(v1alpha1.HeapProfile{}.OpenAPIModelName()),
 						},
 					},

@@ -44,6 +44,7 @@ func (r Reader) Crash(ctx context.Context, c cluster.Record) (e explain.Explanat
 		e = r.inquiry().Crash(ctx, c)
 		r.setRefusedCore(ctx, &e, c.PodCrash)
 		r.setHeapDump(ctx, &e, c.PodCrash)
+		e.NameHolders()
 	})
 	parts.Go(func() { readiness = r.readiness(ctx, own.Workload()) })
 	var files explain.Command

@@ -64,6 +64,8 @@ type Explanation struct {
 	// HeapDump is the command that downloads a heap dump, and Files the one for the other files
 	// that the node has collected from the run.
 	HeapDump, Files Command
+	// Holders describes the objects in the heap dump. It is nil for a group.
+	Holders *memory.Explanation
 	// Crash is the name of the crash that has followed a heap dump, or "".
 	Crash string
 	// Dump is the name of the stored dump that Next opens, or "".
@@ -80,6 +82,8 @@ type Explanation struct {
 	crash *v1alpha1.PodCrash
 	// hasOwnHeapDump is true if HeapDump downloads a dump from the run of that crash.
 	hasOwnHeapDump bool
+	// heapDump is the dump from SetHeapDump, or nil.
+	heapDump *v1alpha1.PodCrash
 }
 
 // Stack is the stack of one or more threads.

@@ -52,9 +52,10 @@ func DownloadFiles(files []v1alpha1.PodCrash) Command {
 	return c
 }
 
-// Downloads returns the sentences with the commands HeapDump and Files. See Command.Line for scope.
+// Downloads returns the sentences with the commands HeapDump and Files, and between them the
+// Holders. See Command.Line for scope.
 func (e *Explanation) Downloads(scope string) []string {
-	return nonEmpty(e.HeapDump.Sentence(scope), e.Files.Sentence(scope))
+	return slices.Concat(nonEmpty(e.HeapDump.Sentence(scope)), e.holderLines(), nonEmpty(e.Files.Sentence(scope)))
 }
 
 // ofFile explains a collected file itself.

@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/bytesize"
@@ -131,6 +132,7 @@ func (r *Runtime) lastError(log []byte, kill time.Time) crashlog.Line {
 
 // SetHeapDump adds a heap dump of the workload to the explanation of a crash.
 func (e *Explanation) SetHeapDump(dump, c *v1alpha1.PodCrash, now time.Time) {
+	e.heapDump = dump
 	e.HeapDump = DownloadHeapDump(dump)
 	e.hasOwnHeapDump = IsHeapDumpOf(&dump.Spec, c)
 	e.Notes = append(e.Notes, nonEmpty(truncatedHeapNote(dump))...)
@@ -156,7 +158,7 @@ func ofHeapDump(d *v1alpha1.PodCrash) Explanation {
 	state := cmp.Or(missingCore(d.Status.Core), bytesize.Format(d.Status.Core.Size))
 	e := Explanation{
 		Subject: d.Workload(), Title: Title(d), Notes: nonEmpty("file: "+state, truncatedHeapNote(d)),
-		Advice: nonEmpty(HeapTools(d.Spec.Capture)), HeapDump: DownloadHeapDump(d),
+		Advice: nonEmpty(HeapTools(d.Spec.Capture)), HeapDump: DownloadHeapDump(d), Holders: memory.ExplainHeapDump(d),
 	}
 	e.Heading, e.Location = crashHeading(d)
 	return e

@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 )
@@ -96,9 +97,8 @@ func findRuntime(wanted func(*Runtime) bool) *Runtime {
 // FullHeap returns the runtime of a crash, or nil unless its heap was full. log is the log of the
 // crash, and can be empty.
 func FullHeap(c *v1alpha1.PodCrash, log []byte) *Runtime {
-	const javaError = "java.lang.OutOfMemoryError"
 	// Only the message of that error can name another limit, such as the number of threads.
-	if errorOf(c) == javaError && !bytes.Contains(log, []byte(javaError+": ")) {
+	if errorOf(c) == memory.JavaError && !bytes.Contains(log, []byte(memory.JavaError+": ")) {
 		return java
 	}
 	evidence := crash.Reason(c) + "\n" + string(log)

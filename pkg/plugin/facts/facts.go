@@ -108,6 +108,8 @@ type explained struct {
 	Next string `json:"next,omitempty"`
 	// HeapDump is the command that downloads a heap dump.
 	HeapDump string `json:"heapDump,omitempty"`
+	// HeapHolders says which fields hold the memory in that heap dump.
+	HeapHolders []string `json:"heapHolders,omitempty"`
 	// Files is the command that downloads the other files that were collected from the run.
 	Files string `json:"files,omitempty"`
 	// LastWords are lines of the log, from LastWordsSeconds before the crash.
@@ -131,7 +133,7 @@ func ofExplanation(e *explain.Explanation, scope string) explained {
 	return explained{
 		Change: cmp.Or(present.Change, e.Change), Undo: cmp.Or(present.Undo, e.Undo), Unread: e.Unread,
 		Title: e.Title, Notes: slices.Concat(e.Notes, present.Advice, e.Advice, e.Memory.Lines()), Extent: e.Extent,
-		Next: e.Next.Line(scope), HeapDump: e.HeapDump.Line(scope), Files: e.Files.Line(scope),
+		Next: e.Next.Line(scope), HeapDump: e.HeapDump.Line(scope), HeapHolders: e.Holders.Lines(), Files: e.Files.Line(scope),
 		LastWords: escape(e.Log.Words.Lines), LastWordsSeconds: int64(e.Log.Words.Before.Seconds()), LogEnd: escape(e.Log.Last), LogNote: e.Log.Note,
 	}
 }

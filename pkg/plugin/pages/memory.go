@@ -17,17 +17,30 @@ func explainMemory(e *memory.Explanation) node {
 	if e == nil {
 		return nil
 	}
-	var holders, next node
-	if len(e.Holders) > 0 {
-		holders = class("div", "stack", each(e.Holders, func(h memory.Holder) node {
-			return class("div", "frame", el("span", nil, text(h.Text)), el("span", nil, text(memory.MiB(h.Bytes))))
-		}))
-	}
+	var next node
 	if e.Next != "" {
 		next = el("p", nil, el("b", nil, text("Next step: ")), text(e.Next))
 	}
 	sentences := el("p", nil, text(strings.Join(e.Sentences, " ")))
-	return all(heading("Memory"), memoryChart(e.Curve, e.Limit), sentences, holders, next)
+	return all(heading("Memory"), memoryChart(e.Curve, e.Limit), sentences, holders(e.Holders), next)
+}
+
+// heapHolders describes the objects in a heap dump, or returns nil if e is nil.
+func heapHolders(e *memory.Explanation) node {
+	if e == nil {
+		return nil
+	}
+	return all(class("p", "dim", text(strings.Join(e.Sentences, " "))), holders(e.Holders))
+}
+
+// holders returns a table, or nil if there are none.
+func holders(list []memory.Holder) node {
+	if len(list) == 0 {
+		return nil
+	}
+	return class("div", "stack", each(list, func(h memory.Holder) node {
+		return class("div", "frame", el("span", nil, text(h.Text)), el("span", nil, text(memory.MiB(h.Bytes))))
+	}))
 }
 
 // memoryChart returns an area for the memory, and one in front of it for the shared memory. Each

@@ -98,7 +98,7 @@ func (v View) downloads(e *explain.Explanation, namespace string) node {
 		}
 		return part(title, class("p", "dim", text(c.Purpose+":")), v.pluginCommand(c.Arguments, namespace))
 	}
-	return all(section("Heap dump", e.HeapDump), section("Files", e.Files))
+	return all(section("Heap dump", e.HeapDump), heapHolders(e.Holders), section("Files", e.Files))
 }
 
 // pluginCommand returns a command of the plugin for a namespace.

@@ -28,7 +28,8 @@ type MemoryUsage struct {
 	// when the container uses 75 % and 90 % of its limit.
 	// +optional
 	Heap *HeapProfile `json:"heap,omitempty"`
-	// otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set.
+	// otherHeap is like heap, for Java, Node.js and Python. At most one of the two is set. An
+	// OutOfMemoryError of Java can also have it.
 	// +optional
 	OtherHeap *HeapProfile `json:"otherHeap,omitempty"`
 	// earlierHeap is the first reading since the memory last fell, if heap or otherHeap is a later

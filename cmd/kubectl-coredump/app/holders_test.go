@@ -1,0 +1,109 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/plugin/clustertest"
+)
+
+const (
+	heapSpace = "Terminating due to java.lang.OutOfMemoryError: Java heap space"
+	queue     = "Shop.SERVICE.mailer.workQueue (LinkedBlockingQueue)"
+)
+
+// fullQueue is a crash of a JVM with a heap of 64 MiB, and its heap dump.
+type fullQueue struct {
+	*clustertest.Cluster
+	crash *v1alpha1.PodCrash
+	dump  *v1alpha1.CoreDump
+	found *v1alpha1.JavaDump
+}
+
+func newFullQueue(t *testing.T, death clustertest.Death, log string) fullQueue {
+	q := fullQueue{Cluster: clustertest.New(t, Command)}
+	q.crash = endOrders(q.Cluster, death, log)
+	memory.Set(q.crash, &v1alpha1.MemoryUsage{
+		Samples: []v1alpha1.MemorySample{{Anonymous: 110 << 20}}, Heap: &v1alpha1.HeapProfile{Language: "java", Limit: 64 << 20},
+	})
+	q.found = &v1alpha1.JavaDump{ObjectBytes: 61 << 20, OutOfMemory: true, Variables: []v1alpha1.HeapVariable{
+		{Name: "Shop.SERVICE.mailer.workQueue", Type: "LinkedBlockingQueue", Bytes: 53 << 20}, {Name: "Shop.CATALOG", Type: "ArrayList", Bytes: 7 << 20},
+	}}
+	q.dump = q.HeapDump("orders", time.Hour+time.Second, nil)
+	q.dump.Status.Summary = &v1alpha1.CrashSummary{Heap: &v1alpha1.HeapProfile{Language: "java", JavaDump: q.found}}
+	return q
+}
+
+func TestHoldersFollowTheirHeapDumpInAllFormats(t *testing.T) {
+	q := newFullQueue(t, fullJavaHeap, heapSpace)
+	for _, command := range []string{"info", "info --all", "info --facts", "report -o markdown", "report"} {
+		for _, name := range []string{"orders", q.dump.Name} {
+			q.Expect(0, nil, append(strings.Fields(command), name)...)
+			_, below, _ := strings.Cut(q.Out.String(), "download "+q.dump.Name)
+			for _, want := range []string{"about 61 MiB", "not necessarily a leak", "53 MiB", queue, "Shop.CATALOG (ArrayList)"} {
+				if !strings.Contains(below, want) {
+					t.Errorf("%s %s lacks %q below the download:\n%s", command, name, want, &q.Out)
+				}
+			}
+		}
+	}
+	for _, command := range []string{"list", "list -o wide"} {
+		if q.Run(strings.Fields(command)...); strings.Contains(q.Out.String(), "Shop") || !strings.Contains(q.Out.String(), "orders") {
+			t.Errorf("%s prints this, want the records without holders:\n%s", command, &q.Out)
+		}
+	}
+}
+
+func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
+	const unchanged = "java.lang.OutOfMemoryError"
+	unknownLimit := func(q fullQueue) { q.crash.Spec.Process.Exit.Memory.OtherHeap = nil }
+	for name, test := range map[string]struct {
+		log          string
+		change       func(fullQueue)
+		title, below string
+	}{
+		"full heap":     {title: "Java heap is full: 53 of 64 MiB in " + queue, below: queue},
+		"GC overhead":   {log: "java.lang.OutOfMemoryError: GC overhead limit exceeded", title: "Java heap is full: 53 of 64 MiB in " + queue},
+		"unknown limit": {change: unknownLimit, title: "Java heap is full: 53 of 61 MiB in " + queue},
+		"unknown limit, and much other memory": {title: unchanged, below: queue, change: func(q fullQueue) {
+			unknownLimit(q)
+			q.crash.Spec.Process.Exit.Memory.Samples[0].Anonymous = 130 << 20
+		}},
+		"one huge allocation": {change: func(q fullQueue) { q.crash.Spec.Process.Exit.Memory.OtherHeap.Limit = 128 << 20 }, title: unchanged, below: queue},
+		"Metaspace after a survived error": {
+			log: heapSpace + "\n2026-11-21T03:20:00Z stdout java.lang.OutOfMemoryError: Metaspace", title: unchanged, below: queue,
+		},
+		"no message":    {log: "bye", title: unchanged, below: queue},
+		"a quarter":     {change: func(q fullQueue) { q.found.Variables[0].Bytes = q.found.ObjectBytes / 4 }, title: unchanged, below: queue},
+		"from jcmd":     {change: func(q fullQueue) { q.found.OutOfMemory = false }, title: unchanged, below: queue},
+		"another image": {change: func(q fullQueue) { q.dump.Spec.Image += "0" }, title: unchanged, below: queue},
+		"a sidecar":     {change: func(q fullQueue) { q.dump.Spec.ContainerName = "agent" }, title: unchanged},
+		"no holder":     {change: func(q fullQueue) { q.found.Variables = nil }, title: unchanged, below: "No single holder"},
+		"gave up":       {change: func(q fullQueue) { *q.found = v1alpha1.JavaDump{Incomplete: true} }, title: unchanged, below: "gave up"},
+		"not searched":  {change: func(q fullQueue) { q.dump.Status.Summary = nil }, title: unchanged},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newFullQueue(t, fullJavaHeap, cmp.Or(test.log, heapSpace))
+			if test.change != nil {
+				test.change(q)
+			}
+			q.Expect(0, nil, "info", "orders")
+			title, rest, _ := strings.Cut(q.Out.String(), "\n")
+			if !strings.Contains(title, "orders: "+test.title) || !strings.Contains(rest, test.below) {
+				t.Errorf("info prints this, want the title %q, and %q below it:\n%s", test.title, test.below, &q.Out)
+			}
+		})
+	}
+}
+
+func TestKillAfterAFullHeapKeepsItsTitle(t *testing.T) {
+	q := newFullQueue(t, clustertest.OOMKill, heapSpace)
+	q.Expect(0, []string{"orders: out of memory", "53 MiB in " + queue}, "info", "orders")
+}

@@ -1,0 +1,102 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package memory
+
+import (
+	"cmp"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/stacktrace"
+)
+
+// JavaError is the error of a JVM whose heap or other memory is full.
+const JavaError = "java.lang.OutOfMemoryError"
+
+// javaDump returns the result of the search in a heap dump of Java, or nil.
+func javaDump(dump *v1alpha1.PodCrash) *v1alpha1.JavaDump {
+	if s := dump.Status.Summary; s != nil && s.Heap != nil {
+		return s.Heap.JavaDump
+	}
+	return nil
+}
+
+// dumpHolders returns the holders in a heap dump, largest first.
+func dumpHolders(d *v1alpha1.JavaDump) (all []Holder) {
+	for _, v := range d.Variables {
+		all = append(all, Holder{Bytes: v.Bytes, Name: v.Name, Text: v.Name + " (" + v.Type + ")"})
+	}
+	return all
+}
+
+// ExplainHeapDump describes the holders in a heap dump. It returns nil if the node has not searched
+// the dump.
+func ExplainHeapDump(dump *v1alpha1.PodCrash) *Explanation {
+	d := javaDump(dump)
+	if d == nil {
+		return nil
+	}
+	e := &Explanation{Holders: dumpHolders(d)}
+	switch size := MiB(d.ObjectBytes); {
+	case d.Incomplete && len(e.Holders) == 0:
+		e.add("The search for the holders of its memory gave up.")
+	case d.Incomplete:
+		e.add("Its objects use about %s. The search gave up, so holders can be missing or larger.", size)
+	case len(e.Holders) == 0:
+		e.add("Its objects use about %s. No single holder of much of that was found.", size)
+	default:
+		e.add("Its objects use about %s. The largest holder is not necessarily a leak.", size)
+	}
+	return e
+}
+
+// FullHeapHolder returns a text such as "53 of 64 MiB in Shop.CACHE (HashMap)" for a crash with a
+// full heap of Java. It returns "" unless the heap dump shows that this holder has filled the heap.
+//
+// After one huge allocation, or at a full Metaspace, the JVM writes a dump of a nearly empty heap.
+// So its objects must fill half of the heap limit, or else half of the memory of the container.
+func FullHeapHolder(dump, c *v1alpha1.PodCrash) string {
+	d := javaDump(dump)
+	sameProgram := dump.Spec.ContainerName == c.Spec.ContainerName && sameImage(&dump.Spec, &c.Spec)
+	if d == nil || !d.OutOfMemory || len(d.Variables) == 0 || !sameProgram {
+		return ""
+	}
+	largest := dumpHolders(d)[0]
+	heapLimit, container := javaSizes(&c.Spec.Process)
+	available := cmp.Or(heapLimit, container)
+	if available == 0 || d.ObjectBytes < available/2 || largest.Bytes <= d.ObjectBytes/4 {
+		return ""
+	}
+	// The sizes of the objects are estimates, and can exceed the limit.
+	total := cmp.Or(heapLimit, d.ObjectBytes)
+	return share(min(largest.Bytes, total), total) + " in " + largest.Text
+}
+
+// sameImage reports whether two records are known to have the same image.
+func sameImage(a, b *v1alpha1.CoreDumpSpec) bool {
+	if a.ImageID != "" && b.ImageID != "" {
+		return a.ImageID == b.ImageID
+	}
+	return a.Image != "" && a.Image == b.Image
+}
+
+// javaSizes returns the heap limit of a crashed JVM, and the most memory that its container has
+// used, or else the limit of the container. Unknown sizes are 0.
+func javaSizes(p *v1alpha1.Process) (heapLimit, container int64) {
+	switch e := p.Exit; {
+	case e != nil:
+		if e.Memory != nil && newHeap(e.Memory.OtherHeap).language == stacktrace.Java {
+			heapLimit = e.Memory.OtherHeap.Limit
+		}
+		container = cmp.Or(Of(e).Peak(), e.MemoryLimit)
+	case p.Memory != nil:
+		container = cmp.Or(Curve(p.Memory.Samples).Peak(), p.Memory.Limit)
+	}
+	return heapLimit, container
+}
+
+// isJavaError reports whether an exit is an OutOfMemoryError, whose explanation needs the heap
+// limit.
+func isJavaError(c *v1alpha1.PodCrash) bool {
+	return c.Status.Summary != nil && c.Status.Summary.Code == JavaError
+}

@@ -1,0 +1,51 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/memory"
+)
+
+const fullJavaHeap = "Java heap is full"
+
+// heapSpace matches the messages of an OutOfMemoryError that is about the heap.
+var heapSpace = regexp.MustCompile(`^(Java heap space|GC overhead)`)
+
+// NameHolders adds the holders in the heap dump from SetHeapDump to the explanation of a crash. The
+// largest one enters the title if it has filled the heap.
+func (e *Explanation) NameHolders() {
+	if e.heapDump == nil {
+		return
+	}
+	e.Holders = memory.ExplainHeapDump(e.heapDump)
+	holder := memory.FullHeapHolder(e.heapDump, e.crash)
+	if holder == "" || !e.diedOfJavaHeap() {
+		return
+	}
+	e.Title = fullJavaHeap + ": " + holder
+	e.Heading = fullJavaHeap
+	e.Location = holder
+}
+
+// diedOfJavaHeap reports whether the crash is an OutOfMemoryError about the heap. Only the log has
+// the message of that error, and a program can survive earlier ones.
+func (e *Explanation) diedOfJavaHeap() bool {
+	const label = memory.JavaError + ": "
+	isError := errorOf(e.crash) == memory.JavaError || strings.HasPrefix(crash.Reason(e.crash), fullJavaHeap)
+	last := bytes.LastIndex(e.Log.Text, []byte(label))
+	return isError && last >= 0 && heapSpace.Match(e.Log.Text[last+len(label):])
+}
+
+// holderLines returns Holders as indented lines.
+func (e *Explanation) holderLines() (lines []string) {
+	for _, line := range e.Holders.Lines() {
+		lines = append(lines, "  "+line)
+	}
+	return lines
+}
