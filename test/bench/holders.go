@@ -20,8 +20,12 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
+// The holders of testdata/Shop.java. The queue is a linked list, which is the harder case. VisualVM
+// needs minutes even for a small one.
+const cacheHolder, queueHolder = "Shop.CACHE", "Shop.MAILER.workQueue"
+
 // holders compares the search in a heap dump of Java with the retained sizes of VisualVM. Both read
-// a file of about 300 MiB that is not in the page cache.
+// a file of about 250 MiB that is not in the page cache.
 var holders = benchmark{
 	results: []result{
 		{name: "holders_speed_vs_visualvm", Unit: "ratio", Peer: "VisualVM", least: 10},
@@ -31,7 +35,7 @@ var holders = benchmark{
 		{name: "holders_rss_mib", Unit: "MiB", most: 96},
 	},
 	measure: func(ctx context.Context, b *bench) (values, error) {
-		own, share, dump, err := b.searchNewDump(ctx, b.dir, "256m")
+		own, share, dump, err := b.searchNewDump(ctx, b.dir, "256m", cacheHolder)
 		defer os.RemoveAll(filepath.Dir(dump))
 		if err != nil {
 			return nil, err
@@ -62,7 +66,7 @@ var largeHolders = benchmark{
 		{name: "holders_large_slow_disk_s", Unit: "s", most: 170},
 	},
 	measure: func(ctx context.Context, b *bench) (values, error) {
-		own, _, dump, err := b.searchNewDump(ctx, b.dir, "3200m")
+		own, _, dump, err := b.searchNewDump(ctx, b.dir, "3200m", queueHolder)
 		st, statErr := os.Stat(dump)
 		if err := errors.Join(err, statErr, os.RemoveAll(filepath.Dir(dump))); err != nil {
 			return nil, err
@@ -73,7 +77,7 @@ var largeHolders = benchmark{
 		}
 		slow := filepath.Join(b.dir, "slow")
 		return v, b.withSlowDisk(ctx, slow, func() error {
-			own, _, _, err := b.searchNewDump(ctx, slow, "800m")
+			own, _, _, err := b.searchNewDump(ctx, slow, "800m", queueHolder)
 			v["holders_large_slow_disk_s"] = own.took.Seconds()
 			return err
 		})
@@ -82,11 +86,12 @@ var largeHolders = benchmark{
 
 // searchNewDump lets a JVM with the given heap limit write a dump into a new directory below
 // parent, and searches it with a cold cache. share is the percentage of its holder.
-func (b *bench) searchNewDump(ctx context.Context, parent, limit string) (m measured, share float64, dump string, err error) {
+func (b *bench) searchNewDump(ctx context.Context, parent, limit, holder string) (m measured, share float64, dump string, err error) {
 	dump = filepath.Join(parent, "holders", "shop.hprof")
 	const write = `mkdir -p "${DUMP%/*}"; java -Xmx$LIMIT -XX:+HeapDumpOnOutOfMemoryError -XX:+ExitOnOutOfMemoryError ` +
-		`-XX:HeapDumpPath="$DUMP" "$SOURCE" || sync "$DUMP"`
-	if _, _, err := b.shell(ctx, write, "DUMP="+dump, "LIMIT="+limit, "SOURCE="+filepath.Join(b.repo, "test/bench/testdata/Shop.java")); err != nil {
+		`-XX:HeapDumpPath="$DUMP" "$SOURCE" $HOLDER || sync "$DUMP"`
+	source := filepath.Join(b.repo, "test/bench/testdata/Shop.java")
+	if _, _, err := b.shell(ctx, write, "DUMP="+dump, "LIMIT="+limit, "SOURCE="+source, "HOLDER="+holder); err != nil {
 		return m, 0, dump, err
 	}
 	file, err := os.Open(dump)
@@ -105,8 +110,8 @@ func (b *bench) searchNewDump(ctx context.Context, parent, limit string) (m meas
 	}
 	progress("%d MiB in %v, with %v of CPU and %.0f MiB: %s", st.Size()>>20, m.took, m.cpu, m.peakMiB, m.out)
 	var found stacktrace.JavaDump
-	if json.Unmarshal(m.out, &found) != nil || len(found.Variables) == 0 || found.Variables[0].Name != "Shop.MAILER.workQueue" {
-		return m, 0, dump, fmt.Errorf("the search does not name Shop.MAILER.workQueue: %s", m.out)
+	if json.Unmarshal(m.out, &found) != nil || len(found.Variables) == 0 || found.Variables[0].Name != holder {
+		return m, 0, dump, fmt.Errorf("the search does not name %s: %s", holder, m.out)
 	}
 	return m, 100 * float64(found.Variables[0].Bytes) / float64(found.ObjectBytes), dump, nil
 }

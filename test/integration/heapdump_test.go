@@ -9,6 +9,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -102,6 +103,32 @@ func TestLastReleaseCountsNoCollectedFileAsACrash(t *testing.T) {
 	}
 }
 
+func TestPluginOfLastReleaseIgnoresHolders(t *testing.T) {
+	t.Parallel()
+	release := released.Programs(t, released.Last(t))
+	f := newFixture(t, cluster.Options{})
+	holders := &v1alpha1.CrashSummary{Heap: &v1alpha1.HeapProfile{Language: "java", JavaDump: &v1alpha1.JavaDump{
+		ObjectBytes: 61 << 20, Variables: []v1alpha1.HeapVariable{{Name: "Shop.CACHE", Type: "HashMap", Bytes: 53 << 20}},
+	}}}
+	plain, searched := f.namespace(t, "plain"), f.namespace(t, "other")
+	f.storeHeapDump(t, plain, time.Hour)
+	f.storeSearched(t, searched, time.Hour, "java_pid1.hprof", v1alpha1.FormatHPROF, holders)
+	run := func(ns, command string) string {
+		out, _ := f.runPlugin(t, 0, f.cluster.Admin, t.TempDir(), append(strings.Fields(command), "-n", ns)...)
+		return wordWithDigit.ReplaceAllString(strings.ReplaceAll(out, ns, "shop"), "0")
+	}
+	contains(t, run(searched, "info web-0"), "Shop.CACHE (HashMap)")
+	f.bin = release
+	for _, command := range []string{"list -o wide", "info web-0", "info web-0 --all", "report web-0 -o markdown"} {
+		if got, want := run(searched, command), run(plain, command); got != want {
+			t.Errorf("%s of the release prints\n%s\nwant the same as without holders:\n%s", command, got, want)
+		}
+	}
+}
+
+// wordWithDigit matches times, IDs and checksums.
+var wordWithDigit = regexp.MustCompile(`\S*\d\S*`)
+
 const hprofHeader = "JAVA PROFILE 1.0.2\x00"
 
 // storeHeapDump stores a heap dump and its record like a node, and returns its name. The content is
@@ -113,6 +140,12 @@ func (f *fixture) storeHeapDump(t *testing.T, namespace string, age time.Duratio
 
 // storeCollected is storeHeapDump for any file of a volume.
 func (f *fixture) storeCollected(t *testing.T, namespace string, age time.Duration, file string, format v1alpha1.DumpFormat) string {
+	t.Helper()
+	return f.storeSearched(t, namespace, age, file, format, nil)
+}
+
+// storeSearched is like storeCollected, with a summary in the record of the dump.
+func (f *fixture) storeSearched(t *testing.T, namespace string, age time.Duration, file string, format v1alpha1.DumpFormat, summary *v1alpha1.CrashSummary) string {
 	t.Helper()
 	c := f.newCrash(t, namespace, time.Now().Add(-age))
 	c.Spec.Process = v1alpha1.Process{Executable: "app", Snapshot: true, Time: c.Spec.Process.Time}
@@ -127,7 +160,7 @@ func (f *fixture) storeCollected(t *testing.T, namespace string, age time.Durati
 	content := hprofHeader + c.Name
 	record := func(stored storage.Object) (*v1alpha1.CoreDump, error) {
 		sum := fmt.Sprintf("%x", sha256.Sum256([]byte(content)))
-		return &v1alpha1.CoreDump{Spec: c.Spec, Status: v1alpha1.CoreDumpStatus{Size: stored.Size, SHA256: sum}}, nil
+		return &v1alpha1.CoreDump{Spec: c.Spec, Status: v1alpha1.CoreDumpStatus{Size: stored.Size, SHA256: sum, Summary: summary}}, nil
 	}
 	required.NoError(t, storage.NewDumps(f.bucket(t)).Commit(t.Context(), k, storage.Body{Reader: strings.NewReader(content)}, record))
 	return c.Name
