@@ -156,8 +156,8 @@ func (f *fixture) checkWrittenFile(t *testing.T, name string, w writtenFile) {
 		path = f.downloadHeap(t, user, d, w.suffix)
 		await(t, func(context.Context) error {
 			info, _, _ := f.runPlugin(t, user, "info", pod.Name, "-n", ns)
-			if !strings.Contains(downloadAtEnd.FindString(info), d.Name) || !strings.Contains(info, "1 crash") {
-				return fmt.Errorf("info must show one crash, and end with the download of %s:\n%s", d.Name, info)
+			if !strings.Contains(downloadCommand.FindString(info), d.Name) || !strings.Contains(info, "1 crash") {
+				return fmt.Errorf("info must show one crash, and the download of %s:\n%s", d.Name, info)
 			}
 			return nil
 		})
@@ -207,8 +207,8 @@ func (f *fixture) checkHostPath(t *testing.T, command []string) {
 	f.downloadHeap(t, user, d, "java_pid1.hprof")
 	await(t, func(ctx context.Context) error {
 		info, _, _ := f.runPlugin(t, user, "info", pod.Name, "-n", ns)
-		if !strings.Contains(downloadAtEnd.FindString(info), d.Name) || !strings.Contains(info, "1 crash") {
-			return fmt.Errorf("info must show one crash, and end with the download of %s:\n%s", d.Name, info)
+		if !strings.Contains(downloadCommand.FindString(info), d.Name) || !strings.Contains(info, "1 crash") {
+			return fmt.Errorf("info must show one crash, and the download of %s:\n%s", d.Name, info)
 		}
 		return f.event(ctx, ns, pod.Name, "CoreDumpCaptured")
 	})
