@@ -110,7 +110,8 @@ func TestPluginOfLastReleaseIgnoresHolders(t *testing.T) {
 	holders := &v1alpha1.CrashSummary{Heap: &v1alpha1.HeapProfile{Language: "java", JavaDump: &v1alpha1.JavaDump{
 		ObjectBytes: 61 << 20, Variables: []v1alpha1.HeapVariable{{Name: "Shop.CACHE", Type: "HashMap", Bytes: 53 << 20}},
 	}}}
-	plain, searched := f.namespace(t, "plain"), f.namespace(t, "other")
+	plain := f.namespace(t, "plain")
+	searched := f.namespace(t, "other")
 	f.storeHeapDump(t, plain, time.Hour)
 	f.storeSearched(t, searched, time.Hour, "java_pid1.hprof", v1alpha1.FormatHPROF, holders)
 	run := func(ns, command string) string {

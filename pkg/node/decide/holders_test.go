@@ -106,7 +106,8 @@ func TestHeapDumpIsSearchedOnceForBothRecords(t *testing.T) {
 
 func TestOnlyOneSearchRunsAndNoneIsRepeatedAfterAKill(t *testing.T) {
 	n := newSearchNode(t, "exec /bin/sleep 600")
-	first, second := n.add(t, v1alpha1.FormatHPROF, ""), n.add(t, v1alpha1.FormatHPROF, "")
+	first := n.add(t, v1alpha1.FormatHPROF, "")
+	second := n.add(t, v1alpha1.FormatHPROF, "")
 	ctx, shutDown := context.WithCancel(t.Context())
 	result := make(chan *v1alpha1.JavaDump)
 	go func() { result <- attempt(ctx, t, first) }()

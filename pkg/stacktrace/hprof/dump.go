@@ -96,7 +96,9 @@ func readDump(ctx context.Context, file io.ReaderAt, size int64) (*dump, error) 
 		return nil, err
 	}
 	for _, stack := range s.threads { // the JVM adds this frame to the thread that has caused the dump
-		d.outOfMemory = d.outOfMemory || len(stack) > 0 && stack[0].class != nil && stack[0].class.name == "java/lang/OutOfMemoryError"
+		if len(stack) > 0 && stack[0].class != nil && stack[0].class.name == "java/lang/OutOfMemoryError" {
+			d.outOfMemory = true
+		}
 	}
 	err = d.records(func(tag byte, end int64) bool {
 		for items := 0; tag == tagSegment && d.offset < end && d.err == nil; items++ {

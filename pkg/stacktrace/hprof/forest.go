@@ -145,7 +145,8 @@ func (f *forest) prepare() {
 	for i := range g.nodes {
 		g.nodes[i].load = 0
 		b := f.branches[i]
-		if done := b.state == settled || b.state == rooted && !doubtful && g.isLight(b.samples); b.samples > 0 && !done {
+		goodEnough := b.state == rooted && !doubtful && g.isLight(b.samples)
+		if b.samples > 0 && b.state != settled && !goodEnough {
 			open = append(open, int32(i))
 		}
 	}

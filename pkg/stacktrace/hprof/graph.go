@@ -176,7 +176,11 @@ func (g *graph) link(r *reference, isPiece bool) bool {
 // isContinuedBy reports whether a reference to a node repeats the steps of a list. Its links are
 // fields of one class, or alternate between two classes.
 func (n *node) isContinuedBy(r *reference) bool {
-	return r.field == n.via[1] && r.field.name != 0 && (r.field == n.via[0] || r.class != n.class && n.via[0].name != 0)
+	if r.field != n.via[1] || r.field.name == 0 {
+		return false
+	}
+	alternates := r.class != n.class && n.via[0].name != 0
+	return r.field == n.via[0] || alternates
 }
 
 // admits reports whether a node accepts another referrer, whose node is from. It also returns the

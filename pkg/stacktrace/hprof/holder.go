@@ -135,13 +135,16 @@ func newHolder(r *root, path []step) holder {
 		last := len(path) - 1
 		end := path[last]
 		owner := path[last-1].class
+		hasName := !end.element && end.field.name != 0
 		repeats := func(s step) bool {
-			return !s.inside && (s.class == end.class || s.field == end.field && !end.element && end.field.name != 0)
+			sameField := hasName && s.field == end.field
+			return !s.inside && (s.class == end.class || sameField)
 		}
 		earlier := slices.IndexFunc(path[:last], repeats)
 		buffer := end.class.isArray() && (owner.isArray() || owner.inJDK())
+		linkOfJDK := linked && end.class.inJDK() && owner.inJDK()
 		switch {
-		case end.inside, buffer, linked && end.class.inJDK() && owner.inJDK():
+		case end.inside, buffer, linkOfJDK:
 			path = path[:last]
 			linked = false
 		case earlier >= 0 && !end.class.isCollection():

@@ -151,7 +151,8 @@ func TestHolders(t *testing.T) {
 			h.Shuffle()
 		}, "100% Shop.LOG.first (Event)"},
 		"a list of two classes": {func(h *heap) {
-			task, link := h.Class("shop/Task", 0, "then"), h.Class("shop/Link", 0, "task")
+			task := h.Class("shop/Task", 0, "then")
+			link := h.Class("shop/Link", 0, "task")
 			var first ID
 			for range 50_000 {
 				first = h.Object(task, h.Object(link, first))

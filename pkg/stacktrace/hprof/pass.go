@@ -56,9 +56,11 @@ func inOrder[T any](list []T, backward bool) func(func(int, T) bool) {
 
 // sweep links the references of the current chunk, and reports whether it has found new objects.
 func (g *graph) sweep(backward bool) (found bool) {
-	i, step := 0, 1
+	i := 0
+	step := 1
 	if backward {
-		i, step = len(g.references)-1, -1
+		i = len(g.references) - 1
+		step = -1
 	}
 	for ; i >= 0 && i < len(g.references); i += step {
 		if r := &g.references[i]; g.known.mayHave(r.to) && g.link(r, false) {
