@@ -25,7 +25,7 @@ import (
 const cacheHolder, queueHolder = "Shop.CACHE", "Shop.MAILER.workQueue"
 
 // holders compares the search in a heap dump of Java with the retained sizes of VisualVM. Both read
-// a file of about 250 MiB that is not in the page cache.
+// a file of about 320 MiB that is not in the page cache.
 var holders = benchmark{
 	results: []result{
 		{name: "holders_speed_vs_visualvm", Unit: "ratio", Peer: "VisualVM", least: 10},

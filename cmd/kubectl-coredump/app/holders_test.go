@@ -103,6 +103,14 @@ func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
 	}
 }
 
+func TestGroupNamesNoHolder(t *testing.T) {
+	q := newFullQueue(t, fullJavaHeap, heapSpace)
+	group := q.Group(q.crash)
+	if q.Expect(0, []string{"download " + q.dump.Name}, "info", "group/"+group); strings.Contains(q.Out.String(), "Shop.") {
+		t.Errorf("info prints this for the group, want no holder:\n%s", &q.Out)
+	}
+}
+
 func TestKillAfterAFullHeapKeepsItsTitle(t *testing.T) {
 	q := newFullQueue(t, clustertest.OOMKill, heapSpace)
 	q.Expect(0, []string{"orders: out of memory", "53 MiB in " + queue}, "info", "orders")
