@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/clustertest"
 )
@@ -105,7 +106,7 @@ func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
 
 func TestGroupNamesNoHolder(t *testing.T) {
 	q := newFullQueue(t, fullJavaHeap, heapSpace)
-	group := q.Group(q.crash)
+	group := crashgroup.Name(q.crash)
 	if q.Expect(0, []string{"download " + q.dump.Name}, "info", "group/"+group); strings.Contains(q.Out.String(), "Shop.") {
 		t.Errorf("info prints this for the group, want no holder:\n%s", &q.Out)
 	}

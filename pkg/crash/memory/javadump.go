@@ -10,7 +10,7 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-// JavaError is the error of a JVM whose heap or other memory is full.
+// JavaError is the error of a JVM with a full heap, or another exhausted limit.
 const JavaError = "java.lang.OutOfMemoryError"
 
 // javaDump returns the result of the search in a heap dump of Java, or nil.
@@ -95,7 +95,7 @@ func javaSizes(p *v1alpha1.Process) (heapLimit, container int64) {
 	return heapLimit, container
 }
 
-// isJavaError reports whether an exit is an OutOfMemoryError, whose explanation needs the heap
+// isJavaError reports whether an exit is an OutOfMemoryError. Its explanation needs the heap
 // limit.
 func isJavaError(c *v1alpha1.PodCrash) bool {
 	return c.Status.Summary != nil && c.Status.Summary.Code == JavaError

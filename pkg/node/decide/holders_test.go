@@ -20,7 +20,7 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// searchNode is a node whose corestack is a script.
+// searchNode is a node with a script in place of corestack.
 type searchNode struct {
 	*fixture
 	search *HolderSearch

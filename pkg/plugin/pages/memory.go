@@ -33,7 +33,7 @@ func heapHolders(e *memory.Explanation) node {
 	return all(class("p", "dim", text(strings.Join(e.Sentences, " "))), holders(e.Holders))
 }
 
-// holders returns a table, or nil if there are none.
+// holders returns a table, or nil for an empty list.
 func holders(list []memory.Holder) node {
 	if len(list) == 0 {
 		return nil

@@ -55,7 +55,7 @@ type layout struct {
 	strong []slot
 	size   int64
 	// kind is threadLocal for an entry of a thread's map, and finalizerQueue for a Finalizer. Both
-	// are references, whose fields have the following offsets.
+	// are references, with their fields at the following offsets.
 	kind                  rootKind
 	referent, next, value int64
 }

@@ -147,7 +147,7 @@ func (d *dump) readStackRecord(tag byte, s stacks) {
 	}
 }
 
-// readStrings calls visit for each string, whose text is only valid during the call. Like the
+// readStrings calls visit for each string. The text is only valid during the call. Like the
 // stacks, the strings precede the first segment. They are all symbols of the JVM, and too many to
 // keep.
 func (d *dump) readStrings(visit func(id uint64, text []byte)) error {

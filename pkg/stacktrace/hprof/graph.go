@@ -183,7 +183,7 @@ func (n *node) isContinuedBy(r *reference) bool {
 	return r.field == n.via[0] || alternates
 }
 
-// admits reports whether a node accepts another referrer, whose node is from. It also returns the
+// admits reports whether a node accepts another referrer, with the node from. It also returns the
 // number of its referrers with the same field.
 func (g *graph) admits(to *node, r *reference, from int32) (alike int, admitted bool) {
 	if r.field.isShared() && from == none && to.breadth == 0 {

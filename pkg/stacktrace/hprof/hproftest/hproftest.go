@@ -117,7 +117,7 @@ func (d *Dump) Thread(stack ...Frame) {
 	d.records = append(d.records, record(5, encode(d.threads, d.threads, uint32(len(frames)), frames))...)
 }
 
-// Shuffle gives the objects a random order, which is the same in each run.
+// Shuffle puts the objects in a random order, which is the same in each run.
 func (d *Dump) Shuffle() {
 	rand.New(rand.NewPCG(1, 2)).Shuffle(len(d.objects), func(i, j int) { d.objects[i], d.objects[j] = d.objects[j], d.objects[i] })
 }
