@@ -19,6 +19,7 @@
 // columns of lists, and memory explains the memory usage before an OOM kill. Package lastwords
 // chooses the lines of a log that say why, and the class of their error. Package podexit explains
 // an exit from what Kubernetes knows about it, and optout reads whether a pod may be recorded.
+// Package emptydir finds the directory from which its dumps are collected.
 //
 // Growth alone proves no leak. Memory grows in the same way while a program loads data, or has not
 // yet collected its garbage. The explanation names all causes that the evidence allows, and the
@@ -39,6 +40,7 @@
 //	evidence about an exit                   podexit/evidence.go
 //	the cause of an OOM kill, and advice     memory/kill.go, memory/blame.go, memory/next.go
 //	the Python variable that holds memory    pkg/stacktrace/language/python/heap.go
+//	the Java field that holds memory         pkg/stacktrace/hprof
 //	when a crash loop has begun              crashloop/series.go
 //	a version's name, or a known crash       timeline/names.go, timeline/known.go
 //	the frame at which debug opens           cause.go

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump"
+	"example.io/coredump/pkg/crash/emptydir"
 )
 
 // setup is what the spec and the log show about the settings of a container.
@@ -97,27 +98,22 @@ func (s *setup) dumpDirectory(r *Runtime) string {
 
 // inEmptyDir reports whether a directory of the container is in a writable emptyDir.
 func (s *setup) inEmptyDir(dir string) bool {
-	var longest corev1.VolumeMount
-	for _, m := range s.container.VolumeMounts {
-		contains := strings.HasPrefix(dir+"/", path.Clean(m.MountPath)+"/")
-		if contains && len(m.MountPath) > len(longest.MountPath) {
-			longest = m
-		}
-	}
-	isEmptyDir := func(v corev1.Volume) bool { return v.Name == longest.Name && v.EmptyDir != nil }
-	return !longest.ReadOnly && longest.SubPathExpr == "" && slices.ContainsFunc(s.pod.Spec.Volumes, isEmptyDir)
+	_, ok := emptydir.Of(s.pod, s.container, dir)
+	return ok && path.IsAbs(dir)
 }
 
 // collected returns the directory of the container that the node collects, or "".
 func (s *setup) collected() string {
-	dir := s.pod.Annotations[coredump.CollectVolumeAnnotation]
+	value := s.pod.Annotations[coredump.CollectVolumeAnnotation]
+	collected, _ := emptydir.Find(s.pod, value) // an Event has the error
+	paths := []string{path.Clean(value)}
 	for _, m := range s.container.VolumeMounts {
-		if m.Name == dir && m.SubPath == "" {
-			dir = m.MountPath
+		paths = append(paths, path.Clean(m.MountPath))
+	}
+	for _, dir := range paths {
+		if d, ok := emptydir.Of(s.pod, s.container, dir); ok && d == collected.Directory {
+			return dir
 		}
 	}
-	if dir = path.Clean(dir); !s.inEmptyDir(dir) {
-		return ""
-	}
-	return dir
+	return ""
 }

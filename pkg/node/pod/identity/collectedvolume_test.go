@@ -15,6 +15,8 @@ import (
 	"example.io/coredump/pkg/apis/coredump"
 )
 
+const annotationDefaultContainer = "kubectl.kubernetes.io/default-container"
+
 func TestAnnotationMustNameAnEmptyDirThatAContainerWrites(t *testing.T) {
 	for _, test := range []struct{ volume, defaultContainer, want string }{
 		{"dumps", "", "proxy app init"},
