@@ -177,7 +177,7 @@ func (c *Collector) watch(ctx context.Context, w *watch, r *identity.VolumeReque
 			pause, problem = c.scan(w, r)
 			c.report(ctx, w, r, problem)
 		} else {
-			v.CloseLogs()
+			v.CloseUnfinishedFiles()
 		}
 		for _, d := range v.Finished() {
 			c.collect(ctx, w, r, d)

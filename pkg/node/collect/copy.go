@@ -233,7 +233,7 @@ func (c *Collector) fill(ctx context.Context, entry *spool.Writer, dump *publish
 	defer copied.Close()
 	switch complete := d.IsComplete(copied, o.Size); {
 	case d.Kind() == v1alpha1.KindFile, complete && !endsEarly:
-	case !d.Settled():
+	case !d.MarkIncomplete():
 		return o, upload.ErrChanged
 	case complete: // damage can make a decoder read past the checksum
 		return o, storage.ErrCorrupt

@@ -103,7 +103,7 @@ func (v *Volume) Scan(s Selection) (names int, denied error) {
 			f.Close()
 		}
 	}
-	v.allPlacesUsed = len(v.held) == maxHeld && !slices.ContainsFunc(v.held, givesWay)
+	v.allPlacesUsed = len(v.held) == maxHeld && !slices.ContainsFunc(v.held, isDisplaceable)
 	v.partial = len(list) == MaxVolumeFiles
 	return len(list), denied
 }
@@ -162,20 +162,20 @@ func (v *Volume) hold(f *File, before closedFile) bool {
 	return true
 }
 
-// displacedBy returns the open dump that must give its place to d, or nil. It then waits for a free
+// displacedBy returns the open dump that must be closed for d, or nil. It then waits for a free
 // place.
 //
-//   - A file that is open for writing, such as a log, gives way to all but other such files.
-//   - Other files give way to cores and heap dumps, unless they are being copied.
-//   - The incomplete core or heap dump that has been unchanged longest gives way to a new one.
+//   - A file that is open for writing, such as a log, is closed for all but other such files.
+//   - Other files are closed for cores and heap dumps, unless they are being copied.
+//   - The incomplete core or heap dump that has been unchanged longest is closed for a new one.
 func (v *Volume) displacedBy(d *VolumeFile, isNew bool) *VolumeFile {
-	if i := slices.IndexFunc(v.held, isLog); i >= 0 && !isLog(d) {
+	if i := slices.IndexFunc(v.held, isUnfinishedFile); i >= 0 && !isUnfinishedFile(d) {
 		return v.held[i]
 	}
 	if isFile(d) {
 		return nil
 	}
-	if i := slices.IndexFunc(v.held, givesWay); i >= 0 {
+	if i := slices.IndexFunc(v.held, isDisplaceable); i >= 0 {
 		return v.held[i]
 	}
 	incomplete := slices.DeleteFunc(slices.Clone(v.held), func(d *VolumeFile) bool {
@@ -189,9 +189,11 @@ func (v *Volume) displacedBy(d *VolumeFile, isNew bool) *VolumeFile {
 
 func isFile(d *VolumeFile) bool { return d.Kind() == v1alpha1.KindFile }
 
-func givesWay(d *VolumeFile) bool { return isFile(d) && d.scan == nil }
+func isDisplaceable(d *VolumeFile) bool { return isFile(d) && d.scan == nil }
 
-func isLog(d *VolumeFile) bool { return givesWay(d) && d.file.hasWriter() == writerOpen }
+func isUnfinishedFile(d *VolumeFile) bool {
+	return isDisplaceable(d) && d.file.hasWriter() == writerOpen
+}
 
 func byTime(a, b *VolumeFile) int { return a.Time().Compare(b.Time()) }
 
@@ -266,11 +268,11 @@ func (v *Volume) Leave(d *VolumeFile, retry time.Time) {
 	d.file.Close()
 }
 
-// CloseLogs closes the files that are neither cores nor heap dumps, and are open for writing. Their
-// writers can keep them open for as long as they run.
-func (v *Volume) CloseLogs() {
+// CloseUnfinishedFiles closes the files that are neither cores nor heap dumps, and are open for
+// writing. Their writers can keep them open for as long as they run.
+func (v *Volume) CloseUnfinishedFiles() {
 	for _, d := range slices.Clone(v.held) {
-		if isLog(d) {
+		if isUnfinishedFile(d) {
 			v.Leave(d, time.Now())
 		}
 	}

@@ -173,9 +173,9 @@ func (d *VolumeFile) IsComplete(r io.ReaderAt, size int64) bool { return d.conte
 // for a compressed one.
 func (d *VolumeFile) LacksEnd() bool { return !d.seen.complete }
 
-// Settled notes that a copy of the file is incomplete, and reports whether the file has already
-// waited like an incomplete one. Otherwise, Finished returns it again after that time.
-func (d *VolumeFile) Settled() bool {
+// MarkIncomplete notes that a copy of the file is incomplete, and reports whether the file has
+// already waited like an incomplete one. Otherwise, Finished returns it again after that time.
+func (d *VolumeFile) MarkIncomplete() bool {
 	settled := !d.seen.complete
 	d.seen.complete = false
 	return settled

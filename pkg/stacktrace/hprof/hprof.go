@@ -40,9 +40,9 @@ import (
 const (
 	// maxPasses limits the passes that look for referrers.
 	maxPasses = 30
-	// patience is the number of passes that may improve a usable result, by connecting the last
-	// samples or finding a better root.
-	patience = 3
+	// maxExtraPasses is the number of passes that may improve a usable result, by connecting the
+	// last samples or finding a better root.
+	maxExtraPasses = 3
 	// minShare is the smallest part of the objects that counts as a holder: one in minShare.
 	minShare = 10
 	// negligible is the part of the samples that may stay without a root: one in negligible.
@@ -65,7 +65,7 @@ func Search(ctx context.Context, file io.ReaderAt, size int64) (*stacktrace.Java
 	}
 	g := newGraph(d)
 	f := g.connect()
-	for usable := 0; f.canGrow && usable < patience && !f.isClear() && g.pass < maxPasses; {
+	for usable := 0; f.canGrow && usable < maxExtraPasses && !f.isClear() && g.pass < maxPasses; {
 		if err := g.addReferrers(ctx); ctx.Err() != nil {
 			f = g.connect()
 			f.canGrow = true // the pass has not seen all referrers
