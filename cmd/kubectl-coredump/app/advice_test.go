@@ -111,6 +111,20 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		"beside the emptyDir": {fullJavaHeap, wrote("/tmp2/a.hprof"), collects("/tmp"), []string{"To keep the heap dump, run java with -XX:HeapDumpPath=/tmp."}},
 		"no emptyDir": {fullJavaHeap, wrote("/dumps/a.hprof"), plain,
 			[]string{"To keep the heap dump, mount an emptyDir at /dumps, and " + annotate + "/dumps" + nodes}},
+		"small emptyDir": {fullJavaHeap, wrote("/tmp/a.hprof"), strings.Replace(tmp, "{}", "{sizeLimit: 10Mi}", 1),
+			[]string{"To keep the heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
+		"emptyDir in memory": {fullJavaHeap, wrote("/tmp/a.hprof"), strings.Replace(tmp, "{}", "{medium: Memory}", 1),
+			[]string{"To keep the heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
+		"large emptyDir": {fullJavaHeap, wrote("/tmp/a.hprof"), small + ", " + strings.Replace(tmp, "{}", "{sizeLimit: 1Gi}", 1),
+			[]string{"To keep the heap dump, " + annotate + "/tmp" + nodes}},
+		"other volume at /dumps": {fullJavaHeap, wrote("a.hprof"), "volumes: [{name: v}], volumeMounts: [{name: v, mountPath: /dumps}]",
+			[]string{"To keep the heap dump, run java with -XX:HeapDumpPath=/heap-dumps.", strings.ReplaceAll(mount, " /dumps", " /heap-dumps")}},
+		"earlier file": {fullJavaHeap, wrote("/tmp/a.hprof") + "\nUnable to create /tmp/a.hprof: File exists", collects("v"),
+			[]string{"The heap dump was not written. The log says: Unable to create /tmp/a.hprof: File exists"}},
+		"quoted by a client": {clustertest.ExitCode, "TransportError(500, 'java.lang.OutOfMemoryError: Java heap space')", plain, nil},
+		"quoted in Python":   {traced(1, stacktrace.Python, "KeyError"), "500: java.lang.OutOfMemoryError: Java heap space", plain, nil},
+		"logged as JSON": {clustertest.ExitCode, `{"error":"java.lang.OutOfMemoryError: Java heap space\n\tat A.b(A.java:1)"}`, plain,
+			[]string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/dumps.", mount}},
 		"not yet collected": {fullJavaHeap, "", javaOn + collects("v"), []string{"No heap dump from /tmp was found so far. The node collects only finished files."}},
 		"deleted pod": {fullJavaHeap, wrote("/tmp/a.hprof"), "",
 			[]string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation coredump.example.io/collect-volume."}},
@@ -187,18 +201,22 @@ func TestRolloutThatFollowsTheAdviceIsNotBlamed(t *testing.T) {
 	otherGoFunction := v1alpha1.CrashFrame{Function: "main.parse", File: "main.go", Language: "go"}
 	jni := traced(127, stacktrace.Java, "fatal error of Java: SIGSEGV")
 	panicked := traced(2, stacktrace.Go, "Go panic: nil pointer")
+	panickedInCall := traced(2, stacktrace.Go, "Go panic: index out of range")
+	panickedInCall.Trace.Frames = append(panickedInCall.Trace.Frames, stacktrace.Frame{Function: "main.load", Language: stacktrace.Go})
 	for name, test := range map[string]struct {
 		before            clustertest.Death
 		program           string
 		stack             []v1alpha1.CrashFrame
 		uncertain, blamed bool
 	}{
-		"JNI":             {before: jni, program: "java", stack: []v1alpha1.CrashFrame{native, method}},
-		"Unsafe":          {before: jni, program: "java", stack: []v1alpha1.CrashFrame{method}, uncertain: true},
-		"cgo":             {before: traced(2, stacktrace.Go, "SIGSEGV"), program: "shop", stack: []v1alpha1.CrashFrame{{Function: "scale", File: "a.c"}, goFunction}},
-		"panic":           {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{goFunction}},
-		"another panic":   {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{otherGoFunction, goFunction}, blamed: true},
-		"another program": {before: jni, program: "proxy", stack: []v1alpha1.CrashFrame{{Function: "route", File: "a.c"}}, blamed: true},
+		"JNI":                              {before: jni, program: "java", stack: []v1alpha1.CrashFrame{native, method}},
+		"Unsafe":                           {before: jni, program: "java", stack: []v1alpha1.CrashFrame{method}, uncertain: true},
+		"cgo":                              {before: traced(2, stacktrace.Go, "SIGSEGV"), program: "shop", stack: []v1alpha1.CrashFrame{{Function: "scale", File: "a.c"}, goFunction}},
+		"panic":                            {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{goFunction}},
+		"another panic":                    {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{otherGoFunction, goFunction}, blamed: true},
+		"another caller":                   {before: panickedInCall, program: "shop", stack: []v1alpha1.CrashFrame{goFunction, otherGoFunction}, uncertain: true},
+		"same function in another program": {before: jni, program: "proxy", stack: []v1alpha1.CrashFrame{native}, blamed: true},
+		"another program":                  {before: jni, program: "proxy", stack: []v1alpha1.CrashFrame{{Function: "route", File: "a.c"}}, blamed: true},
 	} {
 		for kind, ages := range map[string]struct{ exitMinutes, coreSeconds []time.Duration }{
 			"loop":         {[]time.Duration{22, 21, 20, 19, 16, 11}, []time.Duration{590, 570, 520, 400, 200}},

@@ -64,7 +64,10 @@ func TestHoldersFollowTheirHeapDumpInAllFormats(t *testing.T) {
 
 func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
 	const unchanged = "java.lang.OutOfMemoryError"
-	unknownLimit := func(q fullQueue) { q.crash.Spec.Process.Exit.Memory.OtherHeap = nil }
+	unknownLimit := func(q fullQueue) {
+		q.crash.Spec.Process.Exit.Memory.OtherHeap = nil
+		q.crash.Spec.Process.Exit.MemoryLimit = 256 << 20
+	}
 	for name, test := range map[string]struct {
 		log          string
 		change       func(fullQueue)
@@ -77,7 +80,12 @@ func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
 			unknownLimit(q)
 			q.crash.Spec.Process.Exit.Memory.Samples[0].Anonymous = 130 << 20
 		}},
-		"one huge allocation": {change: func(q fullQueue) { q.crash.Spec.Process.Exit.Memory.OtherHeap.Limit = 128 << 20 }, title: unchanged, below: queue},
+		"unknown limit in a large container": {title: unchanged, below: queue, change: func(q fullQueue) {
+			unknownLimit(q)
+			q.crash.Spec.Process.Exit.MemoryLimit = 8 << 30
+		}},
+		"dump of a larger heap": {change: func(q fullQueue) { q.crash.Spec.Process.Exit.Memory.OtherHeap.Limit = 16 << 20 }, title: unchanged, below: queue},
+		"one huge allocation":   {change: func(q fullQueue) { q.crash.Spec.Process.Exit.Memory.OtherHeap.Limit = 128 << 20 }, title: unchanged, below: queue},
 		"Metaspace after a survived error": {
 			log: heapSpace + "\n2026-11-21T03:20:00Z stdout java.lang.OutOfMemoryError: Metaspace", title: unchanged, below: queue,
 		},

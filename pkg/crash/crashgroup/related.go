@@ -265,10 +265,14 @@ func kinshipAfterSettings(g, old *v1alpha1.CrashGroup) kinship {
 	hasFunction := slices.ContainsFunc(stack, func(f frames.Frame) bool { return f.Function == function })
 	bySignal := logtrace.IsSignal(old.Status.Reason)
 	byJVM := bySignal && strings.HasPrefix(old.Status.Reason, logtrace.JavaSignal)
+	otherProgram := byJVM && g.Spec.Program != "java"
+	sameGoFunction := logged[0].Is(frames.Go) && stack[0].Function == function
+	otherCaller := min(len(stack), len(logged)) > 1 && stack[1].Function != logged[1].Function
 	switch {
-	case bySignal && hasFunction, logged[0].Is(frames.Go) && stack[0].Function == function:
+	case otherProgram:
+	case bySignal && hasFunction, sameGoFunction && !otherCaller:
 		return certain
-	case byJVM && g.Spec.Program == "java" && !cause.HadFullHeap(&g.Status):
+	case sameGoFunction, byJVM && !cause.HadFullHeap(&g.Status):
 		return kinshipByTime(g, old)
 	}
 	return unrelated

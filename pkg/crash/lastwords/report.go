@@ -15,7 +15,7 @@ import (
 var (
 	// reportSignal matches the line with the signal in the long report that a program prints about
 	// its own crash: that of HotSpot, MariaDB or MySQL, Redis or Valkey, and Ruby.
-	reportSignal = regexp.MustCompile(`^#  SIG[A-Z]+ \(0x\w+\) at pc=| got signal \d+ ;| crashed by signal: \d+|(^|: )\[BUG\] `)
+	reportSignal = regexp.MustCompile(`^#  SIG[A-Z]+ \(0x\w+\) at pc=| got signal \d+ ;| crashed by signal: \d+|(^|: )\[BUG\] (Segmentation fault|Bus Error|Illegal instruction)`)
 	// goSignal is the same for Go, which follows it with a SIGQUIT for each further thread.
 	goSignal = regexp.MustCompile(`^SIG(SEGV|BUS|ILL|FPE|TRAP|SYS|ABRT): [a-z -]+$`)
 	// abortSignal matches such a line if another error has made the program raise the signal.

@@ -54,7 +54,8 @@ func ExplainHeapDump(dump *v1alpha1.PodCrash) *Explanation {
 // full heap of Java. It returns "" unless the heap dump shows that this holder has filled the heap.
 //
 // After one huge allocation, or at a full Metaspace, the JVM writes a dump of a nearly empty heap.
-// So its objects must fill half of the heap limit, or else half of the memory of the container.
+// So its objects must fill half of the heap limit, or else half of the memory of the container. A
+// dump with twice the heap limit is from a run with another limit.
 func FullHeapHolder(dump, c *v1alpha1.PodCrash) string {
 	d := javaDump(dump)
 	sameProgram := dump.Spec.ContainerName == c.Spec.ContainerName && sameImage(&dump.Spec, &c.Spec)
@@ -64,7 +65,9 @@ func FullHeapHolder(dump, c *v1alpha1.PodCrash) string {
 	largest := dumpHolders(d)[0]
 	heapLimit, container := javaSizes(&c.Spec.Process)
 	available := cmp.Or(heapLimit, container)
-	if available == 0 || d.ObjectBytes < available/2 || largest.Bytes <= d.ObjectBytes/4 {
+	fillsHeap := available > 0 && d.ObjectBytes >= available/2
+	otherLimit := heapLimit > 0 && d.ObjectBytes > 2*heapLimit
+	if !fillsHeap || otherLimit || largest.Bytes <= d.ObjectBytes/4 {
 		return ""
 	}
 	// The sizes of the objects are estimates, and can exceed the limit.
@@ -80,17 +83,18 @@ func sameImage(a, b *v1alpha1.CoreDumpSpec) bool {
 	return a.Image != "" && a.Image == b.Image
 }
 
-// javaSizes returns the heap limit of a crashed JVM, and the most memory that its container has
-// used, or else the limit of the container. Unknown sizes are 0.
+// javaSizes returns the heap limit of a crashed JVM, and the memory of its container. That is
+// the most that it has used, or else its limit. It is at least the default heap limit, a quarter of
+// that limit (-XX:MaxRAMPercentage). Unknown sizes are 0.
 func javaSizes(p *v1alpha1.Process) (heapLimit, container int64) {
 	switch e := p.Exit; {
 	case e != nil:
 		if e.Memory != nil && newHeap(e.Memory.OtherHeap).language == stacktrace.Java {
 			heapLimit = e.Memory.OtherHeap.Limit
 		}
-		container = cmp.Or(Of(e).Peak(), e.MemoryLimit)
+		container = max(cmp.Or(Of(e).Peak(), e.MemoryLimit), e.MemoryLimit/4)
 	case p.Memory != nil:
-		container = cmp.Or(Curve(p.Memory.Samples).Peak(), p.Memory.Limit)
+		container = max(cmp.Or(Curve(p.Memory.Samples).Peak(), p.Memory.Limit), p.Memory.Limit/4)
 	}
 	return heapLimit, container
 }

@@ -87,8 +87,8 @@ func (e *Explanation) SetFiles(download Command) {
 	}
 }
 
-// dumpDirectory is the directory that the advice proposes. An emptyDir there hides no files.
-const dumpDirectory = "/dumps"
+// notWritten matches how a JVM reports that its heap dump has failed.
+var notWritten = regexp.MustCompile(`(Unable to create \S+: .*|Dump file is incomplete: .*)`)
 
 // heapAdvice returns at most two lines with the missing settings for a heap dump.
 func (r *Runtime) heapAdvice(s *setup) []string {
@@ -98,10 +98,7 @@ func (r *Runtime) heapAdvice(s *setup) []string {
 	if wrote && path.IsAbs(dir) && !s.isKnown() {
 		return []string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation " + annotation + "."}
 	}
-	target := cmp.Or(s.collected(), dumpDirectory)
-	if s.collected() == "" && s.inEmptyDir(dir) {
-		target = dir
-	}
+	target := cmp.Or(s.collected(), s.proposedDirectory(dir))
 	shown := safetext.Line(target, 256)
 	var volume string
 	if s.collected() == "" {
@@ -124,8 +121,11 @@ func (r *Runtime) heapAdvice(s *setup) []string {
 		settings = append(settings, r.pathSetting+"="+shown+r.file)
 	}
 	apply := r.apply + " " + strings.Join(settings, " ")
-	switch {
-	case settings == nil && volume == "":
+	isSetUp := settings == nil && volume == ""
+	switch failure := lastMatch(notWritten, s.log); {
+	case isSetUp && failure != "":
+		return []string{"The heap dump was not written. The log says: " + safetext.Line(failure, 256)}
+	case isSetUp:
 		return []string{"No heap dump from " + shown + " was found so far. The node collects only finished files."}
 	case settings == nil:
 		return []string{purpose + volume + "."}

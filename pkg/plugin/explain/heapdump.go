@@ -122,9 +122,10 @@ func (e *Explanation) nameFullHeap() {
 // lastError returns the last error about a full heap in the log of a kill.
 func (r *Runtime) lastError(log []byte, kill time.Time) crashlog.Line {
 	for _, l := range slices.Backward(logline.Last(log, len(log))) {
-		if text := r.full.Find(l.Content); text != nil {
+		if m := r.full.FindSubmatch(l.Content); m != nil {
+			text := cmp.Or(string(slices.Concat(m[1:]...)), string(m[0]))
 			before := duration.Words(max(kill.Sub(l.Time), time.Second))
-			return crashlog.Line{Label: "full heap, " + before + " before the kill", Text: logline.Shorten(string(text), logline.MaxLine)}
+			return crashlog.Line{Label: "full heap, " + before + " before the kill", Text: logline.Shorten(text, logline.MaxLine)}
 		}
 	}
 	return crashlog.Line{}

@@ -20,6 +20,7 @@ import (
 // Runtime is what the plugin knows about the runtime of a language. Any field can be empty.
 // docs/languages.md has the same settings.
 type Runtime struct {
+	language stacktrace.Language
 	// apply begins the step that changes its settings.
 	apply string
 
@@ -32,7 +33,8 @@ type Runtime struct {
 	// asFirst says that it dumps no core as PID 1, and how to change that.
 	asFirst string
 
-	// full matches the reason of a crash with a full heap, or the error in its log.
+	// full matches the reason of a crash with a full heap, or the error in its log. Its groups, if
+	// any, contain the text to quote. A client that quotes the error of a server must not match.
 	full *regexp.Regexp
 	// dumpSetting turns its heap dump on. The value of pathSetting is a directory, followed by
 	// file. Without that setting, the dump is in defaultDirectory, or else the working directory.
@@ -51,22 +53,25 @@ const leaveFirst = "set shareProcessNamespace: true in the pod, or start it with
 
 var (
 	java = &Runtime{
-		apply: "run java with",
-		fault: regexp.MustCompile(`^` + logtrace.JavaSignal + `SIG[A-Z]+$`), pid: regexp.MustCompile(` at pc=\w+, pid=(\d+)`),
+		language: stacktrace.Java,
+		apply:    "run java with",
+		fault:    regexp.MustCompile(`^` + logtrace.JavaSignal + `SIG[A-Z]+$`), pid: regexp.MustCompile(` at pc=\w+, pid=(\d+)`),
 		asFirst:     "Java dumps no core as PID 1, so " + leaveFirst,
-		full:        regexp.MustCompile(`^Java heap is full|java\.lang\.OutOfMemoryError: (Java heap space|GC overhead[a-z ]*)`),
+		full:        regexp.MustCompile(`^(Java heap is full)|(java\.lang\.OutOfMemoryError: (?:Java heap space|GC overhead[a-z ]*))(?:[^'a-z ]|$)`),
 		dumpSetting: "-XX:+HeapDumpOnOutOfMemoryError", pathSetting: "-XX:HeapDumpPath",
 		wrote:  regexp.MustCompile(`Dumping heap to (\S+)`),
 		format: v1alpha1.FormatHPROF, tools: "with VisualVM or Eclipse Memory Analyzer",
 		report: "hs_err", reportShown: "# An error report file with more information is saved as:",
 	}
 	golang = &Runtime{
+		language:    stacktrace.Go,
 		apply:       "set the environment variable",
 		fault:       regexp.MustCompile(`^(SIG(SEGV|BUS|ILL|FPE|TRAP|SYS|ABRT)|fatal error of Go: invalid memory access)$`),
 		coreSetting: "GOTRACEBACK=crash", coreShown: " SIGQUIT: quit\n", // for its other threads
 		asFirst: "Go dumps no core as PID 1. If it is PID 1, " + leaveFirst,
 	}
 	node = &Runtime{
+		language:    stacktrace.JavaScript,
 		apply:       "run node with",
 		full:        regexp.MustCompile(`^JavaScript heap is full|FATAL ERROR: .*JavaScript heap out of memory`),
 		dumpSetting: "--heapsnapshot-near-heap-limit=1", pathSetting: "--diagnostic-dir",
@@ -75,6 +80,7 @@ var (
 	}
 	// The heap dump of .NET is a core, which its program createdump writes after any crash.
 	dotNet = &Runtime{
+		language:    stacktrace.DotNet,
 		apply:       "set the environment variables",
 		full:        regexp.MustCompile(`^System\.OutOfMemoryException|\n\S+ \S+ Out of memory\.\n`),
 		dumpSetting: "DOTNET_DbgEnableMiniDump=1", pathSetting: "DOTNET_DbgMiniDumpName", file: "/dump.%t", defaultDirectory: "/tmp",
@@ -103,9 +109,20 @@ func FullHeap(c *v1alpha1.PodCrash, log []byte) *Runtime {
 	}
 	evidence := crash.Reason(c) + "\n" + string(log)
 	return findRuntime(func(r *Runtime) bool {
-		possible := r != dotNet || isDotNet(c) // other programs log the same words
+		possible := (r != dotNet || isDotNet(c)) && !hasOtherLanguage(c, r) // other programs log the same words
 		return r.full != nil && possible && r.full.MatchString(evidence)
 	})
+}
+
+// hasOtherLanguage reports whether the stack of a crash shows a language with its own runtime, and
+// not the language of r.
+func hasOtherLanguage(c *v1alpha1.PodCrash, r *Runtime) bool {
+	has := func(language stacktrace.Language) bool {
+		return c.Status.Summary != nil &&
+			slices.ContainsFunc(c.Status.Summary.Frames, func(f v1alpha1.CrashFrame) bool { return f.Language == string(language) })
+	}
+	hosted := []stacktrace.Language{stacktrace.Java, stacktrace.Go, stacktrace.JavaScript, stacktrace.DotNet, stacktrace.Python, stacktrace.Ruby}
+	return !has(r.language) && slices.ContainsFunc(hosted, has)
 }
 
 // nativeCrash returns the runtime that has reported a crash in native code without a core, or nil.

@@ -22,7 +22,7 @@ func TestManualHasTheSettingsOfEachRuntime(t *testing.T) {
 	for _, r := range runtimes {
 		wanted := []string{"## Crash reports", r.coreSetting, r.report}
 		if r.dumpSetting != "" {
-			wanted = append(wanted, r.dumpSetting+" "+r.pathSetting+"="+dumpDirectory+r.file)
+			wanted = append(wanted, r.dumpSetting+" "+r.pathSetting+"="+usualDirectory+r.file)
 		}
 		for _, text := range wanted {
 			if !strings.Contains(string(manual), text) {

@@ -102,6 +102,36 @@ func (s *setup) inEmptyDir(dir string) bool {
 	return ok && path.IsAbs(dir)
 }
 
+// usualDirectory is the directory for dumps in the manual.
+const usualDirectory = "/dumps"
+
+// proposedDirectory returns the directory for the heap dumps of a pod that collects none so far.
+// That is the current one if it has room. Otherwise an emptyDir there hides no files.
+func (s *setup) proposedDirectory(current string) string {
+	isUsual := func(m corev1.VolumeMount) bool { return path.Clean(m.MountPath) == usualDirectory }
+	switch {
+	case s.hasRoom(current):
+		return current
+	case s.hasRoom(usualDirectory), !slices.ContainsFunc(s.container.VolumeMounts, isUsual):
+		return usualDirectory
+	}
+	return "/heap-dumps"
+}
+
+// hasRoom reports whether a directory is in an emptyDir in which a heap dump does not end the pod.
+// A dump in memory causes an OOM kill, and one above the sizeLimit an eviction. The dump can need
+// twice the heap.
+func (s *setup) hasRoom(dir string) bool {
+	d, _ := emptydir.Of(s.pod, s.container, dir)
+	memory := s.container.Resources.Limits.Memory().Value()
+	return s.inEmptyDir(dir) && slices.ContainsFunc(s.pod.Spec.Volumes, func(v corev1.Volume) bool {
+		if v.Name != d.Volume || v.EmptyDir.Medium != corev1.StorageMediumDefault {
+			return false
+		}
+		return v.EmptyDir.SizeLimit == nil || memory > 0 && v.EmptyDir.SizeLimit.Value() >= 2*memory
+	})
+}
+
 // collected returns the directory of the container that the node collects, or "".
 func (s *setup) collected() string {
 	value := s.pod.Annotations[coredump.CollectVolumeAnnotation]
