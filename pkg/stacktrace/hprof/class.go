@@ -40,6 +40,8 @@ type field struct {
 	first, further int32
 	// list is nil unless the current pass follows lists with this field.
 	list *list
+	// isBackLink is true if the field is known to lead from a part of a structure to its owner.
+	isBackLink bool
 }
 
 // isShared reports whether objects typically have several referrers with this field. Such a field

@@ -18,6 +18,8 @@ type forest struct {
 	holders []holder
 	// total is the number of all samples, and unrooted of those without a root.
 	total, unrooted int
+	// unheld counts those without a root whose referrers are all known, as behind a soft reference.
+	unheld int
 	// canGrow is true if another pass may connect more samples.
 	canGrow bool
 }
@@ -42,10 +44,20 @@ const (
 	rooted          // another root
 	growing         // a node that may get more referrers
 	stuck           // a node that has all referrers that it admits
+	unheld          // a node that has all its referrers
 )
 
 // connect returns the forest of the graph, and prepares the nodes for the next pass.
 func (g *graph) connect() *forest {
+	f := newForest(g)
+	if f.markBackLinks() {
+		f = newForest(g)
+	}
+	f.prepare()
+	return f
+}
+
+func newForest(g *graph) *forest {
 	f := &forest{graph: g, branches: make([]branch, len(g.nodes)), total: len(g.dump.samples)}
 	tops, order := f.plant()
 	for _, i := range slices.Backward(order) {
@@ -65,20 +77,24 @@ func (g *graph) connect() *forest {
 		} else {
 			roots = append(roots, i)
 		}
+		if f.branches[i].state == unheld {
+			f.unheld += int(f.branches[i].samples)
+		}
 	}
 	f.findHolders(roots)
-	f.prepare()
 	return f
 }
 
-// plant connects the nodes by shortest paths, from the best roots first. It returns the nodes that
-// begin a tree, and all nodes, each after its parent.
+// plant connects the nodes by shortest paths, from the best roots first. Roots that are better than
+// a visitor reach a node with a back link only after its owner. It returns the nodes that begin a
+// tree, and all nodes, each after its parent.
 func (f *forest) plant() (tops, order []int32) {
 	g := f.graph
 	// The edges from a node form a list, which begins at first and continues at next.
 	first := make([]int32, len(g.nodes))
 	next := make([]int32, len(g.edges))
 	target := make([]int32, len(g.edges))
+	owner := make([]int32, len(g.nodes)) // the target of a node's back link
 	var roots, fresh []int32
 	for i := int32(1); int(i) < len(g.nodes); i++ {
 		n := &g.nodes[i]
@@ -86,6 +102,9 @@ func (f *forest) plant() (tops, order []int32) {
 			target[e] = i
 			next[e] = first[g.edges[e].from]
 			first[g.edges[e].from] = e
+			if g.edges[e].field.isBackLink {
+				owner[g.edges[e].from] = i
+			}
 		}
 		if n.root != nil {
 			roots = append(roots, i)
@@ -94,8 +113,9 @@ func (f *forest) plant() (tops, order []int32) {
 		}
 	}
 	order = make([]int32, 0, len(g.nodes))
+	done := 0
+	climbs := false
 	grow := func(s state, starts ...int32) {
-		done := len(order)
 		for _, i := range starts {
 			if f.branches[i].state == unvisited {
 				f.branches[i].state = s
@@ -105,11 +125,20 @@ func (f *forest) plant() (tops, order []int32) {
 		}
 		for ; done < len(order); done++ {
 			for e := first[order[done]]; e != none; e = next[e] {
-				if b := &f.branches[target[e]]; b.state == unvisited {
+				o := owner[target[e]]
+				admitted := climbs || o == none || f.branches[o].state != unvisited
+				if b := &f.branches[target[e]]; admitted && b.state == unvisited {
 					*b = branch{field: g.edges[e].field, parent: order[done], state: s}
 					order = append(order, target[e])
 				}
 			}
+		}
+	}
+	climb := func() {
+		if !climbs {
+			climbs = true
+			done = 0
+			grow(rooted)
 		}
 	}
 	compare := func(a, b int32) int { return g.nodes[a].root.compare(g.nodes[b].root) }
@@ -119,6 +148,9 @@ func (f *forest) plant() (tops, order []int32) {
 		for n < len(roots) && compare(roots[0], roots[n]) == 0 {
 			n++
 		}
+		if g.nodes[roots[0]].root.rank() >= visitor {
+			climb()
+		}
 		if g.nodes[roots[0]].root.isFinal() {
 			grow(settled, roots[:n]...)
 		} else {
@@ -126,12 +158,18 @@ func (f *forest) plant() (tops, order []int32) {
 		}
 		roots = roots[n:]
 	}
+	climb()
 	// The newest nodes are the farthest from the samples, and so collect the most.
 	for _, i := range slices.Backward(fresh) {
 		grow(growing, i)
 	}
 	for i := int32(len(g.nodes) - 1); i > none; i-- {
-		grow(stuck, i)
+		if n := &g.nodes[i]; n.refused || n.run > longRun {
+			grow(stuck, i)
+		}
+	}
+	for i := int32(len(g.nodes) - 1); i > none; i-- {
+		grow(unheld, i)
 	}
 	return tops, order
 }
@@ -183,7 +221,7 @@ func (f *forest) isUsable() bool {
 
 // isClear reports whether further passes cannot improve the result.
 func (f *forest) isClear() bool {
-	mayImprove := func(h holder) bool { return !h.root.isFinal() }
+	mayImprove := func(h holder) bool { return !h.root.isFinal() || h.climbs }
 	return f.unrooted*negligible <= f.total && !slices.ContainsFunc(f.holders, mayImprove)
 }
 
@@ -191,6 +229,9 @@ func (f *forest) isClear() bool {
 // root can all belong to one unknown holder, so a smaller one must not seem to be the largest.
 func (f *forest) certainHolders() []holder {
 	unknown := f.unrooted
+	if !f.canGrow {
+		unknown -= f.unheld
+	}
 	var certain []holder
 	for _, h := range f.holders {
 		if f.canGrow && h.isDoubtful() {

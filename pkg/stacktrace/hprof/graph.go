@@ -199,7 +199,11 @@ func (g *graph) admits(to *node, r *reference, from int32) (alike int, admitted 
 			alike++
 		}
 	}
-	admitted = alike < maxAlike<<to.breadth && all < maxReferrers<<to.breadth
+	limit := maxAlike << to.breadth
+	if from != none { // it needs no node, and can show a back link
+		limit += maxAlike
+	}
+	admitted = alike < limit && all < maxReferrers<<to.breadth
 	to.refused = to.refused || !admitted
 	return alike, admitted
 }

@@ -19,11 +19,13 @@ type holder struct {
 	samples int
 	// linked is true if the path ends at a node of a linked structure, such as a tree.
 	linked bool
+	// climbs is true if the root reaches the samples through a back link.
+	climbs bool
 }
 
-// isDoubtful reports whether the root may be a variable that only visits a structure. From there,
+// isDoubtful reports whether the root may only visit a structure. From there,
 // the links of that structure can lead to all of it.
-func (h holder) isDoubtful() bool { return h.linked && !h.root.isFinal() }
+func (h holder) isDoubtful() bool { return h.climbs || h.linked && !h.root.isFinal() }
 
 // step is an object on a path, or several that have the same path.
 type step struct {
@@ -131,6 +133,7 @@ func (f *forest) descend(r *root, path []step) {
 func newHolder(r *root, path []step) holder {
 	markInsides(path)
 	linked := false
+	climbs := r.visits || slices.ContainsFunc(path[1:], func(s step) bool { return s.field.isBackLink })
 	for len(path) > 1 {
 		last := len(path) - 1
 		end := path[last]
@@ -138,7 +141,8 @@ func newHolder(r *root, path []step) holder {
 		hasName := !end.element && end.field.name != 0
 		repeats := func(s step) bool {
 			sameField := hasName && s.field == end.field
-			return !s.inside && (s.class == end.class || sameField)
+			sameClass := s.class == end.class && !end.class.isCollection()
+			return !s.inside && (sameClass || sameField)
 		}
 		earlier := slices.IndexFunc(path[:last], repeats)
 		buffer := end.class.isArray() && (owner.isArray() || owner.inJDK())
@@ -147,14 +151,14 @@ func newHolder(r *root, path []step) holder {
 		case end.inside, buffer, linkOfJDK:
 			path = path[:last]
 			linked = false
-		case earlier >= 0 && !end.class.isCollection():
+		case earlier >= 0:
 			path = path[:earlier+1]
 			linked = true
 		default:
-			return holder{r, path, end.samples, linked}
+			return holder{r, path, end.samples, linked, climbs}
 		}
 	}
-	return holder{r, path, path[0].samples, linked}
+	return holder{r, path, path[0].samples, linked, climbs}
 }
 
 // markInsides sets inside and element for each step.

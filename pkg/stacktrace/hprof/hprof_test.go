@@ -62,6 +62,28 @@ func (h *heap) tree(class, parent ID, depth int) (top, leaf ID) {
 	return h.ObjectAt(top, class, left, right, parent), leaf
 }
 
+// database adds a tree that Shop.DBS[].top holds, and returns a child of its top.
+func (h *heap) database() ID {
+	node := h.Class("shop/Node", 0, "left", "right", "parent")
+	top := h.NewID()
+	left, _ := h.tree(node, top, 12)
+	right, _ := h.tree(node, top, 12)
+	h.Static("shop/Shop", "DBS", h.listOf(h.Object(h.Class("shop/Db", 0, "top"), h.ObjectAt(top, node, left, right, 0))))
+	return left
+}
+
+// cart adds an object with a list of items that link back to it, and returns it and the last item.
+func (h *heap) cart() (cart, last ID) {
+	cart = h.NewID()
+	item := h.Class("shop/Item", 0, "cart", "data")
+	var items []ID
+	for range 300 {
+		last = h.Object(item, cart, h.data())
+		items = append(items, last)
+	}
+	return h.ObjectAt(cart, h.Class("shop/Cart", 0, "items"), h.listOf(items...)), last
+}
+
 // chain adds a doubly linked list, and returns its nodes.
 func (h *heap) chain(n int) []ID {
 	class := h.Class("shop/Event", 0, "next", "previous")
@@ -132,10 +154,33 @@ func TestHolders(t *testing.T) {
 				h.Object(entry, h.Object(context, h.full(10)), key, 0, 0)
 			}
 		}, "100% the thread-local Shop.CONTEXT > Context.rows (ArrayList)"},
-		"a soft reference holds nothing, and hides a smaller holder": {func(h *heap) {
+		"a soft reference holds nothing, and hides no smaller holder": {func(h *heap) {
 			h.Static("shop/Shop", "CACHE", h.Object(h.Class("java/lang/ref/SoftReference", h.reference), h.full(300), 0, 0))
 			h.Static("shop/Shop", "CATALOG", h.full(200))
-		}, ""},
+		}, "40% Shop.CATALOG (ArrayList)"},
+		"a static field that points into a tree": {func(h *heap) {
+			h.Static("shop/Shop", "LAST", h.database())
+		}, "100% Shop.DBS[].top (Node)"},
+		"an object that points into a tree": {func(h *heap) {
+			h.Static("shop/Shop", "STATS", h.Object(h.Class("shop/Stats", 0, "last"), h.database()))
+		}, "100% Shop.DBS[].top (Node)"},
+		"a static field that points into the list of a variable": {func(h *heap) {
+			cart, last := h.cart()
+			h.Static("shop/Shop", "LAST", last)
+			h.Thread(hproftest.Frame{Class: "shop/Shop", Method: "main", Variable: cart})
+		}, "100% a variable of Shop.main > Cart.items (ArrayList)"},
+		"a longer path before a back link": {func(h *heap) {
+			cart, last := h.cart()
+			h.Static("shop/Shop", "APP", h.Object(h.Class("shop/App", 0, "last", "carts"), last, h.listOf(cart)))
+		}, "100% Shop.APP.carts[].items (ArrayList)"},
+		"a back link that is the only way": {func(h *heap) {
+			_, last := h.cart()
+			h.Static("shop/Shop", "LAST", last)
+		}, "100% Shop.LAST.cart.items (ArrayList)"},
+		"a tree with lists of children": {func(h *heap) {
+			node := h.Class("shop/Node", 0, "children")
+			h.Static("shop/Shop", "TOP", h.Object(node, h.listOf(h.Object(node, h.full(200)), h.Object(node, h.full(200)))))
+		}, "100% Shop.TOP.children (ArrayList)"},
 		"only finalizers that wait": {func(h *heap) {
 			finalizer := h.Class("java/lang/ref/Finalizer", h.reference, "next")
 			waiting := h.NewID()

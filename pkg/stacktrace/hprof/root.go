@@ -18,6 +18,7 @@ const (
 	finalizerQueue
 	variable
 	staticFieldOfJDK
+	visitor // only a rank
 	thread
 	variableOfJDK
 	classLoader
@@ -34,16 +35,26 @@ type root struct {
 	// depth is the number of frames that have called the method.
 	depth int32
 	kind  rootKind
+	// visits is true if the object has a back link, and so is a part of a larger structure.
+	visits bool
+}
+
+// rank returns the kind by which a root is compared.
+func (r *root) rank() rootKind {
+	if r.visits {
+		return max(r.kind, visitor)
+	}
+	return r.kind
 }
 
 // compare orders roots, the best one first. An outer method has a variable for longer than the
 // methods that it calls.
 func (r *root) compare(other *root) int {
-	return cmp.Or(cmp.Compare(r.kind, other.kind), cmp.Compare(r.depth, other.depth))
+	return cmp.Or(cmp.Compare(r.rank(), other.rank()), cmp.Compare(r.kind, other.kind), cmp.Compare(r.depth, other.depth))
 }
 
 // isFinal reports whether a root is so good that the search looks for no other. r can be nil.
-func (r *root) isFinal() bool { return r != nil && r.kind < variable }
+func (r *root) isFinal() bool { return r != nil && r.rank() < variable }
 
 // root returns the root that an item describes.
 func (s stacks) root(item []byte) root {
