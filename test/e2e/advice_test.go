@@ -136,8 +136,7 @@ func TestAdviceLeadsToADump(t *testing.T) {
 			},
 		},
 	}
-	f := &shared
-	f.deployCollecting(t, pipe)
+	f := collectSideBySide(t)
 	tests := map[string]func(*testing.T, mode){}
 	for name, j := range journeys {
 		tests[name] = func(t *testing.T, _ mode) { f.followAdvice(t, name, j) }

@@ -36,7 +36,7 @@ type writtenFile struct {
 }
 
 func TestFilesAreCollectedWhereThePodWritesThem(t *testing.T) {
-	f := &shared
+	f := collectSideBySide(t)
 	java := javaDir + "/runtime/bin/java"
 	if f.languages(t)[java[1:]] == "" {
 		required.Missing(t, "the image has no Java, which needs micromamba")
@@ -84,7 +84,6 @@ func TestFilesAreCollectedWhereThePodWritesThem(t *testing.T) {
 	} {
 		tests[name] = func(t *testing.T, _ mode) { f.checkWrittenFile(t, name, w) }
 	}
-	f.deployCollecting(t, pipe.with("--upload-heap-dumps"))
 	together(t, pipe, tests)
 }
 

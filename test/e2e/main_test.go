@@ -54,9 +54,9 @@ type fixture struct {
 	languageFiles map[string]string
 	// loaded contains the names of the images that load has built.
 	loaded []string
-	// installing is held by sideBySide. isRecommended is true from its installation to the next.
-	installing    sync.Mutex
-	isRecommended bool
+	// installing is held by shareInstallation. installed names its installation, until the next.
+	installing sync.Mutex
+	installed  string
 	// namespaces is the number of calls of namespace.
 	namespaces atomic.Int32
 }

@@ -112,7 +112,7 @@ func (f *fixture) deploy(t *testing.T, m mode) {
 			t.Skip("SKIPPED: this kernel has no coredump sockets (/proc/sys/kernel/core_modes)")
 		}
 	}
-	f.isRecommended = false
+	f.installed = ""
 	if err := setHostPattern(); err != nil {
 		t.Fatal(err)
 	}

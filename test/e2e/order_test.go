@@ -22,7 +22,14 @@ import (
 //  1. Those that call deploy run alone. They need their own installation, disturb the node handler
 //     or the store, or count the crashes of the whole node.
 //  2. Those that call sideBySide run at the same time, on one installation.
-//  3. lastTests run gc on the shared store, or remove the installation.
+//  3. collectingTests run at the same time, on an installation that collects volumes.
+//  4. lastTests run gc on the shared store, or remove the installation.
+
+// collectingTests call collectSideBySide. A test of holders must run alone instead, because the
+// node searches only one heap dump at a time.
+var collectingTests = []string{
+	"TestAdviceLeadsToADump", "TestFilesAreCollectedWhereThePodWritesThem", "TestHeapLoopFillsNeitherItsVolumeNorItsHour",
+}
 
 // lastTests run in this order, after all other tests.
 var lastTests = []string{
@@ -35,14 +42,28 @@ var lastTests = []string{
 // the installation recommended. The test must change nothing but its own namespaces.
 func sideBySide(t *testing.T) *fixture {
 	t.Helper()
+	return shareInstallation(t, "recommended", func(f *fixture) {
+		f.deploy(t, recommended)
+		f.awaitReady(t)
+	})
+}
+
+// collectSideBySide is sideBySide for collectingTests.
+func collectSideBySide(t *testing.T) *fixture {
+	t.Helper()
+	return shareInstallation(t, "collecting", func(f *fixture) { f.deployCollecting(t, pipe.with("--upload-heap-dumps")) })
+}
+
+// shareInstallation makes a test parallel, and calls install unless another test has done so.
+func shareInstallation(t *testing.T, name string, install func(*fixture)) *fixture {
+	t.Helper()
 	t.Parallel()
 	f := &shared
 	f.installing.Lock()
 	defer f.installing.Unlock()
-	if !f.isRecommended {
-		f.deploy(t, recommended)
-		f.awaitReady(t)
-		f.isRecommended = true
+	if f.installed != name {
+		install(f)
+		f.installed = name
 	}
 	return f
 }
@@ -61,10 +82,11 @@ func together(t *testing.T, m mode, tests map[string]func(*testing.T, mode)) {
 }
 
 // runInOrder runs the selected tests, and returns the exit code. Package testing runs parallel
-// tests last, so each of lastTests needs another call of Run.
+// tests last, so each later batch needs another call of Run.
 func runInOrder(m *testing.M, selected []string) (code int) {
-	first := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(lastTests, name) })
-	batches := [][]string{first}
+	later := slices.Concat(collectingTests, lastTests)
+	first := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(later, name) })
+	batches := [][]string{first, collectingTests}
 	for _, name := range lastTests {
 		batches = append(batches, []string{name})
 	}

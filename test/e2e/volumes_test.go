@@ -157,9 +157,8 @@ setInterval(() => {}, 1000);`
 
 func TestHeapLoopFillsNeitherItsVolumeNorItsHour(t *testing.T) {
 	const crashes = 20
-	f := &shared
+	f := collectSideBySide(t)
 	f.languages(t)
-	f.deployCollecting(t, pipe)
 	ns := f.namespace(t, "heap-loop")
 	user := f.user(t, ns)
 	newPod := func(name string) *corev1.Pod {
