@@ -31,7 +31,9 @@ func DumpLabel(c v1alpha1.Capture) string {
 // name is safe in a path, a header and a shell, although the pod has chosen the original one.
 func DumpFileName(c v1alpha1.Capture) string {
 	stem := strings.Trim(c.File, `"`)
-	stem = stem[strings.LastIndexByte(stem, '/')+1:] // in the dump directory
+	if c.Volume == "" { // it is a path in the dump directory
+		stem = stem[strings.LastIndexByte(stem, '/')+1:]
+	}
 	switch c.Format.Kind() {
 	case v1alpha1.KindHeapDump:
 		extension := "." + string(c.Format)
