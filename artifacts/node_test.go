@@ -208,7 +208,7 @@ func TestHeapDumpsOfTheDumpDirectoryAreUploadedOnlyOnRequest(t *testing.T) {
 			t.Errorf("with %s, the arguments are %q; want --upload-heap-dumps: %t", values, args, want)
 		}
 	}
-	checkRejected(t, map[string]string{"capture.mode=none,capture.uploadHeapDumps=true": "reads no files"})
+	checkRejected(t, map[string]string{"image.registry=coredump.invalid,store.url=s3://b,capture.mode=none,capture.uploadHeapDumps=true": "reads no files"})
 }
 
 func TestExplicitSocketMountsOnlyItsDirectory(t *testing.T) {
