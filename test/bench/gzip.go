@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -14,41 +15,38 @@ import (
 	"example.io/coredump/pkg/corefile/corefiletest"
 )
 
-// zerosRelease is the last release that decompresses and compresses each run of zeros again.
-const zerosRelease = "c900035f"
-
-// sparseGzip and ordinaryGzip compare the CPU time of apiserver for a tar.gz with the time of
-// zerosRelease. The sparse core has five times --size, and its memory is one hole. Most of its time
-// is for the SHA-256, so the ratio is higher on processors without instructions for that hash. The
-// ordinary core has a quarter of --size, and its limit leaves a tenth for noise.
+// sparseGzip and ordinaryGzip compare the CPU time of apiserver for a tar.gz with the time for the
+// SHA-256 of as many bytes, which each such download verifies. The sparse core has five times
+// --size, and its memory is one hole. The ordinary core has a quarter of --size. The limits are for
+// processors with instructions for that hash; others have lower ratios.
 var (
-	sparseGzip   = gzipBenchmark("gzip_sparse", 0.6, func(b *bench) (string, error) { return b.sparseCore(5 * b.size) })
-	ordinaryGzip = gzipBenchmark("gzip_ordinary", 1.1, func(b *bench) (string, error) { return b.core(b.size / 4) })
+	sparseGzip   = gzipBenchmark("gzip_sparse", 2, func(b *bench) (string, error) { return b.sparseCore(5 * b.size) })
+	ordinaryGzip = gzipBenchmark("gzip_ordinary", 10, func(b *bench) (string, error) { return b.core(b.size / 4) })
 )
 
 func gzipBenchmark(prefix string, limit float64, newCore func(*bench) (string, error)) benchmark {
 	return benchmark{
 		results: []result{
 			{name: prefix + "_cpu_s", Unit: "s"},
-			{name: prefix + "_cpu_vs_release", Unit: "ratio", Peer: zerosRelease, most: limit},
+			{name: prefix + "_cpu_vs_sha256", Unit: "ratio", Peer: "SHA-256 of as many bytes", most: limit},
 		},
 		measure: func(ctx context.Context, b *bench) (values, error) {
 			core, err := newCore(b)
 			if err != nil {
 				return nil, err
 			}
-			ours, released, err := b.compareGzip(ctx, core)
+			ours, hash, err := b.compareGzip(ctx, core)
 			return values{
-				prefix + "_cpu_s":          ours.Seconds(),
-				prefix + "_cpu_vs_release": ours.Seconds() / released.Seconds(),
+				prefix + "_cpu_s":         ours.Seconds(),
+				prefix + "_cpu_vs_sha256": ours.Seconds() / hash.Seconds(),
 			}, errors.Join(err, b.emptyStore())
 		},
 	}
 }
 
-// compareGzip uploads a core, and returns the CPU time of both versions for its download.
-func (b *bench) compareGzip(ctx context.Context, core string) (ours, released time.Duration, err error) {
-	release, err := b.buildRelease(ctx, zerosRelease, "./cmd/apiserver")
+// compareGzip uploads a core, and returns the CPU time for its download and for its hash.
+func (b *bench) compareGzip(ctx context.Context, core string) (ours, hash time.Duration, err error) {
+	info, err := os.Stat(core)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -57,16 +55,23 @@ func (b *bench) compareGzip(ctx context.Context, core string) (ours, released ti
 	if err != nil {
 		return 0, 0, err
 	}
-	ours, err = b.gzipCPU(ctx, c, names[0])
-	if err := errors.Join(err, c.server.Stop()); err != nil {
+	if ours, err = b.gzipCPU(ctx, c, names[0]); err != nil {
 		return 0, 0, err
 	}
-	c.system.Bin = release
-	if c.server, err = c.system.StartAPIServer(ctx); err != nil {
-		return 0, 0, err
+	hash, err = hashCPU(info.Size())
+	return ours, hash, err
+}
+
+// hashCPU returns the CPU time for the SHA-256 of size bytes in memory.
+func hashCPU(size int64) (time.Duration, error) {
+	before, err1 := processCPU(os.Getpid())
+	hash := sha256.New()
+	chunk := make([]byte, 1<<20)
+	for ; size > 0; size -= int64(len(chunk)) {
+		hash.Write(chunk[:min(size, int64(len(chunk)))])
 	}
-	released, err = b.gzipCPU(ctx, c, names[0])
-	return ours, released, err
+	after, err2 := processCPU(os.Getpid())
+	return after - before, errors.Join(err1, err2)
 }
 
 // gzipCPU returns the CPU time of apiserver for the download of a dump as tar.gz.
@@ -79,7 +84,7 @@ func (b *bench) gzipCPU(ctx context.Context, c *control, name string) (time.Dura
 		return 0, err
 	}
 	after, err := processCPU(c.server.PID())
-	progress("%.2fs CPU of apiserver in %s", (after - before).Seconds(), c.system.Bin)
+	progress("%.2fs CPU of apiserver", (after - before).Seconds())
 	return after - before, err
 }
 

@@ -5,12 +5,12 @@
 //
 //   - uploads with aws and rclone;
 //   - downloads with as many constant bytes, and with kubectl and tar;
-//   - the CPU time for a tar.gz with an earlier release;
+//   - the CPU time for a tar.gz with the time for its SHA-256;
 //   - lists of dumps with lists from etcd;
 //   - the overview of what fails in a namespace with kubectl get;
 //   - the time for which a crashed process is held with a core file of the kernel, the shortest
 //     possible core_pattern, systemd-coredump and pigz;
-//   - that time, and the time until a dump can be downloaded, with an earlier release;
+//   - that time, and the time until a dump can be downloaded, with a core file on two disks;
 //   - the CPU time for a dump with that of zstd;
 //   - the time for which a running process stops for a core dump with that of gcore.
 //

@@ -74,28 +74,26 @@ func (n *node) start(ctx context.Context) (err error) {
 	if n.container, err = n.CreateContainer(ctx, metav1.ObjectMeta{Namespace: namespace, Name: pod}, container); err != nil {
 		return err
 	}
-	if err := n.startHandler(ctx, n.bench.bin, n.dir); err != nil {
+	if err := n.startHandler(ctx, n.dir); err != nil {
 		return err
 	}
 	_, err = compileProcess(ctx, n.dir)
 	return err
 }
 
-// startHandler starts the node handler from the directory bin, with its spool in dir.
-func (n *node) startHandler(ctx context.Context, bin, dir string) (err error) {
+// startHandler starts the node handler with its spool in dir.
+func (n *node) startHandler(ctx context.Context, dir string) (err error) {
 	dumps := filepath.Join(dir, "dumps")
 	if err := os.MkdirAll(dumps, 0o755); err != nil {
 		return err
 	}
 	n.uploads = 0
-	n.system.Bin = bin
-	defer func() { n.system.Bin = n.bench.bin }()
 	// Otherwise the node handler would treat the existing pattern as the previous core handler.
 	if err := setPattern("core"); err != nil {
 		return err
 	}
 	n.handler, err = n.system.StartNodeHandler(ctx, dumps, "--capture=pipe", "--host-dir="+filepath.Join(dir, "h"),
-		"--corepipe="+filepath.Join(bin, "corepipe"), "--kernel-settings-interval=1h", "--min-free=1Gi",
+		"--corepipe="+filepath.Join(n.bench.bin, "corepipe"), "--kernel-settings-interval=1h", "--min-free=1Gi",
 		"--max-per-hour=1000000", "--max-per-stack-per-hour=1000000", "--max-per-namespace-per-hour=0")
 	if err != nil {
 		return err
