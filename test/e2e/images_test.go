@@ -113,7 +113,7 @@ func buildDebian(t *testing.T) image.Image {
 func buildRuntimes(t *testing.T) image.Image {
 	packages := os.Getenv("COREDUMP_MORE_RUNTIMES")
 	if packages == "" {
-		t.Skip("runs only with RUNTIMES=all, which downloads .NET and Erlang")
+		t.Skip("SKIPPED, NOT PASSED: .NET and Erlang need large downloads, and run only with RUNTIMES=all")
 	}
 	copyFile(t, "advice/thumbnails.go.txt", thumbnails+".go")
 	stacktest.Run(t, "env", "CGO_ENABLED=1", "go", "build", "-o", thumbnails, thumbnails+".go")
