@@ -241,10 +241,13 @@ func (c *Collector) scanner(w *watch) func() {
 // report creates an Event for each invalid setting of a request, and for a problem of its volume
 // unless that is "". It reports each once, regardless of the error in parentheses.
 func (c *Collector) report(ctx context.Context, w *watch, r *identity.VolumeRequest, problem string) {
-	ofVolume := admission.InvalidSetting{Where: admission.OnPod, Key: coredump.CollectVolumeAnnotation, Problem: problem}
-	for _, s := range slices.Concat(r.Invalid, []admission.InvalidSetting{ofVolume}) {
+	invalid := slices.Clone(r.Invalid)
+	if problem != "" {
+		invalid = append(invalid, admission.InvalidSetting{Where: admission.OnPod, Key: coredump.CollectVolumeAnnotation, Problem: problem})
+	}
+	for _, s := range invalid {
 		text, _, _ := strings.Cut(s.Problem, " (")
-		if _, known := w.reported.Get(s.Key + text); s.Problem != "" && !known {
+		if _, known := w.reported.Get(s.Key + text); !known {
 			w.reported.Add(s.Key+text, nil)
 			s.First = true
 			c.Reporter.InvalidSettings(ctx, r.Pod, []admission.InvalidSetting{s})
