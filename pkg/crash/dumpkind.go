@@ -4,7 +4,6 @@
 package crash
 
 import (
-	"cmp"
 	"path"
 	"strings"
 
@@ -50,7 +49,7 @@ func DumpFileName(c v1alpha1.Capture) string {
 
 // safeFileName joins a stem and an extension. fallback replaces a stem of which nothing remains.
 func safeFileName(stem, fallback, extension string) string {
-	return cmp.Or(strings.TrimLeft(safetext.Name(stem, maxFileWord), ".-"), fallback) + safetext.Name(extension, maxFileWord)
+	return safetext.FileName(stem, maxFileWord, fallback) + safetext.Name(extension, maxFileWord)
 }
 
 // FilesLast compares two dumps, so that cores and heap dumps precede other files.

@@ -13,7 +13,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
@@ -150,12 +149,7 @@ func (d *Downloader) Explain(ctx context.Context, err error, dir string, resumab
 
 // fileWord returns s as part of a file name: at most n letters, digits, dots, dashes and
 // underscores, without a dot or dash at the beginning.
-func fileWord(s string, n int) string {
-	if s = strings.TrimLeft(safetext.Name(s, n), ".-"); s != "" {
-		return s
-	}
-	return "unknown"
-}
+func fileWord(s string, n int) string { return safetext.FileName(s, n, "unknown") }
 
 // ErrNeedsFile is wrapped by errors that report that a core can only be debugged after a download.
 var ErrNeedsFile = errors.New("the whole core must be downloaded")

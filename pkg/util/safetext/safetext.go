@@ -136,9 +136,18 @@ func Lines(s string, limit int) string {
 	}, s[:min(len(s), limit)])
 }
 
+// FileName is like Name, without dots and dashes at the beginning. It returns fallback if nothing
+// remains.
+func FileName(s string, limit int, fallback string) string {
+	if s = strings.TrimLeft(Name(s, limit), ".-"); s != "" {
+		return s
+	}
+	return fallback
+}
+
 // Name returns the first limit bytes of s, with an underscore for each character that is not an
 // ASCII letter, a digit, a dot, an underscore or a dash. The result has no meaning to a shell. It
-// can be empty, "." or "..", or begin with a dash: a caller that needs a file name adds a prefix.
+// can be empty, "." or "..", or begin with a dash: a caller that needs a file name uses FileName.
 func Name(s string, limit int) string {
 	return strings.Map(func(r rune) rune {
 		switch {
