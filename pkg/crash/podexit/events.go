@@ -4,6 +4,7 @@
 package podexit
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -57,7 +58,8 @@ type Events struct {
 	// container.
 	LivenessFailed bool `json:"livenessFailed,omitempty"`
 	StartupFailed  bool `json:"startupFailed,omitempty"`
-	// FailedInRun is true if either has failed in this run. Output is their newest output, or "".
+	// FailedInRun is true if either has failed in this run. Output is the newest output of the
+	// probe that has probably ended this run, or "".
 	FailedInRun bool   `json:"failedInRun,omitempty"`
 	Output      string `json:"output,omitempty"`
 	// HookFailed is the second in which the postStart hook of this run has failed, or zero.
@@ -135,8 +137,10 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 	// An Event in the second of the start can belong to the previous run.
 	during := func(t time.Time) bool { return !r.Started.IsZero() && t.After(r.Started) && !t.After(r.Finished) }
 	var newest time.Time
-	var failed v1alpha1.Ending
+	var failed, afterStartup v1alpha1.Ending
 	killed := false
+	outputs := map[v1alpha1.Ending]string{}
+	slices.SortStableFunc(own, func(a, b *corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
 	for _, e := range own {
 		now := during(e.FirstTimestamp.Time) || during(e.LastTimestamp.Time)
 		killed = killed || now && e.Reason == "Killing"
@@ -152,12 +156,15 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 				} else if e.Count > 2 && e.LastTimestamp.After(r.Finished) {
 					found.Repeated = probe.ending
 				}
-			case e.Reason == "Unhealthy" && unhealthy && !e.LastTimestamp.Time.Before(newest):
+			case e.Reason == "Unhealthy" && unhealthy:
 				found.noteFailure(probe.ending)
 				failed = probe.ending
 				newest = e.LastTimestamp.Time
+				if now && probe.ending == v1alpha1.EndingLivenessProbe { // it begins when the startup probe has passed
+					afterStartup = probe.ending
+				}
 				if strings.TrimSpace(output) != "" {
-					found.Output = safetext.Line(oneLine(probe.unhealthy+output), maxMessage)
+					outputs[probe.ending] = safetext.Line(oneLine(probe.unhealthy+output), maxMessage)
 				}
 			}
 		}
@@ -167,6 +174,8 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 		found.Probe = failed
 		found.Implied = true
 	}
+	// The newest failure can be from a later run: a startup probe often fails at each start.
+	found.Output = outputs[cmp.Or(found.Probe, found.Repeated, afterStartup, failed)]
 }
 
 func (found *Events) noteKill(ending v1alpha1.Ending, e *corev1.Event) {

@@ -97,6 +97,8 @@ func TestJudge(t *testing.T) {
 		sameLoop = Verdict{Ending: v1alpha1.EndingLivenessProbe, Inferred: true}
 		hook     = Verdict{Ending: v1alpha1.EndingPostStartHook}
 	)
+	eachStart := event("Unhealthy", "Startup probe failed: no", 2, 1)
+	eachStart.LastTimestamp = second(62)
 	for name, test := range map[string]struct {
 		code  int32
 		facts []fact
@@ -178,6 +180,8 @@ func TestJudge(t *testing.T) {
 		"planned drain":            {0, []fact{probed, seen, drained, events(crowded), askedTwice}, 0, Verdict{Why: Succeeded}},
 		"its repeat":               {0, []fact{probed, seen, drained, after(0, time.Minute, ""), events(crowded), askedTwice}, 0, probable},
 		"slow start":               {137, []fact{probed, seen, status(func(s *Status) { s.Ran = true }), events(event("Unhealthy", "Startup probe failed: no", 25, 30), restart)}, 0, crashed},
+		"next run starts slowly":   {137, []fact{probed, seen, events(eachStart, unhealthy, killing)}, 0, liveness},
+		"the same without Killing": {137, []fact{probed, seen, drained, events(eachStart, unhealthy, exhausted)}, 0, Verdict{Ending: probable.Ending, Message: refused, Inferred: true}},
 		"Job ends during its hook": {0, []fact{role(Role{Job: true, Hook: true}), seen, events(event("FailedPostStartHook", "", 1, 60))}, 0, Verdict{Why: Succeeded}},
 		"sidecar in Argo":          {143, []fact{role(Role{Task: true, Workflow: true}), seen}, 0, stop},
 		"step in Argo":             {1, []fact{role(Role{Task: true, Workflow: true}), seen}, 0, crashed},
