@@ -221,6 +221,17 @@ func TestInvalidSettingsCreateEvents(t *testing.T) {
 	}
 }
 
+func TestEachProblemOfASettingHasItsOwnSeries(t *testing.T) {
+	r, events := newReporter()
+	r.InvalidSettings(t.Context(), newTestCrash().Container, []admission.InvalidSetting{
+		{Where: admission.OnPod, Key: admission.KeyMaxSize, Problem: "one problem", First: true},
+		{Where: admission.OnPod, Key: admission.KeyMaxSize, Problem: "another problem", First: true},
+	})
+	if got := events.take(); len(got) != 2 || got[0].related.FieldPath == got[1].related.FieldPath {
+		t.Errorf("Events = %+v, want two with different related objects, which client-go does not join", got)
+	}
+}
+
 func TestReporterWorksWithoutKubernetes(t *testing.T) {
 	r := New(nil, "node-1")
 	r.CaptureEnded(t.Context(), newTestCrash(), admission.Counts{})

@@ -35,14 +35,14 @@ func (r *Reporter) InvalidSettings(ctx context.Context, c identity.Container, se
 		if !s.First {
 			continue
 		}
-		r.emit(podReference(c), settingReference(c, s.Where+" "+s.Key), InvalidSetting, invalidSettingNote(&s))
+		r.emit(podReference(c), settingReference(c, s.Where+" "+s.Key+" "+s.Problem), InvalidSetting, invalidSettingNote(&s))
 		klog.FromContext(ctx).Info("[coredump] Found invalid label or annotation",
 			"namespace", safetext.Line(c.Namespace, 63), "pod", safetext.Line(c.Pod, 253), "where", s.Where, "key", s.Key, "err", s.Problem)
 	}
 }
 
 // settingReference returns the related object for an Event about a setting of a pod, or nil if the
-// pod is unknown. Without it, client-go would join the Events of different settings to a series,
+// pod is unknown. Without it, client-go would join the Events of different problems to a series,
 // and keep only the first text.
 func settingReference(c identity.Container, setting string) *corev1.ObjectReference {
 	ref := podReference(c)
