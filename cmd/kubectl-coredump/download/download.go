@@ -95,11 +95,14 @@ func Command(a *cli.App) *cobra.Command {
 
 // checkArguments accepts one argument of any form, or several names of dumps.
 func checkArguments(cmd *cobra.Command, args []string) error {
-	isOther := func(name string) bool { return !explain.IsCrashName(metav1.NamespaceDefault, name) }
-	if len(args) > 1 && !slices.ContainsFunc(args, isOther) {
-		return nil
+	if len(args) <= 1 {
+		return cli.OneArgument(cmd, args)
 	}
-	return cli.OneArgument(cmd, args)
+	isOther := func(name string) bool { return !explain.IsCrashName(metav1.NamespaceDefault, name) }
+	if i := slices.IndexFunc(args, isOther); i >= 0 {
+		return cli.Usagef("specify one pod, crash group or workload, or several dumps as POD.CONTAINER.ID, not %q", args[i])
+	}
+	return nil
 }
 
 func (o *options) validate(*cobra.Command, []string) error {

@@ -45,6 +45,7 @@ func TestDownload(t *testing.T) {
 		t.Errorf("%d, %d bytes: %s", code, c.Out.Len(), c.Err.String())
 	}
 	c.Expect(2, []string{"2 match"}, "download", "checkout", "--latest=0", "-o", "-")
+	c.Expect(2, []string{`several dumps as POD.CONTAINER.ID, not "checkout"`}, "download", d.Name, "checkout")
 	c.Expect(2, []string{"--output must be a directory"}, "download", "checkout", "-o", "")
 	c.Expect(4, []string{"of container other"}, "download", "checkout", "-c", "other", "-o", c.Dir)
 	c.Expect(4, []string{"with UID other"}, "download", "checkout", "--uid", "other", "-o", c.Dir)
