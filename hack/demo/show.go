@@ -45,7 +45,7 @@ func (d *demo) show(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", command, err)
 		}
 		if strings.HasPrefix(command, "sha256sum") && !strings.HasPrefix(out, sum) {
-			return fmt.Errorf("the SHA-256 differs from that of the original core, %s", sum)
+			return fmt.Errorf("the download differs from the original core, which has the SHA-256 %s", sum)
 		}
 	}
 	d.say("The same SHA-256 as the original core: %s", sum)

@@ -126,7 +126,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 			fmt.Fprintln(w, nothingFound(crashes))
 		}
 		if len(c.NotCompared) > 0 {
-			fmt.Fprintln(w, "These values are equal in all crashes. Too few healthy calls show whether they are unusual:")
+			fmt.Fprintln(w, "These values are equal in all crashes. There are too few healthy calls to show whether they are unusual:")
 		}
 		shown := min(len(c.NotCompared), maxNotCompared)
 		for _, f := range slices.Concat(c.Findings, c.NotCompared[:shown]) {

@@ -24,7 +24,7 @@ func TestHealthyWorkloadGetsOneLine(t *testing.T) {
 	for _, p := range []*corev1.Pod{s.ready("pay"), s.pod("pay", 1), s.pod("pay", 2)} {
 		s.log(p, "current", time.Minute, "listening in "+p.Name)
 	}
-	const want = "statefulset/pay: It runs, and no crash is recorded.\n"
+	const want = "statefulset/pay: It is running, and no crash is recorded.\n"
 	if s.Expect(4, nil, "info", "pay"); s.Out.String()+s.Err.String() != want {
 		t.Errorf("info prints %q and %q, want only %q", &s.Out, &s.Err, want)
 	}
@@ -44,7 +44,7 @@ func TestHealthyWorkloadKeepsThePointerToItsGroups(t *testing.T) {
 	s := newScene(t)
 	s.log(s.ready("pay"), "current", time.Minute, "listening")
 	s.Group("pay-0123456789", "charge", 40, 900*time.Hour).Spec.Workload = "statefulset/pay"
-	s.Expect(4, []string{"It runs. The records of its crashes have expired, but list --group"}, "info", "statefulset/pay")
+	s.Expect(4, []string{"It is running. The records of its crashes have expired, but list --group"}, "info", "statefulset/pay")
 }
 
 func TestMistypedNameIsNotFound(t *testing.T) {

@@ -65,7 +65,7 @@ func TestInfoExplainsContainersThatHaveNotEnded(t *testing.T) {
 	c := clustertest.New(t, Command)
 	status := c.Restarted(time.Minute)
 	status.LastTerminationState.Terminated = nil
-	c.Expect(4, []string{"runs, and has not ended before.\n", "\nEnd of the log\n  ERROR of the next run\n"}, "info", "pay", "--all")
+	c.Expect(4, []string{"is running, and has not ended before.\n", "\nEnd of the log\n  ERROR of the next run\n"}, "info", "pay", "--all")
 	status.State = corev1.ContainerState{
 		Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: `secret "db" not found`},
 	}
@@ -120,7 +120,7 @@ func TestCrashedWorkerWithoutARecordGetsAHint(t *testing.T) {
 		if got := strings.Contains(s.Out.String(), "dropped root"); got != want {
 			t.Errorf("after signal %s, the hint is printed: %t, want %t:\n%s", signal, got, want, &s.Out)
 		}
-		if strings.Contains(s.Out.String(), "It runs, and no crash is recorded") == want {
+		if strings.Contains(s.Out.String(), "It is running, and no crash is recorded") == want {
 			t.Errorf("after signal %s, info prints %q, want it to say that it runs only without the hint", signal, &s.Out)
 		}
 	}

@@ -69,7 +69,7 @@ func Command(a *cli.App) *cobra.Command {
 			fmt.Sprintf("In a terminal, a table that is sorted by time shows only the newest %d records, and says if there may be more. ", cluster.Newest) +
 			"--all, pipes and other formats print all. " +
 			"With --all-namespaces, the server can skip a namespace that is too large or too slow. " +
-			"A warning names it, and other formats than tables exit with 1.\n\n" +
+			"A warning names it, and formats other than tables exit with 1.\n\n" +
 			fmt.Sprintf("In a terminal, up to %d rows without a crash location show a line of the log instead, if you may read it. ", cluster.MaxLogLines) +
 			"Pipes, --output, --facts and --watch never show logs. " +
 			"A narrow terminal omits columns, and can show the pod instead of the name of the crash.\n\n" +

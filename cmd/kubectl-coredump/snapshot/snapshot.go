@@ -42,14 +42,14 @@ func Command(a *cli.App) *cobra.Command {
 			"With --exact, the process stops as long as necessary, " + exactPause + ". Its probes and clients can time out meanwhile. " +
 			"The limit is 30s plus 5s for each GiB.\n\n" +
 			"A core is exact only up to a smaller size on a busy node, with thousands of threads or mappings, " +
-			"and for memory that is shared with a parent process. Each 100 GiB of unused, but accessible memory take as long as 3 GiB in use. " +
+			"and for memory that is shared with a parent process. Each 100 GiB of unused but accessible memory takes as long as 3 GiB in use. " +
 			"If other processes change shared memory during the stop, only the private memory is exact, even with --exact.\n\n" +
 			"The core omits what the kernel omits after a crash: memory with MADV_DONTDUMP, device memory, what coredump_filter excludes, " +
 			"and what a protection key hides from the main thread. It also omits pages of files on volumes that are not loaded. " +
 			"A thread that waits for a disk, or is frozen with cgroup v1, has only a few registers and its innermost function. " +
 			"One that gets no CPU time during the stop has none.\n\n" +
 			"After the stacks, snapshot waits five seconds for the core, or with --exact up to --timeout. " +
-			"If the core is cut, missing or not exact, it says so on standard error, and still exits with 0.\n\n" +
+			"If the core is truncated, missing or not exact, it says so on standard error, and still exits with 0.\n\n" +
 			"NAME is a running pod, a workload such as deployment/NAME, or a crash group for its workload. --selector selects pods by their labels. " +
 			"Of several pods, snapshot selects one that is not ready, if there is one, and prints its name.\n\n" +
 			"With --output, snapshot prints the PodCrash that describes the snapshot.\n\n" +

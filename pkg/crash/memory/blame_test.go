@@ -74,7 +74,7 @@ func TestOnlyWhatHoldsMostOrHasGrownIsBlamed(t *testing.T) {
 		"full heap":          {nil, jvm(460, 410, 400), "a heap of up to 410 MiB", "with -Xmx400m,", "leak"},
 		"goroutines":         {nil, goProgram(40, 300), "about 8,183 goroutines wait in main.lookup", "why the goroutines in main.lookup", "GOMEMLIMIT"},
 		"few goroutines":     {nil, goProgram(200, 20), "200 of 512 MiB in main.remember, inside protobuf", "set GOMEMLIMIT=384MiB ", "why the"},
-		"little garbage":     {nil, goProgram(290, 20), "in main.remember", "free it or bound it", "GOMEMLIMIT"},
+		"little garbage":     {nil, goProgram(290, 20), "in main.remember", "free it or limit its size", "GOMEMLIMIT"},
 	} {
 		u := leak()
 		u.Heap = test.heap

@@ -62,7 +62,7 @@ func Explain(c *v1alpha1.PodCrash) *Explanation {
 	if s == nil || Of(exit) == nil || exit.MemoryLimit == 0 || Used(Of(exit).Last()) < exit.MemoryLimit/10*9 {
 		return nil
 	}
-	e := measured(Of(exit), exit.MemoryLimit, "its end")
+	e := measured(Of(exit), exit.MemoryLimit, "its exit")
 	e.add("That is near the limit, where a program can become too slow for its probes.")
 	e.Next = "If the program was too slow, " + raise(e.Limit) + "."
 	return e
@@ -76,7 +76,7 @@ func explainFullHeap(c *v1alpha1.PodCrash) (e *Explanation) {
 	case s == nil:
 		return nil
 	case Of(p.Exit) != nil && strings.Contains(s.Code, "OutOfMemory"):
-		e = measured(Of(p.Exit), p.Exit.MemoryLimit, "its end")
+		e = measured(Of(p.Exit), p.Exit.MemoryLimit, "its exit")
 		e.Next = "Raise the limit of the runtime that the error names."
 	case crash.KindOf(p.SignalName, s) == v1alpha1.ErrorHeapFull:
 		e = &Explanation{}

@@ -32,9 +32,9 @@ func (k *kill) next() string {
 			"look for a leak in the unexplained rest.", holder.Name, raised)
 	case cause == inHolder:
 		return fmt.Sprintf("Check whether the program needs all that %s holds. "+
-			"If so, %s. If not, free it or bound it.%s", holder.Name, raised, k.collectEarlier())
+			"If so, %s. If not, free it or limit its size.%s", holder.Name, raised, k.collectEarlier())
 	case cause == largestHolder:
-		return fmt.Sprintf("To see whether %s grows, take two snapshots some time apart. If it does, bound it. "+
+		return fmt.Sprintf("To see whether %s grows, take two snapshots some time apart. If it does, limit its size. "+
 			"If not, look at the unexplained rest, or %s.", holder.Name, raised)
 	case cause == inProcesses && k.newProcesses() > 1: // a single one can be a probe, or replace a worker
 		return "Check why the number of processes grows, and whether they end. If the program needs all of them, " + raised + "."

@@ -69,7 +69,7 @@ var Reasons = map[Why]string{
 	OptedOut:     "the pod or its namespace has opted out with coredump.example.io/capture",
 	Unidentified: "the node could not identify the pod",
 	LogRemoved:   "its log was removed, and the next run has failed in the same way",
-	Unseen:       "the container runtime had no status of the end, as after a restart of the node",
+	Unseen:       "the container runtime had no status of the termination, as after a restart of the node",
 	Earlier:      "the node did not record exits yet",
 }
 

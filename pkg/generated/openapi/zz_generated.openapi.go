@@ -309,13 +309,13 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 					},
 					"memory": {
 						SchemaProps: spec.SchemaProps{
-							Description: "memory describes the memory of the container before its end. It is absent without samples.",
+							Description: "memory describes the memory of the container before its exit. It is absent without samples.",
 							Ref:         ref(v1alpha1.MemoryUsage{}.OpenAPIModelName()),
 						},
 					},
 					"leftoverBytes": {
 						SchemaProps: spec.SchemaProps{
-							Description: "leftoverBytes is the part of memoryLimit that files in tmpfs or shared memory take through the limit of the pod, besides those in the last sample. Earlier runs have written them, or this one just before its end.",
+							Description: "leftoverBytes is the part of memoryLimit that files in tmpfs or shared memory take through the limit of the pod, besides those in the last sample. Earlier runs have written them, or this one just before its exit.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
@@ -876,12 +876,12 @@ func schema_pkg_apis_coredump_v1alpha1_CoreStatus(ref common.ReferenceCallback) 
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "CoreStatus describes what became of a core.",
+				Description: "CoreStatus describes the state of a core.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"state": {
 						SchemaProps: spec.SchemaProps{
-							Description: "state is Pending (the core is being captured, or waits for its upload), Stored, or Missing (there is no core).\n\nPossible enum values:\n - `\"Missing\"` means that there is no core, or that its dump has been deleted.\n - `\"Pending\"` means that the node has not reported yet what became of the core. It is being captured, or waits for its upload. If the node was removed before, the state remains.\n - `\"Stored\"` means that the core can be downloaded.",
+							Description: "state is Pending (the core is being captured, or waits for its upload), Stored, or Missing (there is no core).\n\nPossible enum values:\n - `\"Missing\"` means that there is no core, or that its dump has been deleted.\n - `\"Pending\"` means that the node has not yet reported the state of the core. It is being captured, or waits for its upload. If the node was removed before, the state remains.\n - `\"Stored\"` means that the core can be downloaded.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
@@ -2462,7 +2462,7 @@ func schema_pkg_apis_coredump_v1alpha1_MemoryUsage(ref common.ReferenceCallback)
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "MemoryUsage describes the memory of a container before its end.",
+				Description: "MemoryUsage describes the memory of a container before its exit.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"samples": {
@@ -2591,7 +2591,7 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrash(ref common.ReferenceCallback) co
 					},
 					"status": {
 						SchemaProps: spec.SchemaProps{
-							Description: "status describes the cause of the crash, and what became of the core.",
+							Description: "status describes the cause of the crash, and the state of the core.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.PodCrashStatus{}.OpenAPIModelName()),
 						},
@@ -2728,12 +2728,12 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallba
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "PodCrashStatus describes the cause of a crash, and what became of the core.",
+				Description: "PodCrashStatus describes the cause of a crash, and the state of the core.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"core": {
 						SchemaProps: spec.SchemaProps{
-							Description: "core describes what became of the core.",
+							Description: "core describes the state of the core.",
 							Default:     map[string]interface{}{},
 							Ref:         ref(v1alpha1.CoreStatus{}.OpenAPIModelName()),
 						},

@@ -89,7 +89,7 @@ func (c *Collector) collect(ctx context.Context, w *watch, r *identity.VolumeReq
 	}
 	h.update(past)
 	if err := h.save(); err != nil {
-		log.Error(err, "[coredump] Failed to save what became of a dump; its crash may count twice after a restart")
+		log.Error(err, "[coredump] Failed to save the outcome of a dump; its crash may count twice after a restart")
 	}
 	if err == nil {
 		if err := d.Remove(); err != nil {

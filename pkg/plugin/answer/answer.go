@@ -224,10 +224,10 @@ func (r Reader) healthy(ctx context.Context, t cluster.Target) string {
 	if workload := cmp.Or(t.Workload, cli.Enclose("pod/", t.Pod, "")); workload != "" && t.Container+t.UID+t.Labels == "" {
 		groups, err := r.WithoutStacks().WorkloadGroups(ctx, r.Namespace, workload)
 		if !r.Failed(cluster.PartRecords, err) && len(groups) > 0 {
-			return "It runs. The records of its crashes have expired, but list --group still counts them."
+			return "It is running. The records of its crashes have expired, but list --group still counts them."
 		}
 	}
-	return "It runs, and no crash is recorded."
+	return "It is running, and no crash is recorded."
 }
 
 // namesNothing reports whether only a name selects a target that has no state, and no object of

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package facts contains the output of the flag --facts: what the texts of list and info say, for
-// programs. It consists of the objects of the API with the further field facts, which contains what
-// the plugin derives from them. The names of all fields are a part of the interface.
+// programs. It consists of the objects of the API with the additional field facts, which contains
+// what the plugin derives from them. The names of all fields are a part of the interface.
 package facts
 
 import (
@@ -26,7 +26,7 @@ import (
 
 // Help describes the flag.
 const Help = "For scripts and agents, --facts prints exactly the crashes or groups of the text, as JSON or in the format of --output. " +
-	"Each is a PodCrash or CrashGroup with the further field facts, which contains what the text derives from it."
+	"Each is a PodCrash or CrashGroup with the additional field facts, which contains what the text derives from it."
 
 // Output contains the flags that select the format of list and info.
 type Output struct {
@@ -36,7 +36,7 @@ type Output struct {
 
 // AddFlags is like that of cli.Output.
 func (o *Output) AddFlags(cmd *cobra.Command, own ...string) {
-	cmd.Flags().BoolVar(&o.Facts, "facts", false, "print what the text shows, also crashes without a dump, as JSON or in the format of --output")
+	cmd.Flags().BoolVar(&o.Facts, "facts", false, "print what the text shows, including crashes without a dump, as JSON or in the format of --output")
 	next := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if o.Facts {

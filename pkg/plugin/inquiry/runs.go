@@ -193,7 +193,7 @@ func (r Reader) running(ctx context.Context, runs []podstate.Run) (all []Run) {
 		if run.Running == nil || len(all) == maxRunning {
 			continue
 		}
-		e := explain.Explanation{Title: fmt.Sprintf("Container %s of pod %s runs, and has not ended before.", run.Container, run.Pod.Name)}
+		e := explain.Explanation{Title: fmt.Sprintf("Container %s of pod %s is running, and has not ended before.", run.Container, run.Pod.Name)}
 		if r.Private {
 			text, note, _ := r.runLog(ctx, &run, time.Time{})
 			e.Log = crashlog.Log{Text: text, Last: lastwords.End(text), Note: note}

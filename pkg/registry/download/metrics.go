@@ -21,7 +21,7 @@ import (
 var (
 	downloads = metrics.NewCounterVec(&metrics.CounterOpts{
 		Name: "coredump_apiserver_downloads_total",
-		Help: "Number of downloads by format and result (complete: also of a range; not_modified; refused: the server " +
+		Help: "Number of downloads by format and result (complete: including ranges; not_modified; refused: the server " +
 			"returned an error; timed_out: a request for dump ended after 60 seconds, the default timeout of " +
 			"kube-apiserver; client_gone: the client or kube-apiserver closed the connection at another time; " +
 			"client_stalled: the client stalled, or was slow while others were rejected; store_failed: the object " +

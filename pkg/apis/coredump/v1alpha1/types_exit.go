@@ -45,12 +45,12 @@ type ContainerExit struct {
 	// memoryLimit is the memory limit of the container in bytes, or 0 if it has none.
 	// +optional
 	MemoryLimit int64 `json:"memoryLimit,omitempty"`
-	// memory describes the memory of the container before its end. It is absent without samples.
+	// memory describes the memory of the container before its exit. It is absent without samples.
 	// +optional
 	Memory *MemoryUsage `json:"memory,omitempty"`
 	// leftoverBytes is the part of memoryLimit that files in tmpfs or shared memory take through
 	// the limit of the pod, besides those in the last sample. Earlier runs have written them, or
-	// this one just before its end.
+	// this one just before its exit.
 	// +optional
 	LeftoverBytes int64 `json:"leftoverBytes,omitempty"`
 	// recordedSince is the time since which the node has recorded such exits without interruption.

@@ -18,7 +18,7 @@ const (
 // OtherLanguage is the language of a HeapProfile that has only the sizes of the processes.
 const OtherLanguage = "other"
 
-// MemoryUsage describes the memory of a container before its end.
+// MemoryUsage describes the memory of a container before its exit.
 type MemoryUsage struct {
 	// samples are up to 32 measurements, oldest first. They cover the run of the container, or the
 	// time since the start of the node handler. Their intervals differ.

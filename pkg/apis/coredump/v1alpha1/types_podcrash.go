@@ -22,14 +22,14 @@ type PodCrash struct {
 
 	// spec describes the crashed process and its pod.
 	Spec CoreDumpSpec `json:"spec"`
-	// status describes the cause of the crash, and what became of the core.
+	// status describes the cause of the crash, and the state of the core.
 	// +optional
 	Status PodCrashStatus `json:"status,omitempty"`
 }
 
-// PodCrashStatus describes the cause of a crash, and what became of the core.
+// PodCrashStatus describes the cause of a crash, and the state of the core.
 type PodCrashStatus struct {
-	// core describes what became of the core.
+	// core describes the state of the core.
 	Core CoreStatus `json:"core"`
 	// log is Stored if the node has stored the end of the log, which the subresource log returns
 	// until it expires. Other values say why there is none. It is absent for crashes with a signal,
@@ -73,7 +73,7 @@ type PodCrashStatus struct {
 type CoreState string
 
 const (
-	// CorePending means that the node has not reported yet what became of the core. It is being
+	// CorePending means that the node has not yet reported the state of the core. It is being
 	// captured, or waits for its upload. If the node was removed before, the state remains.
 	CorePending CoreState = "Pending"
 	// CoreStored means that the core can be downloaded.
@@ -82,7 +82,7 @@ const (
 	CoreMissing CoreState = "Missing"
 )
 
-// CoreStatus describes what became of a core.
+// CoreStatus describes the state of a core.
 type CoreStatus struct {
 	// state is Pending (the core is being captured, or waits for its upload), Stored, or Missing
 	// (there is no core).

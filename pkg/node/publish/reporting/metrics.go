@@ -41,7 +41,7 @@ var (
 		metrics.Label("namespace", other), metrics.Label("workload", other),
 		metrics.Label("reason", failureCodeZero, failureTask, failureStart, failureWorker, failureEvicted, failureDeadline))
 	unrecordedTotal = metrics.Counters("unrecorded_ends_total",
-		"Ends of containers that got no record (--capture-exits), by reason: succeeded, stopped, interactive, ephemeral, has-core, "+
+		"Container terminations without a record (--capture-exits), by reason: succeeded, stopped, interactive, ephemeral, has-core, "+
 			"opted-out, unidentified, log-removed, unseen, earlier. The rules for exits explain them.",
 		metrics.Label("reason", slices.Collect(maps.Keys(podexit.Reasons))...))
 	groupCrashesTotal = metrics.Counters("group_crashes_total",
