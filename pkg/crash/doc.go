@@ -29,6 +29,15 @@
 // garbage. corestack follows references from modules and running functions. Its limits count work,
 // not time, so a busy node gets the same answer later.
 //
+// A container that is ready after a failure may fail again. Each purpose has its own rule for that:
+//
+//	record a termination with exit code 0   two short runs
+//	count a crash as a repeat               another crash within 16 minutes
+//	explain an exit by its newest record    same pod, container and code, while repeats can wait
+//	show a ready container as failing       two restarts, and no recovery yet
+//	stop a rollout                          three failures and not ready, or three kills by a probe
+//	send a message                          three failures in five minutes, or six in a row
+//
 // Where to begin a change:
 //
 //	words for an error, or its kind          text, cause/kind.go
