@@ -3,9 +3,9 @@
 #
 # README.md contains these comments as a table: run "make update-manifests" after a change.
 
-# Turns on capture.storeModules, capture.exits and capture.exitLogs, also if they are false, and
-# replaces a retention.maxRecordsPerGroup of 0 by 20. In mode file, it turns on nothing, and in mode
-# none, it stores no modules.
+# Turns on capture.storeModules, capture.exits and capture.exitLogs, even if they are false, and
+# replaces a retention.maxRecordsPerGroup of 0 with 20. In mode file, it turns on nothing, and in
+# mode none, it stores no modules.
 recommended: false
 
 store:
@@ -36,7 +36,7 @@ quickStart:
   # Size of the volume. During its upload, a compressed dump is on the disk of the server's node,
   # which therefore needs that much free space.
   size: 20Gi
-  # StorageClass of the volume. By default, this is that of the cluster.
+  # StorageClass of the volume. By default, this is the cluster's default class.
   storageClassName: null
   # Secret with your own account for the server: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
   # They must not end in a newline, or requests fail, for example with SignatureDoesNotMatch.
@@ -63,7 +63,7 @@ image:
   tag: ""
   # Digests of the images, which "make push" prints, such as {gc: "sha256:…"}.
   digests: {}
-  # Pull policy of the images. By default, this is that of Kubernetes.
+  # Pull policy of the images. By default, Kubernetes selects it.
   pullPolicy: null
   # Names of Secrets with credentials for the registry.
   pullSecrets: []
@@ -94,7 +94,7 @@ capture:
   # (docs/nodes.md).
   uploadUnidentified: false
   # Also uploads and removes the heap dumps in dumpDir, to which no opt-out or hourly limit applies
-  # (docs/migrate.md).
+  # (docs/nodes.md).
   uploadHeapDumps: false
   # Collects heap dumps and cores from the emptyDir that a pod names (docs/memory.md). The node
   # handler then mounts the volumes of all pods, including their Secrets (docs/security.md).
@@ -165,8 +165,8 @@ nodehandler:
   seLinuxOptions: {}
   # Annotations of the pods.
   podAnnotations: {}
-  # Further labels of the pods. The pods of "helm uninstall" get those of nodehandler and gc, and
-  # the pod of quickStart those of apiserver.
+  # Further labels of the pods. The "helm uninstall" pods get the labels of nodehandler and gc, and
+  # the quickStart pod gets the labels of apiserver.
   podLabels: {}
   # Annotations and labels of the service account, for the identity of a cloud platform.
   serviceAccount: {annotations: {}, labels: {}}
@@ -183,7 +183,7 @@ apiserver:
   # does not work with hostNetwork, because the kubelet uses it.
   port: 8443
   # Uses that port of the nodes. This is necessary if the control plane cannot reach pods, such as
-  # on EKS with the network of Calico or Cilium.
+  # on EKS with Calico or Cilium networking.
   hostNetwork: false
   extraArgs: []
   env: {}
@@ -239,7 +239,7 @@ notify:
   extraVolumes: []
   extraVolumeMounts: []
 
-# Further labels of all pods, including those of quickStart and "helm uninstall". Example:
+# Further labels of all pods, including the quickStart and "helm uninstall" pods. Example:
 # {sidecar.istio.io/inject: "false"}
 podLabels: {}
 # Annotations of all pods, such as {linkerd.io/inject: disabled}. Opt out of a service mesh, because
@@ -256,7 +256,7 @@ networkPolicy:
   # node handler accepts port 8080 from monitoring.namespace.
   enabled: true
   # TCP ports of kube-apiserver, the store and proxies. The chart adds the port of the endpoint in
-  # store.url, and with inspectCluster that of kube-apiserver.
+  # store.url, and with inspectCluster also kube-apiserver's port.
   egressPorts: [443, 6443, 8443, 16443]
 
 monitoring:
@@ -264,7 +264,7 @@ monitoring:
   namespace: monitoring
   # Creates a PodMonitor, a ServiceMonitor and a PrometheusRule for the Prometheus Operator.
   prometheusOperator: false
-  # Creates a ConfigMap with the dashboard for the sidecar of Grafana.
+  # Creates a ConfigMap with the dashboard for Grafana's sidecar.
   dashboard: false
   # Labels by which Prometheus and Grafana select these objects, such as {release: prometheus}.
   labels: {}

@@ -17,9 +17,9 @@ type ContainerExit struct {
 	Reason string `json:"reason,omitempty"`
 	// ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe,
 	// Kubelet, PostStartHook, Evicted, Deadline, StartFailed or WorkerKilled. More can be added.
-	// Kubelet means that the end looks like a kill after a failed probe, but no Event names the
-	// probe. With WorkerKilled, the container has continued, and code is that of the killed
-	// process.
+	// Kubelet means that the exit looks like a kill after a failed probe, but no Event names the
+	// probe. With WorkerKilled, the container has continued, and code is the killed process's exit
+	// code.
 	// +optional
 	Ending Ending `json:"ending,omitempty"`
 	// neverReady is true if a probe has ended a run that is known never to have been ready.

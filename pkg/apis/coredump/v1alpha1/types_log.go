@@ -42,7 +42,7 @@ type PodCrashLog struct {
 	// +optional
 	// +listType=atomic
 	Lines []string `json:"lines,omitempty"`
-	// millisecondsBeforeExit is the time from these lines to the end of the container.
+	// millisecondsBeforeExit is the time from these lines to the container's exit.
 	// +optional
 	MillisecondsBeforeExit int64 `json:"millisecondsBeforeExit,omitempty"`
 }

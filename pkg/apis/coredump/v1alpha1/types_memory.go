@@ -41,7 +41,7 @@ type MemoryUsage struct {
 // MemorySample is a measurement of the cgroup of a container. It does not count the page cache,
 // which the kernel can free, or the memory of the kernel.
 type MemorySample struct {
-	// millisecondsBeforeExit is the time from the measurement to the end of the container.
+	// millisecondsBeforeExit is the time from the measurement to the container's exit.
 	MillisecondsBeforeExit int64 `json:"millisecondsBeforeExit"`
 	// anonymous is the size of heaps and stacks in bytes.
 	Anonymous int64 `json:"anonymous"`
@@ -54,7 +54,7 @@ type MemorySample struct {
 // HeapProfile describes the heap of a process. For Go, it lists the functions that have allocated
 // the memory that is still in use. The Go runtime estimates their sizes from samples.
 type HeapProfile struct {
-	// millisecondsBeforeExit is the time from the reading to the end of the container. It is 0 in a
+	// millisecondsBeforeExit is the time from the reading to the container's exit. It is 0 in a
 	// snapshot.
 	MillisecondsBeforeExit int64 `json:"millisecondsBeforeExit"`
 	// language is go, java, javascript, python or other. More can be added. Older records lack it,
@@ -84,7 +84,7 @@ type HeapProfile struct {
 	// +listType=atomic
 	Threads []HeapThread `json:"threads,omitempty"`
 	// goroutines are up to 5 functions in which many goroutines wait, largest first. Their bytes
-	// are those of the stacks, which the profile does not contain.
+	// are the size of the stacks, which the profile does not contain.
 	// +optional
 	// +listType=atomic
 	Goroutines []HeapFunction `json:"goroutines,omitempty"`
@@ -139,7 +139,7 @@ type JavaHeap struct {
 
 // HeapThread is what a thread ran while the heap was read.
 type HeapThread struct {
-	// frames are up to 3 functions of the program, innermost first, without those of libraries.
+	// frames are up to 3 functions of the program, innermost first, without library functions.
 	// +listType=atomic
 	Frames []CrashFrame `json:"frames"`
 }
@@ -149,7 +149,7 @@ type CrashMemory struct {
 	// limit is the memory limit of the container in bytes, or 0 if it has none.
 	// +optional
 	Limit int64 `json:"limit,omitempty"`
-	// samples are like those of an exit. Their times refer to the crash.
+	// samples are like an exit's samples. Their times refer to the crash.
 	// +listType=atomic
 	Samples []MemorySample `json:"samples"`
 }

@@ -111,11 +111,11 @@ type CrashSummary struct {
 	// +optional
 	// +listType=atomic
 	Frames []CrashFrame `json:"frames,omitempty"`
-	// activity is like that of stacks, for the crashing thread. It is empty if the thread did not
+	// activity is like stacks.activity, for the crashing thread. It is empty if the thread did not
 	// wait, except in snapshots.
 	// +optional
 	Activity string `json:"activity,omitempty"`
-	// hangRole is like that of stacks, for the crashing thread.
+	// hangRole is like stacks.hangRole, for the crashing thread.
 	// +optional
 	HangRole HangRole `json:"hangRole,omitempty"`
 	// stacks contains the innermost frames of the other threads, at most 16 of each. Threads with
@@ -192,7 +192,7 @@ type CrashFrame struct {
 	// line is the line in the source file.
 	// +optional
 	Line int32 `json:"line,omitempty"`
-	// inlined is true if the compiler has inlined the function into that of the next frame.
+	// inlined is true if the compiler has inlined the function into the next frame's function.
 	// +optional
 	Inlined bool `json:"inlined,omitempty"`
 	// language is the programming language of the function, such as c++, go or python.
@@ -249,8 +249,8 @@ type ThreadStack struct {
 	// +optional
 	// +listType=atomic
 	ThreadIDs []int64 `json:"threadIDs,omitempty"`
-	// name is the name of the threads. It is empty if they have different names or that of the
-	// process, and if no dump was kept.
+	// name is the name of the threads. It is empty if they have different names or the
+	// process's name, and if no dump was kept.
 	// +optional
 	Name string `json:"name,omitempty"`
 	// state is the reason for which a goroutine waits, for example chan receive.
