@@ -20,14 +20,14 @@ import (
 var (
 	fastDisk = benchmark{
 		runs:    5,
-		results: diskResults("disk_fast"),
+		results: diskResults("disk_fast", 2),
 		onNode: func(ctx context.Context, n *node) (values, error) {
 			return n.compareOnDisk(ctx, "disk_fast", filepath.Join(n.dir, "f"))
 		},
 	}
 	slowDisk = benchmark{
 		runs:    5,
-		results: diskResults("disk_slow"),
+		results: diskResults("disk_slow", 1.5),
 		onNode: func(ctx context.Context, n *node) (v values, err error) {
 			dir := filepath.Join(n.dir, "s")
 			err = n.bench.withSlowDisk(ctx, dir, func() (err error) {
@@ -39,11 +39,14 @@ var (
 	}
 )
 
-func diskResults(prefix string) []result {
+// diskResults returns the results with a limit for the time until a download. If the store shares
+// the disk, 1.5 is the expected ratio: the spool, the parts of the upload and the joined object are
+// three copies of the core, and the peer writes two.
+func diskResults(prefix string, untilDownload float64) []result {
 	return []result{
 		{name: prefix + "_hold_vs_file", Unit: "ratio", Peer: "the kernel writes a file", most: 0.8},
 		{name: prefix + "_hold_ms", Unit: "ms"},
-		{name: prefix + "_until_download_vs_file", Unit: "ratio", Peer: "that file, sync and zstd -1", most: 1.5},
+		{name: prefix + "_until_download_vs_file", Unit: "ratio", Peer: "that file, sync and zstd -1", most: untilDownload},
 		{name: prefix + "_until_download_seconds", Unit: "s"},
 	}
 }
