@@ -254,7 +254,7 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 					},
 					"ending": {
 						SchemaProps: spec.SchemaProps{
-							Description: "ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe, Kubelet, PostStartHook, Evicted, Deadline, StartFailed or WorkerKilled. More can be added. Kubelet means that the end looks like a kill after a failed probe, but no Event names the probe. With WorkerKilled, the container has continued, and code is that of the killed process.",
+							Description: "ending says how the run ended if the program did not end itself: LivenessProbe, StartupProbe, Kubelet, PostStartHook, Evicted, Deadline, StartFailed or WorkerKilled. More can be added. Kubelet means that the exit looks like a kill after a failed probe, but no Event names the probe. With WorkerKilled, the container has continued, and code is the killed process's exit code.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -984,7 +984,7 @@ func schema_pkg_apis_coredump_v1alpha1_CrashFrame(ref common.ReferenceCallback) 
 					},
 					"inlined": {
 						SchemaProps: spec.SchemaProps{
-							Description: "inlined is true if the compiler has inlined the function into that of the next frame.",
+							Description: "inlined is true if the compiler has inlined the function into the next frame's function.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},
@@ -1550,7 +1550,7 @@ func schema_pkg_apis_coredump_v1alpha1_CrashMemory(ref common.ReferenceCallback)
 							},
 						},
 						SchemaProps: spec.SchemaProps{
-							Description: "samples are like those of an exit. Their times refer to the crash.",
+							Description: "samples are like an exit's samples. Their times refer to the crash.",
 							Type:        []string{"array"},
 							Items: &spec.SchemaOrArray{
 								Schema: &spec.Schema{
@@ -1851,14 +1851,14 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 					},
 					"activity": {
 						SchemaProps: spec.SchemaProps{
-							Description: "activity is like that of stacks, for the crashing thread. It is empty if the thread did not wait, except in snapshots.",
+							Description: "activity is like stacks.activity, for the crashing thread. It is empty if the thread did not wait, except in snapshots.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
 					"hangRole": {
 						SchemaProps: spec.SchemaProps{
-							Description: "hangRole is like that of stacks, for the crashing thread.",
+							Description: "hangRole is like stacks.hangRole, for the crashing thread.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
@@ -2113,7 +2113,7 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 				Properties: map[string]spec.Schema{
 					"millisecondsBeforeExit": {
 						SchemaProps: spec.SchemaProps{
-							Description: "millisecondsBeforeExit is the time from the reading to the end of the container. It is 0 in a snapshot.",
+							Description: "millisecondsBeforeExit is the time from the reading to the container's exit. It is 0 in a snapshot.",
 							Default:     0,
 							Type:        []string{"integer"},
 							Format:      "int64",
@@ -2185,7 +2185,7 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 							},
 						},
 						SchemaProps: spec.SchemaProps{
-							Description: "goroutines are up to 5 functions in which many goroutines wait, largest first. Their bytes are those of the stacks, which the profile does not contain.",
+							Description: "goroutines are up to 5 functions in which many goroutines wait, largest first. Their bytes are the size of the stacks, which the profile does not contain.",
 							Type:        []string{"array"},
 							Items: &spec.SchemaOrArray{
 								Schema: &spec.Schema{
@@ -2263,7 +2263,7 @@ func schema_pkg_apis_coredump_v1alpha1_HeapThread(ref common.ReferenceCallback) 
 							},
 						},
 						SchemaProps: spec.SchemaProps{
-							Description: "frames are up to 3 functions of the program, innermost first, without those of libraries.",
+							Description: "frames are up to 3 functions of the program, innermost first, without library functions.",
 							Type:        []string{"array"},
 							Items: &spec.SchemaOrArray{
 								Schema: &spec.Schema{
@@ -2430,7 +2430,7 @@ func schema_pkg_apis_coredump_v1alpha1_MemorySample(ref common.ReferenceCallback
 				Properties: map[string]spec.Schema{
 					"millisecondsBeforeExit": {
 						SchemaProps: spec.SchemaProps{
-							Description: "millisecondsBeforeExit is the time from the measurement to the end of the container.",
+							Description: "millisecondsBeforeExit is the time from the measurement to the container's exit.",
 							Default:     0,
 							Type:        []string{"integer"},
 							Format:      "int64",
@@ -2710,7 +2710,7 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashLog(ref common.ReferenceCallback)
 					},
 					"millisecondsBeforeExit": {
 						SchemaProps: spec.SchemaProps{
-							Description: "millisecondsBeforeExit is the time from these lines to the end of the container.",
+							Description: "millisecondsBeforeExit is the time from these lines to the container's exit.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
@@ -3216,7 +3216,7 @@ func schema_pkg_apis_coredump_v1alpha1_ThreadPlace(ref common.ReferenceCallback)
 					},
 					"inlined": {
 						SchemaProps: spec.SchemaProps{
-							Description: "inlined is true if the compiler has inlined the function into that of the next frame.",
+							Description: "inlined is true if the compiler has inlined the function into the next frame's function.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},
@@ -3335,7 +3335,7 @@ func schema_pkg_apis_coredump_v1alpha1_ThreadStack(ref common.ReferenceCallback)
 					},
 					"name": {
 						SchemaProps: spec.SchemaProps{
-							Description: "name is the name of the threads. It is empty if they have different names or that of the process, and if no dump was kept.",
+							Description: "name is the name of the threads. It is empty if they have different names or the process's name, and if no dump was kept.",
 							Type:        []string{"string"},
 							Format:      "",
 						},
