@@ -192,6 +192,7 @@ func TestJudge(t *testing.T) {
 		"Job with a slow probe":    {1, []fact{probedJob, seen, events(unhealthy), askedTwice}, watchTime, crashed},
 		"Job without Events":       {0, []fact{probedJob, seen, unready, forbidden}, 0, Verdict{Why: Succeeded}},
 		"hook":                     {0, []fact{hooked, seen, events(event("FailedPostStartHook", "", 1, 60))}, 0, hook},
+		"late Event of a hook":     {143, []fact{role(Role{Job: true, Hook: true}), seen, events(), askedTwice}, watchTime, waits},
 		"hook after own failure":   {1, []fact{hooked, seen, events(event("FailedPostStartHook", "", 1, 60), restart)}, 0, crashed},
 		"hook has succeeded":       {137, []fact{hooked, seen, unready}, 0, crashed},
 		"tenth hook":               {137, []fact{hooked, seen, after(137, 0, hook.Ending), events(exhausted)}, 0, Verdict{Ending: hook.Ending, Message: "before", Inferred: true}},

@@ -85,13 +85,15 @@ func (e *Evidence) awaitsEvents() bool {
 	events := &e.Events
 	unsuspected := !events.FailedInRun && !events.Unreadable && !lastwords.Signaled(e.Code)
 	restarts := e.Status.Role.Restarts()
+	// Little else ends a container with a signal before its hook has succeeded.
+	hookSuspected := e.canBeHookKill() && lastwords.Signaled(e.Code)
 	most := len(eventTimes)
 	switch {
 	case events.Forbidden, events.Restarted, events.AtNormalLimit:
 		most = 1
 	case unsuspected && (e.explainsItself() || !restarts):
 		most = 1
-	case events.AtTotalLimit, !restarts, e.outOfMemory():
+	case events.AtTotalLimit, !restarts && !hookSuspected, e.outOfMemory():
 		most = 2
 	}
 	return events.Reads < most
