@@ -218,15 +218,16 @@ e2e-vm: build ## Test the programs on a virtual machine with systemd and cgroup 
 	. hack/test-env.sh kubelet$(ARM64:%=-%); \
 	exec $(GOTEST) -tags grpcnotrace,e2e,vm -exec='$(CURDIR)/hack/vm/run.sh' -count=1 -timeout $(if $(ARM64),3h,30m) -v -run='$(or $(E2E),$(VM_TESTS))' ./test/e2e
 
-# The unit tests that make test-all also runs in the virtual machine. Each package boots its own.
-VM_PACKAGES := ./test/snapshots ./cmd/corepipe
-VM_UNIT_TESTS := $(if $(PKG),,Unharmed|InVM)
+# The packages whose unit tests make test-all also runs in the virtual machine. Each boots its own.
+# Of corepipe, only the tests with InVM in their names run there.
+VM_PACKAGES := ./test/snapshots
 
 .PHONY: test-unit-vm
 test-unit-vm: ## Run unit tests in a virtual machine with cgroup v2. Needs root. PKG and RUN=NAME select tests.
 	@hack/install-deps.sh vm
 	@$(REQUIRE_VM); \
-	$(ARM64:%=GOARCH=%) $(GOTEST) -tags grpcnotrace,vm -exec='$(CURDIR)/hack/vm/run.sh guest-test' -count=1 -p 1 -timeout 20m -v -run='$(or $(RUN),$(VM_UNIT_TESTS))' $(or $(PKG),$(VM_PACKAGES))
+	$(ARM64:%=GOARCH=%) $(GOTEST) -tags grpcnotrace,vm -exec='$(CURDIR)/hack/vm/run.sh guest-test' -count=1 -p 1 -timeout 20m -v -run='$(RUN)' $(or $(PKG),$(VM_PACKAGES))
+	@$(if $(PKG),,$(MAKE) test-unit-vm PKG=./cmd/corepipe RUN='$(or $(RUN),InVM)')
 
 # exec lets the program end with make.
 .PHONY: soak
