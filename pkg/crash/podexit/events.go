@@ -116,6 +116,7 @@ func ReadEvents(r *Run, container string, all []corev1.Event) Events {
 	}
 	found.AtNormalLimit = ordinary >= eventBurst
 	found.AtTotalLimit = total >= eventBurst
+	slices.SortStableFunc(own, func(a, b *corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
 	found.readProbes(r, own)
 	for _, e := range own {
 		if e.Reason != "FailedPostStartHook" || e.FirstTimestamp.After(r.Finished) {
@@ -132,7 +133,7 @@ func ReadEvents(r *Run, container string, all []corev1.Event) Events {
 	return found
 }
 
-// readProbes sets the fields about probes from the Events of the container.
+// readProbes sets the fields about probes from the container's Events, sorted by their last time.
 func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 	// An Event in the second of the start can belong to the previous run.
 	during := func(t time.Time) bool { return !r.Started.IsZero() && t.After(r.Started) && !t.After(r.Finished) }
@@ -140,7 +141,6 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 	var failed, afterStartup v1alpha1.Ending
 	killed := false
 	outputs := map[v1alpha1.Ending]string{}
-	slices.SortStableFunc(own, func(a, b *corev1.Event) int { return a.LastTimestamp.Compare(b.LastTimestamp.Time) })
 	for _, e := range own {
 		now := during(e.FirstTimestamp.Time) || during(e.LastTimestamp.Time)
 		killed = killed || now && e.Reason == "Killing"
