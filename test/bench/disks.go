@@ -16,7 +16,7 @@ import (
 // fastDisk and slowDisk compare the hold with the time in which the kernel writes a core file. They
 // compare the time until a dump can be downloaded with the time until that file is on the disk, and
 // zstd has compressed it. The spool and the file are in the directory of the benchmarks, or on a
-// disk with slowDiskSpeed. The store and the compressed file are never on that disk.
+// disk with slowDiskSpeed. The store and the compressed file are never on the slow disk.
 var (
 	fastDisk = benchmark{
 		runs:    5,
