@@ -28,7 +28,7 @@ The demo runs a Kubernetes node on this machine, as root. Until it ends, the nod
   - sets kernel.panic, kernel.panic_on_oops, kernel.keys.root_*, vm.overcommit_memory and
     vm.panic_on_oom, as each kubelet does;
   - adds cgroups, mounts, two ports on 127.0.0.1, and files in /tmp, /run, /var, /opt and /etc.
-All of this is undone at the end, also after Ctrl-C or a kill. Only an empty lock file stays
+All of this is undone at the end, even after Ctrl-C or a kill. Only an empty lock file stays
 in /tmp. Do not start Docker or another node until then, because they use the same directories.
 EOF
 if interactive; then
