@@ -6,6 +6,7 @@ images:
 - {kind: FormerTag2, path: metadata/name}
 - {kind: FormerTag3, path: metadata/name}
 - {kind: FormerTag4, path: metadata/name}
+- {kind: FormerTag5, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -22,6 +23,8 @@ nameReference:
 - kind: FormerTag3
   fieldSpecs: *images
 - kind: FormerTag4
+  fieldSpecs: *images
+- kind: FormerTag5
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images
