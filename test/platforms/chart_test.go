@@ -27,15 +27,15 @@ const (
 	nodeHandlers = system + " --selector=app.kubernetes.io/name=coredump-nodehandler"
 )
 
-// trial returns the --set flag of the trial in the README.
+// trial returns the --set flag of the trial in docs/install.md.
 func trial(t *testing.T) string {
 	t.Helper()
-	readme, err := os.ReadFile("../../README.md")
+	page, err := os.ReadFile("../../docs/install.md")
 	required.NoError(t, err)
-	command := regexp.MustCompile(`(?m)^helm install coredump oci://(?:.*\\\n)*.*`).Find(readme)
+	command := regexp.MustCompile(`(?m)^helm install coredump oci://(?:.*\\\n)*.*`).Find(page)
 	flags := regexp.MustCompile(`--set[ =]\S+`).FindAllString(string(command), -1)
 	if len(flags) == 0 {
-		t.Fatal(`README.md has no command "helm install coredump oci://... --set ..." for the trial`)
+		t.Fatal(`docs/install.md has no command "helm install coredump oci://... --set ..." for the trial`)
 	}
 	return strings.Join(flags, " ")
 }

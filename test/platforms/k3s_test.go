@@ -14,9 +14,9 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// TestK3sRunsTheTrialOfTheREADME uses no preset and no volume. The containerd on the usual socket
+// TestK3sRunsTheDocumentedTrial uses no preset and no volume. The containerd on the usual socket
 // answers, but has no pods.
-func TestK3sRunsTheTrialOfTheREADME(t *testing.T) {
+func TestK3sRunsTheDocumentedTrial(t *testing.T) {
 	c := start(t, platform{socket: k3sSocket, oldest: true})
 	required.NoError(t, c.prints("kubectl get nodes", ` v1\.25\.`)(t.Context()))
 	c.install(t, trial(t))
