@@ -5,8 +5,12 @@ package drivers
 
 import (
 	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -111,5 +115,31 @@ func TestOpenS3Server(t *testing.T) {
 	}
 	if err := b.Ping(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestUsageIsEnoughToReachAnS3Store(t *testing.T) {
+	example := regexp.MustCompile(`s3://\S+endpoint=`).FindString(Usage)
+	variables := regexp.MustCompile(`AWS_\w+`).FindAllString(Usage, -1)
+	if example == "" || len(variables) != 2 {
+		t.Fatalf("the help of --store is %q, want an S3 URL with endpoint= and the two variables for keys", Usage)
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("Authorization"); !strings.Contains(got, "Credential=from-help/") {
+			t.Errorf("the request has the authorization %q, want the key in %q", got, variables)
+		}
+		_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+	}))
+	defer server.Close()
+	(&storagetest.S3{}).SetenvOf(t, "other", "other")
+	for _, name := range variables {
+		t.Setenv(name, "from-help")
+	}
+	b, err := Open(t.Context(), example+server.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := b.Ping(t.Context()); err != nil {
+		t.Errorf("Ping with the URL from the help returns %v, want success", err)
 	}
 }
