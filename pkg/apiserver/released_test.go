@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -49,7 +48,7 @@ func TestDumpsOfReleasesAreServedUnchanged(t *testing.T) {
 				path := fmt.Sprintf("%s/namespaces/%s/coredumps/%s", api, metadata["namespace"], metadata["name"])
 				var got map[string]any
 				f.get("admin", path, &got)
-				for _, change := range changes("", item, got) {
+				for _, change := range released.Changes("", item, got) {
 					t.Errorf("%s differs from the release: %s", path, change)
 				}
 				f.downloadAll(path)
@@ -122,6 +121,17 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			t.Errorf("the joined core has the files %q, want a log with %q", slices.Collect(maps.Keys(files)), logged)
 		}
 	})
+	t.Run("18891cf0", func(t *testing.T) { // also has collected files, holders of a heap, and a fatal error of Java
+		f := checkCrashesOfRelease(t, "18891cf0", time.Date(2026, 12, 31, 9, 30, 0, 0, time.UTC))
+		f.checkLogs("promises-shop", map[string]string{
+			"a2f5c5415c": "Terminating due to java.lang.OutOfMemoryError: Java heap space",
+			"d2f9e9487b": "#  SIGSEGV (0xb) at pc=0x00007f4f9d4d2f94, pid=1, tid=7",
+			"bbb5ff6254": "fatal: the queue is locked",
+			"f3645d5fa4": "",
+			"1fda63778b": "fatal: request 17 failed",
+			"4631c1e77e": "fatal: request 17 failed",
+		})
+	})
 }
 
 // checkLogs compares all stored logs with the ends of their first lines, by the end of the ID.
@@ -184,7 +194,7 @@ func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture 
 			path := fmt.Sprintf("%s/namespaces/%s/%s/%s", api, first.Metadata.Namespace, resource, item["metadata"].(map[string]any)["name"])
 			var got map[string]any
 			f.get("admin", path, &got)
-			for _, change := range changes("", item, got) {
+			for _, change := range released.Changes("", item, got) {
 				t.Errorf("%s differs from the release: %s", path, change)
 			}
 			if kind == "CoreDump" {
@@ -193,30 +203,6 @@ func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture 
 		}
 	}
 	return f
-}
-
-// changes lists the fields of an object that differ from those of a release. Additional fields are
-// allowed.
-func changes(path string, released, now any) (all []string) {
-	was, ok := released.(map[string]any)
-	is, alsoObject := now.(map[string]any)
-	if ok && alsoObject {
-		for name, value := range was {
-			all = append(all, changes(path+"."+name, value, is[name])...)
-		}
-		return all
-	}
-	oldItems, _ := released.([]any)
-	if items, _ := now.([]any); len(items) > 0 && len(items) == len(oldItems) {
-		for i := range items {
-			all = append(all, changes(fmt.Sprintf("%s[%d]", path, i), oldItems[i], items[i])...)
-		}
-		return all
-	}
-	if reflect.DeepEqual(released, now) {
-		return nil
-	}
-	return []string{fmt.Sprintf("%s was %v, is %v", path, released, now)}
 }
 
 // downloadAll downloads a dump in all formats, and verifies its checksum.

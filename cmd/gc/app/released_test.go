@@ -45,6 +45,12 @@ var releasedRuns = map[string]releasedRun{
 			"--gone-namespace-grace=7d", "--max-per-container=20", "--max-bytes-per-namespace=200Gi", "--max-records-per-group=20",
 		},
 	},
+	"18891cf0": {
+		cluster: "710c885b-206e-4f71-af58-6900917e8dea", namespace: "promises-shop", namespaceUID: "0697eea5-d190-4c03-b4eb-4bf13cc6df0d",
+		at:     time.Date(2026, 12, 31, 9, 25, 38, 37072541, time.UTC),
+		policy: "namespaces: {}",
+		flags:  []string{"--gone-namespace-grace=7d", "--max-per-container=2", "--max-records-per-group=20"},
+	},
 }
 
 // afterRunOfRelease returns the store and the cluster of a release, at the time of its last run.
@@ -118,8 +124,19 @@ func TestRunAfterAnUpgradeKeepsAllAppliedLimits(t *testing.T) {
 	}
 }
 
+// The container of stock has a core and two later files, and the limit is two.
+func TestCollectedFilesOfReleaseDoNotDisplaceItsCore(t *testing.T) {
+	first := releasedRuns["18891cf0"].at
+	if count := runAfterUpgrade(t, "18891cf0").Counts.Default; !count.Since.Equal(first) {
+		t.Errorf("the period of the default count is %+v, want it from %v on", count, first)
+	}
+	e := afterRunOfRelease(t, "18891cf0")
+	pods := e.pods()
+	e.want(e.run("--max-per-container=2", "--min-retention=0s"), exitDone, pods...)
+}
+
 func TestLimitsThatAReleaseSavedProtectFromAnEmptiedPolicyFile(t *testing.T) {
-	for release := range releasedRuns {
+	for _, release := range []string{"c900035f", "69d4ad1e"} { // these runs had limits for a namespace
 		t.Run(release, func(t *testing.T) {
 			e := afterRunOfRelease(t, release)
 			pods := e.pods()

@@ -55,7 +55,7 @@ func TestDumpsOfReleasedNodeHandlersAreUploaded(t *testing.T) {
 // release has left the record of one crash, and an open collection of three more.
 func TestRepeatsOfReleasedNodeHandlersAreStored(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e"} {
+	for _, release := range []string{"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0"} {
 		t.Run(release, func(t *testing.T) { checkRepeatsOfRelease(t, release) })
 	}
 }
@@ -145,14 +145,7 @@ func TestDumpsFromVolumesOfReleaseAreStoredWithTheirExits(t *testing.T) {
 	h := startWithDefaultNames(t, nil, "--store="+store, "--kubernetes=required", "--kubeconfig="+serveClusterOfRelease(t),
 		"--events=false", "--node-name=node-1", "--namespace-overrides-pod", "--capture-exits", "--capture-exit-logs",
 		"--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)
-	h.eventually(t, "nothing waits in the spool", func() bool {
-		return !slices.ContainsFunc([]string{"ready", "exits", "records"}, func(name string) bool {
-			waiting, err := os.ReadDir(filepath.Join(dir, ".spool", name))
-			must(t, err)
-			return len(waiting) > 0
-		})
-	})
-	must(t, h.terminate(t))
+	h.drain(t, dir)
 
 	bucket := openStore(t, store)
 	var got []string
@@ -194,11 +187,94 @@ func TestDumpsFromVolumesOfReleaseAreStoredWithTheirExits(t *testing.T) {
 	}
 }
 
+// The release was killed while the store refused a heap dump that it had searched, a collected
+// file, and a core that it had joined with an exit. It had already sent their Events.
+func TestHoldersFileAndJoinedCoreOfReleaseAreStored(t *testing.T) {
+	t.Parallel()
+	t.Run("without a cluster", func(t *testing.T) { checkHoldersFileAndJoinedCore(t, "--kubernetes=off") })
+	t.Run("with a cluster", func(t *testing.T) {
+		checkHoldersFileAndJoinedCore(t, "--kubernetes=required", "--kubeconfig="+serveObjects(t, map[string]string{
+			"/api/v1/namespaces/kube-system": `{"apiVersion": "v1", "kind": "Namespace",
+				"metadata": {"name": "kube-system", "uid": "710c885b-206e-4f71-af58-6900917e8dea"}}`,
+			"/api/v1/namespaces/promises-shop": `{"apiVersion": "v1", "kind": "Namespace",
+				"metadata": {"name": "promises-shop", "uid": "0697eea5-d190-4c03-b4eb-4bf13cc6df0d",
+					"creationTimestamp": "2026-12-31T08:57:52Z"}}`,
+			"/api/v1/pods": `{"apiVersion": "v1", "kind": "PodList", "metadata": {"resourceVersion": "1"}}`,
+		}))
+	})
+}
+
+func checkHoldersFileAndJoinedCore(t *testing.T, flags ...string) {
+	t.Helper()
+	dir := filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node")
+	store := "file://" + t.TempDir()
+	h := startWithDefaultNames(t, nil, append(flags, "--store="+store, "--node-name=node-1", "--capture-exits",
+		"--capture-exit-logs", "--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)...)
+	h.drain(t, dir)
+
+	bucket := openStore(t, store)
+	var got []string
+	for _, d := range storagetest.Dumps(t, bucket) {
+		got = append(got, fmt.Sprintf("%s format=%s %d %.8s%s%s", d.Name, d.Spec.Capture.Format,
+			d.Status.Size, d.Status.SHA256, javaHolders(d.Status.Summary), loggedWithDump(t, bucket, d)))
+	}
+	want := []string{
+		"audit.app.20261231t092435z-cf158c59c3 format=file 19 b311e6e7",
+		"billing.app.20261231t092431z-05e10f75d8 format=hprof 13196664 6bea0c0d Shop.ORDERS=11611866",
+		"search.app.20261231t092435z-b3404d2c51 format= 176128 61fb3a14 stderr fatal: request 17 failed",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the dumps are %q, want %q", got, want)
+	}
+
+	got = nil
+	for l, err := range storage.NewCrashes(bucket).ListUpTo(t.Context(), storage.Scope{}, "", 100) {
+		must(t, err)
+		c := l.Record
+		got = append(got, fmt.Sprintf("%s %s snapshot=%t%s", c.Name, c.Status.Core.State,
+			c.Spec.Process.Snapshot, javaHolders(c.Status.Summary)))
+	}
+	slices.Sort(got)
+	want = []string{
+		"audit.app.20261231t092435z-cf158c59c3 Stored snapshot=true",
+		"billing.app.20261231t092431z-05e10f75d8 Stored snapshot=true Shop.ORDERS=11611866",
+		"search.app.20261231t092435z-b3404d2c51 Stored snapshot=false",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the crashes are %q, want %q", got, want)
+	}
+}
+
+// javaHolders returns " NAME=BYTES" for each variable that holds memory in a heap dump.
+func javaHolders(s *v1alpha1.CrashSummary) string {
+	if s == nil || s.Heap == nil || s.Heap.JavaDump == nil {
+		return ""
+	}
+	var text strings.Builder
+	for _, v := range s.Heap.JavaDump.Variables {
+		fmt.Fprintf(&text, " %s=%d", v.Name, v.Bytes)
+	}
+	return text.String()
+}
+
+// drain waits until the spool in dir is empty, and then ends the node handler.
+func (h *process) drain(t *testing.T, dir string) {
+	t.Helper()
+	h.eventually(t, "nothing waits in the spool", func() bool {
+		return !slices.ContainsFunc([]string{"ready", "exits", "records"}, func(name string) bool {
+			waiting, err := os.ReadDir(filepath.Join(dir, ".spool", name))
+			must(t, err)
+			return len(waiting) > 0
+		})
+	})
+	must(t, h.terminate(t))
+}
+
 // serveClusterOfRelease serves the namespaces of release 69d4ad1e and its failed pod search, and
 // returns the path of a kubeconfig.
 func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
 	t.Helper()
-	objects := map[string]string{
+	return serveObjects(t, map[string]string{
 		"/api/v1/namespaces/kube-system": `{"apiVersion": "v1", "kind": "Namespace",
 			"metadata": {"name": "kube-system", "uid": "941a4c0c-41da-4adf-a542-f4f7d57554c4"}}`,
 		"/api/v1/namespaces/promises-shop": `{"apiVersion": "v1", "kind": "Namespace",
@@ -213,9 +289,17 @@ func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
 				"containerID": "containerd://4a74d766212862ef7de790e93952a35593704197c70716529e3f544aa1cec919",
 				"state": {"terminated": {"exitCode": 139, "reason": "Error",
 					"startedAt": "2026-12-30T12:00:21Z", "finishedAt": "2026-12-30T12:00:24Z"}}}]}}]}`,
-	}
+	})
+}
+
+// serveObjects serves objects by their paths, and returns the path of a kubeconfig. The test fails
+// if the client creates an object, such as an Event.
+func serveObjects(t *testing.T, objects map[string]string) (kubeconfig string) {
+	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch object, found := objects[r.URL.Path]; {
+		case r.Method == http.MethodPost:
+			t.Errorf("the node handler has sent POST %s, want no new object", r.URL.Path)
 		case !found, r.URL.Query().Has("sendInitialEvents"): // the client then sends a list
 			http.NotFound(w, r)
 		case r.URL.Query().Has("watch"):
