@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	goversion "go/version"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,8 +18,30 @@ import (
 	"example.io/coredump/hack/images/image"
 )
 
+// patchedGo is the oldest Go that builds images without a warning. Raise it after a security fix in
+// the standard library (https://go.dev/doc/devel/release). A Go that is older than go.mod requires
+// downloads exactly the version in go.mod, without later fixes (https://go.dev/doc/toolchain).
+const patchedGo = "go1.26.8"
+
+// warnOfOldGo prints a warning if the go command selects a release before patchedGo.
+func warnOfOldGo(ctx context.Context) error {
+	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
+	if err != nil {
+		return fmt.Errorf("go env GOVERSION: %w", err)
+	}
+	used, _, _ := strings.Cut(strings.TrimSpace(string(out)), " ") // a vendor or experiments can follow
+	if goversion.IsValid(used) && goversion.Compare(used, patchedGo) < 0 {
+		fmt.Fprintf(os.Stderr, "Warning: the images are built with %s, which lacks security fixes. "+
+			"Install a newer Go, or set GOTOOLCHAIN=%s to download it.\n", used, patchedGo)
+	}
+	return nil
+}
+
 // build returns the images of each program, one for each architecture in ARCH.
 func build(ctx context.Context, version string) (map[string][]image.Image, error) {
+	if err := warnOfOldGo(ctx); err != nil {
+		return nil, err
+	}
 	source, err := describe(ctx, version)
 	if err != nil {
 		return nil, err

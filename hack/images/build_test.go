@@ -47,3 +47,33 @@ func TestTargetsShareFlagsThatImagesLack(t *testing.T) {
 		t.Errorf("the programs of images have the flags %q, want no -gcflags", got)
 	}
 }
+
+func TestBuildWarnsOfGoWithoutSecurityFixes(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	t.Setenv("PATH", dir) // without make, build ends before it compiles
+	required.NoError(t, os.WriteFile("go", []byte("#!/bin/sh\necho \"$FAKE_VERSION\"\n"), 0o700))
+	stderr := os.Stderr
+	t.Cleanup(func() { os.Stderr = stderr })
+	for version, want := range map[string]bool{
+		"go1.26.0":                        true,
+		"go1.26.7":                        true,
+		"go1.26.2-X:nodwarf5":             true,
+		"go1.26.2 (Red Hat 1.26.2-1.el9)": true,
+		"go1.26.8":                        false,
+		"go1.26.10":                       false,
+		"go1.27.0":                        false,
+		"devel go1.27-0123abcd":           false,
+	} {
+		t.Setenv("FAKE_VERSION", version)
+		log, err := os.Create("log")
+		required.NoError(t, err)
+		os.Stderr = log
+		_, err = build(t.Context(), "v1.2.3")
+		required.NoError(t, log.Close())
+		wantError(t, "build with "+version, err, "build the programs")
+		if got := read(t, "log"); strings.Contains(got, "GOTOOLCHAIN=go1.26.8") != want {
+			t.Errorf("build with %s prints %q, want a warning that names GOTOOLCHAIN: %t", version, got, want)
+		}
+	}
+}
