@@ -51,7 +51,19 @@ object itself. A DELETED object may contain only the fields that follow from its
 The log names the user, object, format and bytes of each download. So does the audit log
 (--audit-policy-file), in annotations with the prefix coredump.example.io/.`
 
-const example = `  apiserver --store="s3://coredumps?region=eu-central-1"`
+const example = `  # In a pod:
+  apiserver --store="s3://coredumps?region=eu-central-1"
+
+  # Outside of a pod, as an administrator of the cluster:
+  apiserver --store="s3://coredumps?endpoint=http://127.0.0.1:9000" \
+    --kubeconfig="$HOME/.kube/config" --cert-dir=certs \
+    --bind-address=127.0.0.1 --secure-port=8443
+
+  # Download the dumps of the pod cart-1 from that server:
+  shop=/apis/coredump.example.io/v1alpha1/namespaces/shop
+  kubectl get --raw $shop/coredumpendpoints/cart-1/dump \
+    --server=https://127.0.0.1:8443 \
+    --certificate-authority=certs/apiserver.crt | tar -zxv`
 
 // NewCommand returns the command. The server stops when ctx ends.
 func NewCommand(ctx context.Context) *cobra.Command {
