@@ -24,6 +24,7 @@ import (
 	"k8s.io/apiserver/pkg/authentication/user"
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	"k8s.io/apiserver/pkg/endpoints/request"
+	genericapiserver "k8s.io/apiserver/pkg/server"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/registry/inflight"
@@ -57,6 +58,7 @@ type fixture struct {
 	kube   *namespaces
 	grants atomic.Pointer[[]grant]
 	checks atomic.Pointer[[]authorizer.AttributesRecord] // authorization checks, except those of the generic API server
+	server *genericapiserver.GenericAPIServer
 	url    string
 	stop   context.CancelFunc
 	ended  chan struct{} // closed when the server has ended
@@ -96,7 +98,7 @@ func start(t testing.TB, change ...func(*Config)) *fixture {
 	for _, f := range change {
 		f(&c)
 	}
-	server, err := New(c)
+	f.server, err = New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +106,7 @@ func start(t testing.TB, change ...func(*Config)) *fixture {
 	f.stop = cancel
 	go func() {
 		defer close(f.ended)
-		if err := server.PrepareRun().RunWithContext(ctx); err != nil {
+		if err := f.server.PrepareRun().RunWithContext(ctx); err != nil {
 			t.Errorf("the server ended with %v", err)
 		}
 	}()

@@ -8,6 +8,7 @@ package integration
 import (
 	"bytes"
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -82,5 +83,21 @@ func TestExampleOfAPIServerRunsOutsideOfAPod(t *testing.T) {
 	}
 	if got, err := os.ReadFile(files[0]); err != nil || !bytes.Equal(got, c.bytes()) {
 		t.Errorf("the extracted file has %d bytes (%v), want the content of the core", len(got), err)
+	}
+}
+
+func TestShutdownAbortsDownloadsAfterTheDrainTimeout(t *testing.T) {
+	f := &shared
+	c := core{namespace: f.namespace(t, "drain"), pod: "web-0", container: "app", seed: 1, size: 32 << 20}
+	f.dump(t, c)
+	s := f.startStandalone(t, "--shutdown-delay=0 --drain-timeout=100ms --stall-timeout=1h")
+	cmd := f.cluster.Command(t.Context(), f.cluster.Admin, s.get(dumpPath(c.namespace, c.pod, "?format=tar"))...)
+	download := startDownload(t, cmd)
+	if err := s.Stop(); err != nil {
+		t.Errorf("SIGTERM during a download: %v, want the exit code 0 after the drain timeout", err)
+	}
+	n, _ := io.Copy(io.Discard, download)
+	if err := cmd.Wait(); err == nil {
+		t.Errorf("kubectl exits with 0 after %d bytes, want an error for the aborted download", n)
 	}
 }
