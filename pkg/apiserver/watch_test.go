@@ -164,6 +164,34 @@ func TestWatchWithInitialEvents(t *testing.T) {
 	}
 }
 
+// Python's client does that after each timeout.
+func TestWatchResumesFromTheLastInitialEvent(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{shopDumps, shopPods, shopCrashes, shopGroups} {
+		f := start(t)
+		f.put("shop", "web-0", "app", 9, []byte("core"))
+		removed := f.put("shop", "web-1", "app", 8, []byte("core"))
+		first := f.watch("admin", path)
+		first.next()
+		incomplete := first.last
+		first.next()
+		_ = first.closer()
+		if path != shopPods { // the version of an endpoint identifies its dumps
+			f.fails("admin", path+"?watch=true&resourceVersion="+incomplete, http.StatusGone, "list again")
+		}
+
+		f.put("shop", "web-2", "app", 7, []byte("core"))
+		resumed := f.watch("admin", path+"?resourceVersion="+first.last)
+		if e, _ := resumed.next(); e.Type != watch.Added || !strings.Contains(e.Object.Name, "web-2") {
+			t.Errorf("%s resumes with %s %s, want the addition of web-2", path, e.Type, e.Object.Name)
+		}
+		f.remove(removed)
+		if e, _ := resumed.next(); e.Type != watch.Deleted || !strings.Contains(e.Object.Name, "web-1") {
+			t.Errorf("%s continues with %s %s, want the deletion of web-1", path, e.Type, e.Object.Name)
+		}
+	}
+}
+
 func TestWatchWithSelectors(t *testing.T) {
 	t.Parallel()
 	for _, selector := range []string{

@@ -200,7 +200,7 @@ func request(view access.WatchView, opts metainternalversion.ListOptions) Reques
 		Initial: func(dumps iter.Seq2[*v1alpha1.CoreDump, error]) iter.Seq2[runtime.Object, error] {
 			return func(yield func(runtime.Object, error) bool) {
 				for d, err := range dumps {
-					if !yield(d, err) {
+					if !yield(d.DeepCopy(), err) {
 						return
 					}
 				}

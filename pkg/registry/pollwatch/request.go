@@ -23,7 +23,7 @@ type Request[T any] struct {
 	// New returns an empty object for a bookmark.
 	New func() runtime.Object
 	// Initial converts the objects of the Source that exist when the watch begins to objects of the
-	// API. They are sorted by key and must not be modified.
+	// API. They are sorted by key and must not be modified. It must return new objects.
 	Initial func(stored iter.Seq2[*T, error]) iter.Seq2[runtime.Object, error]
 	// Events converts the changes to events for this client. It must return new objects. The watch
 	// sets their resource versions.

@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
@@ -126,17 +127,8 @@ func (w *watcher[T]) run(ctx context.Context) {
 // send sends events until the watch ends. It returns the error for the client.
 func (w *watcher[T]) send(ctx context.Context) error {
 	if w.options.initial {
-		for obj, err := range w.req.Initial(w.initial) {
-			if err != nil {
-				return err
-			}
-			if !w.emit(ctx, watch.Event{Type: watch.Added, Object: obj}) {
-				return w.endError()
-			}
-		}
-		end := map[string]string{metav1.InitialEventsAnnotationKey: "true"}
-		if w.options.markInitialEnd && !w.bookmark(ctx, w.version, end) {
-			return w.endError()
+		if more, err := w.sendInitial(ctx); !more {
+			return err
 		}
 	}
 	for _, b := range w.missed {
@@ -162,6 +154,30 @@ func (w *watcher[T]) send(ctx context.Context) error {
 	}
 }
 
+// sendInitial sends the existing objects. The last one has the resource version of the poll,
+// because clients without bookmarks resume from their last event. more is false if the watch has
+// ended.
+func (w *watcher[T]) sendInitial(ctx context.Context) (more bool, err error) {
+	var last runtime.Object
+	for obj, err := range w.req.Initial(w.initial) {
+		if err != nil {
+			return false, err
+		}
+		if last != nil && !w.emit(ctx, watch.Event{Type: watch.Added, Object: last}) {
+			return false, w.endError()
+		}
+		last = obj
+	}
+	if last != nil && !w.emitAt(ctx, w.version, watch.Event{Type: watch.Added, Object: last}) {
+		return false, w.endError()
+	}
+	end := map[string]string{metav1.InitialEventsAnnotationKey: "true"}
+	if w.options.markInitialEnd && !w.bookmark(ctx, w.version, end) {
+		return false, w.endError()
+	}
+	return true, nil
+}
+
 // sendBatch sends the events of the batch. more is false if the watch has ended.
 func (w *watcher[T]) sendBatch(ctx context.Context, b *Batch[T]) (more bool, err error) {
 	if n := int64(len(b.Changes)); n > 0 {
@@ -178,10 +194,7 @@ func (w *watcher[T]) sendBatch(ctx context.Context, b *Batch[T]) (more bool, err
 			if i == len(events)-1 {
 				version = b.version
 			}
-			if m, err := meta.Accessor(e.Object); err == nil {
-				m.SetResourceVersion(version)
-			}
-			if !w.emit(ctx, e) {
+			if !w.emitAt(ctx, version, e) {
 				return false, w.endError()
 			}
 		}
@@ -201,6 +214,14 @@ func (w *watcher[T]) bookmark(ctx context.Context, version string, annotations m
 	m.SetResourceVersion(version)
 	m.SetAnnotations(annotations)
 	return w.emit(ctx, watch.Event{Type: watch.Bookmark, Object: obj})
+}
+
+// emitAt is like emit, but first sets the resource version from which the client can resume.
+func (w *watcher[T]) emitAt(ctx context.Context, version string, e watch.Event) bool {
+	if m, err := meta.Accessor(e.Object); err == nil {
+		m.SetResourceVersion(version)
+	}
+	return w.emit(ctx, e)
 }
 
 // emit sends an event. It returns false if the watch has ended.
