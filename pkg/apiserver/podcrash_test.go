@@ -145,6 +145,44 @@ func TestWatchReportsWhatBecameOfTheCore(t *testing.T) {
 	}
 }
 
+// After a new list, the informer for JavaScript ignores objects with an unchanged version.
+func TestEachStateOfACrashHasItsOwnVersion(t *testing.T) {
+	t.Parallel()
+	f := start(t)
+	bucket := f.store.Bucket.(*storagetest.Memory)
+	crash := f.record("shop", "web-0", 9, pending)
+	seen := map[string]v1alpha1.CoreState{}
+	expect := func(want v1alpha1.CoreState) {
+		t.Helper()
+		for key := range bucket.Content() {
+			bucket.SetTime(key, now) // a small core is stored within a second
+		}
+		var c v1alpha1.PodCrash
+		f.get("admin", shopCrashes+"/"+crash.Name(), &c)
+		if c.Status.Core.State != want || seen[c.ResourceVersion] != "" {
+			t.Errorf("the core is %s in version %s, want %s in none of %v", c.Status.Core.State, c.ResourceVersion, want, seen)
+		}
+		seen[c.ResourceVersion] = want
+	}
+	expect(v1alpha1.CorePending)
+	f.put("shop", "web-0", "app", 9, []byte("core"))
+	f.record("shop", "web-0", 9, v1alpha1.CoreStatus{State: v1alpha1.CoreStored})
+	expect(v1alpha1.CoreStored)
+	f.remove(crash)
+	expect(v1alpha1.CoreMissing)
+}
+
+func TestWatchBeginsAtTheVersionOfARecentCrash(t *testing.T) {
+	t.Parallel()
+	f := start(t)
+	running := f.watch("admin", shopCrashes)
+	crash := f.put("shop", "web-0", "app", 9, []byte("core"))
+	running.expects("ADDED " + crash.Name())
+	w := f.watch("admin", shopCrashes+"?resourceVersion="+f.version("admin", shopCrashes+"/"+crash.Name()))
+	f.remove(crash)
+	w.expects("ADDED "+crash.Name(), "DELETED "+crash.Name())
+}
+
 // The tenant reads the crash before the dump exists, and never that of another tenant.
 func TestTenantSeesOnlyCrashesOfTheCurrentNamespace(t *testing.T) {
 	t.Parallel()

@@ -215,7 +215,7 @@ func crashOf(d ListedDump) ListedCrash {
 	if d.Record != nil {
 		l.Record = d.Record.PodCrash()
 		l.Record.UID = crashUID(d.Key)
-		l.Record.ResourceVersion = d.Record.ResourceVersion
+		l.Record.ResourceVersion = laterVersion(d.Record.ResourceVersion, dumpVersionOffset)
 	}
 	return l
 }

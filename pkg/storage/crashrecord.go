@@ -58,14 +58,20 @@ func DecodeCrash(k CrashKey, data []byte, modified time.Time) (*v1alpha1.PodCras
 // decodeListedCrash parses a record that Crashes.Records has yielded, which means that there is no
 // dump.
 func decodeListedCrash(obj Object, data []byte) (*v1alpha1.PodCrash, error) {
-	k, _, _ := ParseCrashKey(obj.Key)
+	k, core, _ := ParseCrashKey(obj.Key)
 	c, err := DecodeCrash(k, data, obj.LastModified)
-	if err == nil && c.Status.Core.State == v1alpha1.CoreStored {
+	if err != nil {
+		return nil, err
+	}
+	if core {
+		c.ResourceVersion = laterVersion(c.ResourceVersion, coreVersionOffset)
+	}
+	if c.Status.Core.State == v1alpha1.CoreStored {
 		c.Status.Core.State = v1alpha1.CoreMissing
 		c.Status.Core.Reason = "deleted"
 		c.Status.Core.Message = "the dump was deleted"
 	}
-	return c, err
+	return c, nil
 }
 
 // crashUID returns the UID of the crash that the dump belongs to.
@@ -171,4 +177,18 @@ func (o Object) ResourceVersion() string { return resourceVersion(o.LastModified
 // positive decimal number.
 func resourceVersion(modified time.Time) string {
 	return strconv.FormatInt(max(modified.UnixNano(), 1), 10)
+}
+
+// A crash is read from its first record, then from its dump, and then from the record of its core.
+// Stores report whole seconds, so all three can have the same time. These offsets, in nanoseconds,
+// keep the versions of the crash apart.
+const (
+	dumpVersionOffset = 1
+	coreVersionOffset = 2
+)
+
+// laterVersion adds an offset to a result of resourceVersion.
+func laterVersion(version string, offset int64) string {
+	n, _ := strconv.ParseInt(version, 10, 64) // 0 for a PartialRecord
+	return strconv.FormatInt(n+offset, 10)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"example.io/coredump/pkg/registry/listmeta"
@@ -77,7 +78,7 @@ func (c *changes[T]) since(from options) (missed []*Batch[T], ok bool) {
 	// the object.
 	for i, b := range c.batches {
 		for _, change := range b.Changes {
-			if change.Type != watch.Deleted && change.Object.ResourceVersion() == from.version {
+			if change.Type != watch.Deleted && any(change.Record).(metav1.Object).GetResourceVersion() == from.version {
 				return rest(i)
 			}
 		}
