@@ -13,7 +13,8 @@
 //	facts, pages         print the answer as JSON and HTML; cmd/kubectl-coredump/info prints text
 //
 // The other packages serve downloads and debuggers: fetch, gdbremote, debuginfod, symbols and
-// variables. cli has what all commands share, and clustertest a fake API server for their tests.
+// variables. cli and apierror have what all commands share, and clustertest a fake API server for
+// their tests.
 //
 // Where to begin a change:
 //

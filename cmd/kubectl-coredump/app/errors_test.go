@@ -4,6 +4,7 @@
 package app
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -29,6 +30,41 @@ func TestClusterWithoutTheAPI(t *testing.T) {
 			{"download", "checkout.app.20261121t031500z-0123456789"}} {
 			c.Expect(1, []string{"error: the cluster does not have the coredump API; it is not installed, or the kubeconfig context is wrong\n"},
 				args...)
+		}
+	}
+}
+
+// notFoundStatus is the response of k8s.io/apiserver/pkg/util/notfoundhandler in v0.38.0.
+const notFoundStatus = `{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure",` +
+	`"message":"404 page not found","reason":"NotFound","code":404}`
+
+func TestMissingAPIHasTheSameAnswersInAllVersionsOfKubernetes(t *testing.T) {
+	const dump = "checkout.app.20261121t031500z-0123456789"
+	c := clustertest.New(t, Command)
+	c.Restarted(2*time.Minute, "FATAL cannot connect to postgres")
+	c.Expect(4, nil, "download", dump) // with the API
+	answer := func(contentType, body string, args []string) string {
+		c.Serve = func(rw http.ResponseWriter, r *http.Request) bool {
+			missing := strings.Contains(r.URL.Path, "/apis/"+coredump.GroupName)
+			if missing {
+				rw.Header().Set("Content-Type", contentType)
+				rw.WriteHeader(http.StatusNotFound)
+				fmt.Fprintln(rw, body)
+			}
+			return missing
+		}
+		code := c.Run(args...)
+		return fmt.Sprintf("%s%sexit code %d", &c.Out, &c.Err, code)
+	}
+	for _, denied := range []bool{false, true} {
+		c.Denied = map[string]bool{"list coredumps": denied, "get coredumps": denied}
+		for _, args := range [][]string{
+			{"info"}, {"info", "pay-0"}, {"list"}, {"version"}, {"download", dump}, {"download", "pay-0"},
+		} {
+			want := answer("text/plain", "404 page not found", args)
+			if got := answer("application/json", notFoundStatus, args); got != want {
+				t.Errorf("%s (denied: %t) prints with Kubernetes 1.38:\n%s\nwant as with 1.37:\n%s", args, denied, got, want)
+			}
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/util/version"
@@ -74,7 +75,7 @@ func serverVersion(ctx context.Context, a *cli.App) (string, error) {
 			SetHeader("Accept", "application/json").DoRaw(ctx)
 	}
 	data, err := get("/openapi/v3/apis")
-	if cli.APIMissing(err) { // after an installation, kube-apiserver serves the API before its document
+	if apierror.APIMissing(err) { // after an installation, kube-apiserver serves the API before its document
 		if _, err = get("/apis"); err == nil {
 			err = cli.Errorf(cli.ExitOther, "the cluster has the coredump API, but does not publish its version yet; try again in a minute")
 		}

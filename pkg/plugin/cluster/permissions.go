@@ -13,6 +13,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
 )
 
@@ -99,7 +100,7 @@ func (s *Session) RequirePermissions(ctx context.Context, namespace string, perm
 		}
 		if p.group == coredump.GroupName { // without the API in the cluster, most users also lack the permission
 			_, err := s.Core.Discovery().ServerResourcesForGroupVersion(v1alpha1.SchemeGroupVersion.String())
-			if cli.APIMissing(err) {
+			if apierror.APIMissing(err) {
 				return err
 			}
 		}

@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
@@ -36,11 +37,11 @@ func (r *reader) readGroups(ctx context.Context, namespace string) (skipped []st
 	s = s.WithoutStacks()
 	groups, err := s.WorkloadGroups(ctx, namespace, "")
 	if cli.ExitCode(ctx, err) == cli.ExitForbidden { // it is also the answer if nothing is installed
-		if denied := s.RequirePermissions(ctx, namespace, cluster.ListPermission); cli.APIMissing(denied) {
+		if denied := s.RequirePermissions(ctx, namespace, cluster.ListPermission); apierror.APIMissing(denied) {
 			return nil
 		}
 	}
-	if cli.APIMissing(err) || r.Failed(cluster.PartRecords, err) {
+	if apierror.APIMissing(err) || r.Failed(cluster.PartRecords, err) {
 		return nil
 	}
 	r.setGroups(groups)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
@@ -127,6 +128,7 @@ func TestTicketIsValidOnce(t *testing.T) {
 }
 
 func TestServerExplainsErrors(t *testing.T) {
+	since138 := metav1.Status{Code: 404, Reason: metav1.StatusReasonNotFound, Message: "404 page not found"}
 	groups := v1alpha1.Resource("crashgroups")
 	for _, test := range []struct {
 		err    error
@@ -137,6 +139,7 @@ func TestServerExplainsErrors(t *testing.T) {
 		{apierrors.NewUnauthorized("expired"), 401, "Log in"},
 		{apierrors.NewNotFound(groups, "x"), 404, "does not exist"},
 		{apierrors.NewGenericServerResponse(404, "get", groups, "", "404 page not found", 0, true), 404, "does not have the coredump API"},
+		{apierrors.FromObject(&since138), 404, "does not have the coredump API"},
 		{errors.New("connection refused"), 502, "connection refused"},
 	} {
 		s := newServer(failing{newCluster(bugs[0]), test.err})
