@@ -6,6 +6,7 @@ package apiserver
 import (
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -68,5 +69,17 @@ func TestAuditLogContainsDownloads(t *testing.T) {
 	if code != http.StatusPartialContent || string(got) != "234" {
 		t.Fatalf("GET of a range = %d %q, want 206 with 234", code, got)
 	}
-	log.expects(f, "admin", "dump", map[string]string{"range": "2-4", "format": "core"})
+	log.expects(f, "admin", "dump", map[string]string{"range": "2-4", "format": "core", "dump-names": k.Name()})
+}
+
+func TestAuditLogNamesOnlyTheFirstDumps(t *testing.T) {
+	t.Parallel()
+	log := &auditLog{}
+	f := start(t, log.withAudit)
+	var names []string
+	for minutes := 41; minutes > 0; minutes-- {
+		names = append(names, f.put("shop", "web-0", "app", minutes, []byte("core")).Name())
+	}
+	f.tar("admin", shopPods+"/web-0/dump?format=tar", "")
+	log.expects(f, "admin", "dump", map[string]string{"dumps": "41", "dump-names": strings.Join(names[:40], ",")})
 }

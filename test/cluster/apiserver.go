@@ -64,12 +64,18 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 			// here.
 			"--disable-admission-plugins=ServiceAccount")
 	}
+	if c.AuditPolicy != "" {
+		args = append(args, "--audit-policy-file="+c.AuditPolicy, "--audit-log-path="+c.AuditLog())
+	}
 	if c.Admin, err = c.Kubeconfig("admin", "system:masters"); err != nil {
 		return err
 	}
 	c.apiServerArgs = args
 	return c.runAPIServer(ctx)
 }
+
+// AuditLog returns the file with the events that Options.AuditPolicy selects.
+func (c *Cluster) AuditLog() string { return c.file("audit.log") }
 
 // runAPIServer starts kube-apiserver and waits until it is ready.
 func (c *Cluster) runAPIServer(ctx context.Context) (err error) {

@@ -69,7 +69,12 @@ func (f *fixture) start(dir string) error {
 	if err := f.environment(dir); err != nil {
 		return err
 	}
-	return f.up(ctx, cluster.Options{Dir: dir, Assets: f.assets}, "--presign-ttl=1m", "--watch-interval=200ms",
+	policy, err := f.writeAuditPolicy()
+	if err != nil {
+		return err
+	}
+	o := cluster.Options{Dir: dir, Assets: f.assets, AuditPolicy: policy}
+	return f.up(ctx, o, "--presign-ttl=1m", "--watch-interval=200ms",
 		"--authentication-kubeconfig=", "--authorization-kubeconfig=") // only releases up to 0.3.0 need them
 }
 

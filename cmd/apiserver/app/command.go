@@ -48,8 +48,8 @@ object itself. A DELETED object may contain only the fields that follow from its
   -  the recovery of a namespace that a watch of all crashgroups has skipped
   -  a list from another replica, if it had several pages or crashgroups have changed since
 
-The log names the user, object, format and bytes of each download. So does the audit log
-(--audit-policy-file), in annotations with the prefix coredump.example.io/.`
+The log names the user, audit ID, object, format, bytes and first 40 dumps of each download. So does
+the audit log (--audit-policy-file), in annotations with the prefix coredump.example.io/.`
 
 const example = `  # In a pod:
   apiserver --store="s3://coredumps?region=eu-central-1"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apiserver/pkg/audit"
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/component-base/metrics"
 	"k8s.io/component-base/metrics/legacyregistry"
@@ -112,7 +113,7 @@ func (t *transfer) countCorruptDump(err error) {
 	}
 }
 
-// logResult counts the download and logs the user, the object, the size and the result.
+// logResult counts the download and logs the user, the dumps, the size and the result.
 func (t *transfer) logResult(ctx context.Context, err error) {
 	var sent int64
 	if t.client != nil {
@@ -125,7 +126,8 @@ func (t *transfer) logResult(ctx context.Context, err error) {
 	// klog.KRef would not escape newlines in a name.
 	line := []any{"resource", t.Resource.Resource, "namespace", t.namespace, "name", t.name,
 		"result", result, "format", t.format.Name, "range", t.rangeText(), "dumps", t.dumps, "coreBytes", t.size,
-		"bytes", sent, "seconds", time.Since(t.start).Seconds()}
+		"bytes", sent, "seconds", time.Since(t.start).Seconds(),
+		"dumpNames", t.dumpNames, "auditID", audit.GetAuditIDTruncated(ctx)}
 	if u, ok := request.UserFrom(ctx); ok {
 		line = append(line, "user", u.GetName(), "uid", u.GetUID())
 	}

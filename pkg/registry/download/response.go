@@ -10,9 +10,11 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"k8s.io/apiserver/pkg/audit"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -35,6 +37,7 @@ func (t *transfer) writeHeader(w http.ResponseWriter) {
 func (t *transfer) audit(ctx context.Context) {
 	pairs := []string{
 		"coredump.example.io/dumps", strconv.Itoa(t.dumps),
+		"coredump.example.io/dump-names", t.dumpNames,
 		"coredump.example.io/format", t.format.Name,
 		"coredump.example.io/bytes", strconv.FormatInt(t.size, 10),
 	}
@@ -42,6 +45,15 @@ func (t *transfer) audit(ctx context.Context) {
 		pairs = append(pairs, "coredump.example.io/range", r)
 	}
 	audit.AddAuditAnnotations(ctx, pairs...)
+}
+
+// loggedNames returns the names of the first maxLoggedNames dumps, separated by commas.
+func loggedNames(records []*v1alpha1.CoreDump) string {
+	var names []string
+	for _, r := range records[:min(len(records), maxLoggedNames)] {
+		names = append(names, r.Name)
+	}
+	return strings.Join(names, ",")
 }
 
 // rangeText returns the range of the response as <first byte>-<last byte>, or "" for a whole

@@ -22,6 +22,9 @@ const (
 	// maxDumps and maxFiles limit the size of an archive, because its layout is in memory.
 	maxDumps = 10_000
 	maxFiles = 200_000
+	// maxLoggedNames is the number of dumps that the logs name. Even the longest names then fit
+	// into 16 KiB, at which container runtimes split a line.
+	maxLoggedNames = 40
 	// selectTimeout is the timeout for selecting and for checking the dumps. The transfer itself
 	// has no timeout.
 	selectTimeout = 60 * time.Second
@@ -41,6 +44,7 @@ type transfer struct {
 	format    Format // its name is "none" until the query is valid
 	file      string // the name of a heap dump without an archive
 	dumps     int
+	dumpNames string             // includes dumps with a damaged core, because their context is sent
 	size      int64              // of the cores, the module or the context in bytes
 	response  httprange.Response // its code is 0 until it is known
 	committed bool               // the response has begun, so a Status is no longer possible
