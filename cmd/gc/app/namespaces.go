@@ -43,7 +43,7 @@ func (r *run) cluster(ctx context.Context) *retention.Cluster {
 	return cluster
 }
 
-// missingNamespaces determines which namespaces are missing, and saves when gc first missed them.
+// missingNamespaces logs which namespaces are missing, and saves when gc first missed them.
 // It returns the saved state, or nil if RuleGoneNamespace is turned off or must be skipped.
 func (r *run) missingNamespaces(ctx context.Context, bucket storage.Bucket, cluster *retention.Cluster, now time.Time) *retention.State {
 	if r.policy.GoneNamespaceGrace == 0 || r.policy.AgesUnknown || cluster == nil {
@@ -65,6 +65,11 @@ func (r *run) missingNamespaces(ctx context.Context, bucket storage.Bucket, clus
 		r.skip(ctx, err, retention.RuleGoneNamespace)
 		cluster.Missing = nil // no namespace is deleted
 		return nil
+	}
+	for _, ns := range cluster.MissingNamespaces() {
+		klog.FromContext(ctx).Info("[coredump] Found data of a deleted or replaced namespace; gc removes it after --gone-namespace-grace",
+			"namespace", ns.Name, "uid", ns.UID, "replaced", ns.Replaced,
+			"earliestRemoval", ns.Since.Add(r.policy.GoneNamespaceGrace).UTC().Format(time.RFC3339))
 	}
 	return state
 }

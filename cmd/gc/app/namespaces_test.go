@@ -4,6 +4,7 @@
 package app
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -61,6 +62,40 @@ func TestNamespaceGraceStartsWhenFirstMissed(t *testing.T) {
 	e.now = now.Add(17 * day)
 	e.want(e.run("--gone-namespace-grace=7d", "--dry-run"), exitDone, "pod")
 	e.want(e.run("--gone-namespace-grace=7d"), exitDone)
+}
+
+func TestLogAnnouncesTheRemovalOfDeletedAndReplacedNamespaces(t *testing.T) {
+	const message = "Found data of a deleted or replaced namespace"
+	e := newEnvironment(t, "a", "restored")
+	e.dump("a/current/main", 2*day, 10)
+	e.dump("gone/deleted/main", 2*day, 10)
+	record := e.dump("restored/replaced/main", 400*day, 10).Record()
+	e.put(record, strings.Replace(e.files()[record], `"spec": {`, `"spec": {"namespaceUID": "earlier", `, 1), 400*day)
+	e.cluster = "another"
+	e.dump("elsewhere/foreign/main", 2*day, 10)
+	for _, run := range []struct {
+		flag        string
+		at, removal time.Duration
+	}{
+		{"--dry-run", 0, 7 * day}, // does not begin the grace period
+		{"--dry-run=false", day, 8 * day},
+		{"--dry-run", 2 * day, 8 * day},
+		{"--dry-run=false", 8 * day, 8 * day},
+	} {
+		e.now = now.Add(run.at)
+		e.want(e.run("--gone-namespace-grace=7d", run.flag), exitDone, "current", "deleted", "foreign", "replaced")
+		date := ` earliestRemoval="` + now.Add(run.removal).UTC().Format(time.RFC3339)
+		e.contains(e.log, `namespace="gone" uid="" replaced=false`+date)
+		e.contains(e.log, `namespace="restored" uid="earlier" replaced=true`+date)
+		if n := strings.Count(e.log, message); n != 2 {
+			t.Errorf("gc announces %d removals, want only those of gone and restored:\n%s", n, e.log)
+		}
+	}
+	e.now = e.now.Add(time.Second)
+	e.want(e.run("--gone-namespace-grace=7d"), exitDone, "current", "foreign")
+	if e.run("--gone-namespace-grace=7d"); strings.Contains(e.log, message) {
+		t.Errorf("gc announces a removal, want none after the data is removed:\n%s", e.log)
+	}
 }
 
 func TestNamespaceRuleIsSkippedIfStateCannotBeSaved(t *testing.T) {
