@@ -4,9 +4,12 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,6 +22,11 @@ import (
 const (
 	pushJob     = "coredump-gc"
 	pushTimeout = 10 * time.Second
+	// largestNamespaces is the number of namespaces that have their own series.
+	largestNamespaces = 20
+	// otherNamespaces is the label for the sum of the rest. This series always exists, because the
+	// Pushgateway would keep the old series of a metric without new ones.
+	otherNamespaces = "_other"
 )
 
 // deliverMetrics writes the metrics of the run to the text file and the Pushgateway, if they are
@@ -86,6 +94,7 @@ func (r *run) register(registry metrics.KubeRegistry) {
 	gauge("kept_dumps", float64(r.plan.Kept.N), "Number of dumps that the last run kept.")
 	gauge("kept_bytes", float64(r.plan.Kept.Bytes+r.plan.KeptModules.Bytes),
 		"Size of the dumps and stored programs that the last run kept, as stored.")
+	r.registerNamespaces(registry)
 	postponed := sum(retention.CountByRule(r.plan.Postponed))
 	gauge("held_dumps", float64(postponed.N),
 		"Number of dumps and stored programs that the last run selected, but kept for now because they exceed "+
@@ -102,5 +111,30 @@ func (r *run) register(registry metrics.KubeRegistry) {
 		"Bytes of objects in the bucket that do not belong to dumps, stored programs or crash records. gc does not remove them.")
 	if r.code == exitDone {
 		gauge("last_success_timestamp_seconds", now, "Time when gc last ended with exit code 0. The text file lacks it after a failure.")
+	}
+}
+
+// registerNamespaces registers the stored bytes of the largest namespaces.
+func (r *run) registerNamespaces(registry metrics.KubeRegistry) {
+	g := metrics.NewGaugeVec(&metrics.GaugeOpts{
+		Name: "coredump_gc_namespace_bytes",
+		Help: "Size of the dumps and stored programs that the last run kept or held, as stored, for the 20 largest " +
+			"namespaces. The namespace _other is the sum of the rest.",
+		StabilityLevel: metrics.ALPHA,
+	}, []string{"namespace"})
+	registry.MustRegister(g)
+	stored := map[string]int64{}
+	maps.Copy(stored, r.plan.KeptBytes)
+	for _, a := range r.plan.Postponed {
+		stored[a.Key().Namespace] += a.Bytes()
+	}
+	largestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(stored[b], stored[a]), cmp.Compare(a, b)) }
+	other := g.WithLabelValues(otherNamespaces)
+	for i, namespace := range slices.SortedFunc(maps.Keys(stored), largestFirst) {
+		if i < largestNamespaces {
+			g.WithLabelValues(namespace).Set(float64(stored[namespace]))
+		} else {
+			other.Add(float64(stored[namespace]))
+		}
 	}
 }
