@@ -35,7 +35,7 @@ var collectingTests = []string{
 var lastTests = []string{
 	"TestWayOfACoreInTheREADME", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore",
-	"TestUpgradeFromRelease",
+	"TestUpgradeFromRelease", "TestFileModeRecipe",
 }
 
 // sideBySide pauses a test until those that run alone have ended. It then returns the fixture with
