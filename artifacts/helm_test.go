@@ -127,7 +127,10 @@ func TestNotesNameTheIgnoredStore(t *testing.T) {
 
 func TestChartRejectsInvalidValues(t *testing.T) {
 	t.Parallel()
+	const valid = "image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls,"
 	missing := map[string]string{
+		valid + "capture.mode=null":       "capture.mode is empty: set it to pipe, socket, file or none",
+		valid + "apiserver.replicas=null": "apiserver.replicas is empty: set it to at least 1",
 		"image.registry=coredump.invalid": "store.url is required, such as s3://",
 		"store.url=s3://coredumps":        "image.registry is required: the REGISTRY of \"make push\"",
 	}
