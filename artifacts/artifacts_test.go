@@ -151,6 +151,9 @@ func checkAvailability(t *testing.T, all objects) {
 	if cron.ConcurrencyPolicy != batchv1.ForbidConcurrent {
 		t.Errorf("gc: %s", cron.ConcurrencyPolicy)
 	}
+	if ttl := cron.JobTemplate.Spec.TTLSecondsAfterFinished; ttl == nil || *ttl != 24*60*60 {
+		t.Errorf("the Jobs of gc have ttlSecondsAfterFinished %s, want a day", jsonText(t, ttl))
+	}
 	if limit := duration(t, pod(t, all, "gc").Spec.Containers[0].Args, "--timeout="); time.Duration(*cron.JobTemplate.Spec.ActiveDeadlineSeconds)*time.Second <= limit {
 		t.Errorf("gc is killed after %ds, but can take %v", *cron.JobTemplate.Spec.ActiveDeadlineSeconds, limit)
 	}

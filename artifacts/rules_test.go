@@ -148,6 +148,8 @@ func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
 	}
 	tests := []object{
 		test("", nil),
+		// The last successful Job has expired, but the CronJob keeps its time.
+		test("CoredumpGCFailing", map[string]string{`kube_cronjob_status_last_successful_time{cronjob="coredump-gc"}`: "-86400+0x24"}),
 		test("CoredumpWorkloadExiting", map[string]string{strings.Replace(exits, "exits", "other_failures", 1): "_x23 1+0x0"}),
 		test("", map[string]string{exits: "1+1x24"}),
 		test("", map[string]string{exits: "_x23 1+0x0", `coredump_notify_watching`: "1+0x24"}),
