@@ -4,6 +4,7 @@
 package artifacts
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -81,6 +82,15 @@ func checkRoles(t *testing.T, all objects) {
 		}
 	}
 	checkBindings(t, all)
+}
+
+func TestDownloaderCanBecomePartOfAdmin(t *testing.T) {
+	t.Parallel()
+	all := render(t, "--set=rbac.aggregateDownloaderToAdmin=true")
+	want := map[string]string{"rbac.authorization.k8s.io/aggregate-to-admin": "true"}
+	if got := get[*rbacv1.ClusterRole](t, all, "coredump-downloader").Labels; !maps.Equal(got, want) {
+		t.Errorf("coredump-downloader has the labels %v, want %v", got, want)
+	}
 }
 
 // checkBindings checks that each program has only its own role. The API server also has the roles

@@ -29,8 +29,8 @@ rules:
   verbs: [get]
 ---
 # coredump-downloader can also download dumps. They contain all secrets of the process, so grant
-# this role as carefully as access to Secrets and pods/exec. It is not part of any other role, but
-# roles with resources "*" include its permissions.
+# this role as carefully as access to Secrets and pods/exec. By default, it is not part of any other
+# role, but roles with resources "*" include its permissions.
 #
 # Downloads require get on the subresource dump. The subresource proxy is an alias, for which the
 # server also checks get on dump.
