@@ -7,10 +7,13 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -95,5 +98,42 @@ func TestMakeCertsKeepsTheAuthority(t *testing.T) {
 	}
 	if left, _ := filepath.Glob(filepath.Join(dir, ".*")); len(left) > 0 {
 		t.Errorf("temporary files are left: %q", left)
+	}
+}
+
+func TestMakeCertsUsesTheLifetimeOfTheAuthority(t *testing.T) {
+	required.Programs(t, "openssl")
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		authorityDays int // 0 lets the script create the authority
+		wantDays      int // 0 is a failure
+		wantAdvice    bool
+	}{
+		"new":            {wantDays: 3649},
+		"existing":       {authorityDays: 1000, wantDays: 999},
+		"over ten years": {authorityDays: 9000, wantDays: 3650},
+		"expires soon":   {authorityDays: 14, wantDays: 13, wantAdvice: true},
+		"last day":       {authorityDays: 1, wantAdvice: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			if tc.authorityDays > 0 {
+				run(t, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
+					"-subj", "/CN=ca", "-days", strconv.Itoa(tc.authorityDays), "-keyout", dir+"/ca.key", "-out", dir+"/ca.crt")
+			}
+			out, err := exec.CommandContext(t.Context(), "./make-certs.sh", dir).CombinedOutput()
+			if got := strings.Contains(string(out), "remove ca.crt and ca.key"); got != tc.wantAdvice {
+				t.Errorf("make-certs.sh advises a new authority: %t, want %t:\n%s", got, tc.wantAdvice, out)
+			}
+			days := 0
+			if err == nil {
+				pair, err := tls.LoadX509KeyPair(dir+"/tls.crt", dir+"/tls.key")
+				required.NoError(t, err)
+				days = int(pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore) / (24 * time.Hour))
+			}
+			if days != tc.wantDays || (err == nil) != (tc.wantDays > 0) {
+				t.Errorf("make-certs.sh returns %v and a certificate for %d days, want %d days:\n%s", err, days, tc.wantDays, out)
+			}
+		})
 	}
 }

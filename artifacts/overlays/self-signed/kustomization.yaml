@@ -3,8 +3,8 @@
 #   artifacts/make-certs.sh artifacts/overlays/self-signed/certs
 #   kubectl apply -k artifacts/overlays/self-signed
 #
-# Run both commands again before the certificate expires after one year. They keep the certificate
-# authority and replace the pods one after the other.
+# To replace the certificate, run both commands again. They keep the certificate authority, which is
+# valid for ten years, and replace the pods one after the other.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 
