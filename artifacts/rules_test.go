@@ -57,6 +57,8 @@ var healthy = map[string]string{
 
 const exits = `coredump_nodehandler_exits_total{namespace="shop",workload="deployment/e",reason="uncaught"}`
 
+const expiry = `coredump_apiserver_certificate_expiration_timestamp_seconds`
+
 // problems contains metrics that cause exactly one alert.
 var problems = map[string]map[string]string{
 	"CoredumpNotCapturing":          {`coredump_nodehandler_capturing`: "0+0x24"},
@@ -74,6 +76,7 @@ var problems = map[string]map[string]string{
 	"CoredumpSuspiciousNode":        {`coredump_nodehandler_crashes_total{namespace="bank",workload="deployment/d"}`: "0+1x24"},
 	"CoredumpUnidentified":          {`coredump_nodehandler_captured_total{namespace="_unknown"}`: "4+0x22 5+0x1"},
 	"CoredumpAPIUnavailable":        {`aggregator_unavailable_apiservice{name="v1alpha1.coredump.example.io"}`: "1+0x24"},
+	"CoredumpCertificateExpiring":   {expiry: "1209600+0x24"}, // 14 days after the first value
 	"CoredumpStoreRequestsFailing":  {`coredump_apiserver_store_requests_total{operation="open",result="error"}`: "0+5x24"},
 	"CoredumpObjectsDamaged":        {`coredump_apiserver_corrupt_objects_total`: "4+0x22 5+0x1"},
 	"CoredumpWorkloadExiting":       {exits: "_x23 1+0x0"},
@@ -148,6 +151,10 @@ func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
 	}
 	tests := []object{
 		test("", nil),
+		// The certificate has 15 days left, has expired and ended the scrapes, or is renewed.
+		test("", map[string]string{expiry: "1296000+0x24"}),
+		test("CoredumpCertificateExpiring", map[string]string{expiry: "900+0x3"}),
+		test("", map[string]string{expiry: "900+0x3", expiry + `{instance="new"}`: "_x20 1296000+0x4"}),
 		// The last successful Job has expired, but the CronJob keeps its time.
 		test("CoredumpGCFailing", map[string]string{`kube_cronjob_status_last_successful_time{cronjob="coredump-gc"}`: "-86400+0x24"}),
 		test("CoredumpWorkloadExiting", map[string]string{strings.Replace(exits, "exits", "other_failures", 1): "_x23 1+0x0"}),

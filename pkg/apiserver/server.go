@@ -98,6 +98,9 @@ func New(c Config) (*genericapiserver.GenericAPIServer, error) {
 	if err := server.InstallAPIGroup(&group); err != nil {
 		return nil, err
 	}
+	if err := c.addExpiryReport(server); err != nil {
+		return nil, err
+	}
 	return server, c.addStoreCheck(server, bucket)
 }
 
