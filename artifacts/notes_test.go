@@ -113,6 +113,26 @@ func TestNotesSuggestACrashThatIsRecorded(t *testing.T) {
 	}
 }
 
+func TestNotesSayHowToCheckAndRemoveTheInstallation(t *testing.T) {
+	t.Parallel()
+	all := []string{
+		"kubectl get --raw /apis/coredump.example.io/v1alpha1",
+		`"helm uninstall coredump -n default" before you delete its namespace`,
+		"also deletes the volume of quickStart",
+	}
+	for values, want := range map[string][]string{
+		"quickStart.enabled=true":  all,
+		"quickStart.enabled=false": all[:2],
+		trial:                      all[:2],
+	} {
+		text := notes(t, values)
+		got := slices.DeleteFunc(slices.Clone(all), func(item string) bool { return !strings.Contains(text, item) })
+		if !slices.Equal(got, want) {
+			t.Errorf("with %s, the notes have %q, want %q", values, got, want)
+		}
+	}
+}
+
 func TestNotesNameTheValuesOfThePlatform(t *testing.T) {
 	t.Parallel()
 	// Only "helm template" can imitate a cluster, and it prints no notes.

@@ -22,6 +22,7 @@ import (
 
 // testModeNone installs the trial of docs/install.md, uninstalls it, and changes it to mode pipe.
 // It uses the namespace and the volume that TestHelmChart has left, as after a change of the mode.
+// At the end, it deletes that namespace.
 func (f *fixture) testModeNone(t *testing.T) {
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
 	install := []string{"upgrade", "--install", "coredump", chart, "--timeout=2m",
@@ -54,6 +55,8 @@ func (f *fixture) testModeNone(t *testing.T) {
 	step("explain the exits")
 	f.checkHelmTest(t)
 	step("helm test")
+	f.checkWrongAuthorityIsFound(t)
+	step("find a wrong CA")
 
 	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
 	if got := hostSettings(); got != f.before {
@@ -71,9 +74,10 @@ func (f *fixture) testModeNone(t *testing.T) {
 		return nil
 	})
 	f.awaitDeaths(t, f.cluster.Admin, ns, []death{{name: "segv", cause: "exit code 139"}})
-	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
-	f.checkHostRestored(t, "")
 	step("change to mode pipe, and keep the records")
+
+	f.checkRecoveryFromDeletedNamespace(t, append(install, "--set=capture.mode=pipe", "--create-namespace"))
+	step("delete the namespace, and follow the runbook")
 }
 
 // checkHelmTest checks that "helm test" passes, and that its exit causes no alert.

@@ -129,6 +129,12 @@ func (f *fixture) runPrinted(t *testing.T, message string) {
 	if steps == "" {
 		t.Fatalf("Helm has printed no steps:\n%s", message)
 	}
+	f.runSteps(t, steps)
+}
+
+// runSteps runs shell commands as the administrator, with Helm and kubectl.
+func (f *fixture) runSteps(t *testing.T, steps string) {
+	t.Helper()
 	mustRun(t, "env", "PATH="+filepath.Dir(f.helm)+":"+f.path(), "KUBECONFIG="+f.cluster.Admin, "HOME="+t.TempDir(), "sh", "-ec", steps)
 }
 
