@@ -44,7 +44,7 @@ mkdir -p "$COREDUMP_VM_LOGS"
 kernel+=(root=/dev/nvme0n1 rw quiet net.ifnames=0)
 # These save time, or allow for a slow machine. With random addresses, QEMU would translate each
 # program again at each start.
-kernel+=(norandmaps mitigations=off init_on_alloc=0 nowatchdog tsc=reliable nvme_core.io_timeout=600)
+kernel+=(norandmaps mitigations=off init_on_alloc=0 nowatchdog no_timer_check tsc=reliable nvme_core.io_timeout=600)
 "${emulator[@]}" -accel tcg,thread=multi -smp 2 -m 3072 \
   -nodefaults -display none -serial "file:$COREDUMP_VM_LOGS/console.log" \
   -kernel "$COREDUMP_VM_IMAGE/kernel" -append "${kernel[*]}" \
