@@ -24,7 +24,12 @@ var must = required.NoError
 
 func open(t testing.TB) *Spool {
 	t.Helper()
-	s, err := Open(filepath.Join(required.MemoryDir(t), "spool"))
+	return openIn(t, required.MemoryDir(t))
+}
+
+func openIn(t testing.TB, dir string) *Spool {
+	t.Helper()
+	s, err := Open(filepath.Join(dir, "spool"))
 	must(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s
