@@ -40,14 +40,6 @@ func crashAs(t *testing.T, dir string, id uint32, script string) {
 	kerneltest.Crash(t, cmd)
 }
 
-// newDir returns a new directory that belongs to the given user.
-func newDir(t *testing.T, id int) string {
-	t.Helper()
-	dir := kerneltest.Dir(t)
-	must(t, os.Chown(dir, id, id))
-	return dir
-}
-
 func isComplete(core []byte) bool {
 	h, err := corefile.ReadHeader(bytes.NewReader(core))
 	return err == nil && h.PromisedSize == int64(len(core))
@@ -96,7 +88,7 @@ func TestFileIsLikeThatOfTheKernel(t *testing.T) {
 	} {
 		var seen [2]string
 		for i, p := range patterns {
-			dir := newDir(t, int(c.id))
+			dir := kerneltest.DirOf(t, int(c.id))
 			kerneltest.Set(t, "kernel/core_pattern", p)
 			crashAs(t, dir, c.id, c.script)
 			files, err := os.ReadDir(dir)
@@ -119,7 +111,7 @@ func TestFileIsLikeThatOfTheKernel(t *testing.T) {
 // Services of a host can have their own mount namespace and root directory. For such a process, the
 // link points into its root directory.
 func TestChrootedProcessGetsFileInItsRoot(t *testing.T) {
-	root := newDir(t, nobody)
+	root := kerneltest.DirOf(t, nobody)
 	forwardTo(t, "/../../link/core")
 	out, err := exec.Command("unshare", "--mount", "/bin/sh", "-ec", `
 cd `+root+`

@@ -103,6 +103,15 @@ func Dir(t testing.TB) string {
 	return dir
 }
 
+// DirOf is like Dir, but the directory belongs to the user and the group with the given ID.
+func DirOf(t testing.TB, id int) string {
+	t.Helper()
+	required.Root(t, "needs root to change the owner of a directory")
+	dir := Dir(t)
+	required.NoError(t, os.Chown(dir, id, id))
+	return dir
+}
+
 // Crash runs a command that must be killed by a signal, and reports whether the kernel dumped core.
 func Crash(t testing.TB, cmd *exec.Cmd) (dumped bool) {
 	t.Helper()

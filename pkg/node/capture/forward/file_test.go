@@ -38,16 +38,6 @@ func startProcess(t *testing.T, dir string, id uint32, commands ...string) int {
 	return cmd.Process.Pid
 }
 
-// newDir returns a new directory that belongs to the given user.
-func newDir(t *testing.T, id int) string {
-	t.Helper()
-	dir := kerneltest.Dir(t)
-	if err := os.Chown(dir, id, id); err != nil {
-		required.Missing(t, "needs root to change the owner of a directory")
-	}
-	return dir
-}
-
 func fileOf(t *testing.T, pid int, path string) File {
 	t.Helper()
 	thread, err := unix.Open("/proc/"+strconv.Itoa(pid), unix.O_PATH, 0)
@@ -69,7 +59,7 @@ func core() []byte {
 
 func TestFileIsCompleteAndBelongsToTheProcess(t *testing.T) {
 	for _, id := range []int{0, nobody} {
-		dir := newDir(t, id)
+		dir := kerneltest.DirOf(t, id)
 		n, err := fileOf(t, startProcess(t, dir, uint32(id)), "core.1").Write(bytes.NewReader(core()))
 		if err != nil || n != int64(len(core())) {
 			t.Fatalf("Write = %d, %v; want %d bytes", n, err, len(core()))
@@ -100,7 +90,7 @@ func TestFileNeedsWriteAccessOfTheProcess(t *testing.T) {
 		t.Errorf("the directory contains %v, want no file", left)
 	}
 	// Root has no access without capabilities, as in a container.
-	other := newDir(t, nobody)
+	other := kerneltest.DirOf(t, nobody)
 	must(t, os.Chmod(other, 0o700))
 	pid = startProcess(t, "/", 0, `exec setpriv --bounding-set=-all --inh-caps=-all sh -c "echo; exec sleep 1000"`)
 	if _, err := fileOf(t, pid, filepath.Join(other, "core")).Write(bytes.NewReader(core())); !errors.Is(err, unix.EACCES) {
@@ -118,7 +108,7 @@ func TestP10_ExistingFilesAreNotOpened(t *testing.T) {
 		"FIFO":      func(name string) error { return unix.Mkfifo(name, 0o666) },
 		"old core":  func(name string) error { return os.WriteFile(name, []byte("old and longer than that"), 0o666) },
 	} {
-		dir := newDir(t, nobody)
+		dir := kerneltest.DirOf(t, nobody)
 		path := filepath.Join(dir, "core")
 		must(t, create(path))
 		if _, err := fileOf(t, startProcess(t, dir, nobody), "core").Write(strings.NewReader("core")); err != nil {
@@ -139,7 +129,7 @@ func TestP10_ExistingFilesAreNotOpened(t *testing.T) {
 }
 
 func TestFileObeysCoreLimit(t *testing.T) {
-	dir := newDir(t, nobody)
+	dir := kerneltest.DirOf(t, nobody)
 	pid := startProcess(t, dir, nobody)
 	for limit, expected := range map[uint64]int64{pageSize: pageSize, 2*pageSize + 100: 2 * pageSize, 3 * pageSize: 103 * pageSize, 1 << 30: int64(len(core()))} {
 		f := fileOf(t, pid, "core")
@@ -170,7 +160,7 @@ func TestFileObeysCoreLimit(t *testing.T) {
 }
 
 func TestFileObeysFileSizeLimit(t *testing.T) {
-	dir := newDir(t, nobody)
+	dir := kerneltest.DirOf(t, nobody)
 	pid := startProcess(t, dir, nobody, "ulimit -f 80") // blocks of 512 bytes
 	if n, err := fileOf(t, pid, "core").Write(bytes.NewReader(core())); err != nil || n != 10*pageSize {
 		t.Errorf("Write = %d, %v; want the limit of %d bytes", n, err, 10*pageSize)
@@ -178,7 +168,7 @@ func TestFileObeysFileSizeLimit(t *testing.T) {
 }
 
 func TestP12_DumpOfPrivilegedProcessBelongsToRoot(t *testing.T) {
-	dir := newDir(t, nobody)
+	dir := kerneltest.DirOf(t, nobody)
 	f := fileOf(t, startProcess(t, dir, nobody), filepath.Join(dir, "core"))
 	f.Dumpable = 2
 	if _, err := f.Write(strings.NewReader("core")); err != nil {
@@ -193,7 +183,7 @@ func TestP12_DumpOfPrivilegedProcessBelongsToRoot(t *testing.T) {
 }
 
 func TestNoFileIsWrittenIfTheProcessHasEnded(t *testing.T) {
-	dir := newDir(t, nobody)
+	dir := kerneltest.DirOf(t, nobody)
 	gone := errors.New("gone")
 	f := fileOf(t, startProcess(t, dir, nobody), "core")
 	f.Verify = func() error { return gone }
