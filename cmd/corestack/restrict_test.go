@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"example.io/coredump/test/required"
 )
 
 // attempts are actions of an attacker who controls corestack. Each must fail.
@@ -53,6 +55,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestP19_RestrictedProgramHasNoPermissions(t *testing.T) {
+	required.IsRoot(t, "the change to the user nobody")
 	// The test is compiled again, because the race detector needs more memory and system calls.
 	program := filepath.Join(t.TempDir(), "test")
 	build := exec.Command("go", "test", "-c", "-o", program, ".")

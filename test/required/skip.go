@@ -51,3 +51,14 @@ func Root(t testing.TB, why string) {
 		Missing(t, why)
 	}
 }
+
+// IsRoot reports whether the test runs as root, with which it checks more. Otherwise it logs "NOT
+// TESTED" and that part, so that "make test-all" runs the test again as root.
+func IsRoot(t testing.TB, part string) bool {
+	t.Helper()
+	root := os.Geteuid() == 0
+	if !root {
+		t.Log("NOT TESTED without root:", part)
+	}
+	return root
+}

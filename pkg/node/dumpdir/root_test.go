@@ -37,8 +37,10 @@ func createIgnored(t *testing.T, dir string) map[string]IgnoreReason {
 		"core.2": IgnoredSymlink, "core.3": IgnoredSymlink, "core.4": IgnoredHardLink, "other/pod/c/core.1": IgnoredHardLink,
 		"core.5": IgnoredFIFO, "core.6": IgnoredSocket,
 	}
-	if err := unix.Mknod(at("core.8"), unix.S_IFCHR|0o666, int(unix.Mkdev(1, 5))); err == nil { // /dev/zero; needs root
+	if err := unix.Mknod(at("core.8"), unix.S_IFCHR|0o666, int(unix.Mkdev(1, 5))); err == nil { // /dev/zero
 		reasons["core.8"] = IgnoredDevice
+	} else {
+		t.Log("NOT TESTED: device nodes need root")
 	}
 	return reasons
 }
@@ -50,7 +52,6 @@ func expectIgnored(t *testing.T, names map[string]IgnoreReason) {
 	reasons := createIgnored(t, dir)
 	for name, want := range names {
 		if want == IgnoredDevice && reasons[name] == "" {
-			t.Log("NOT TESTED: device nodes need root")
 			continue
 		}
 		f, err := r.Open(name)

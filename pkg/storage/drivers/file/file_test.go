@@ -15,6 +15,7 @@ import (
 
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
 )
 
 func open(t *testing.T, dir string, opts Options) *Bucket {
@@ -99,7 +100,7 @@ func TestNewFilesHavePermissionsOfDirectoryWithoutOthers(t *testing.T) {
 		check(t, os.Chmod(dir, root))
 		b := open(t, dir, Options{})
 		if _, err := b.Put(t.Context(), "ns/key", strings.NewReader("x"), storage.PutOptions{}); err != nil {
-			if os.Geteuid() != 0 && root == 0o500 {
+			if root == 0o500 && !required.IsRoot(t, "a store without the permission to write") {
 				continue
 			}
 			t.Fatal(err)
