@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 fail() { echo "make demo: $*" >&2; exit 1; }
 
-[ "$(uname -s)" = Linux ] || fail "requires Linux, because its kernel writes the core"
+[ "$(uname -s)" = Linux ] || fail "requires Linux"
 command -v go >/dev/null || fail "go is not in PATH. If you used sudo, which resets PATH, run make demo without it"
 go list -m >/dev/null || fail "requires the Go version in go.mod"
 mkdir -p "$(go env GOCACHE)"
@@ -18,24 +18,14 @@ needed=6
 without_node() {
   echo "The demo runs without a node, so it has no pods, rollout or web page: $*."
   node=false
+  sudo=()
 }
 
 PATH=$PATH:/usr/sbin:/sbin # for ip
 node=true
-reason=$(hack/demo/check-node.sh) || without_node "$reason"
-
-# If core_pattern is a file name, the kernel writes cores to the directory of the process, and the
-# demo without a node can use them. Otherwise it must set core_pattern.
 sudo=()
-pattern=$(</proc/sys/kernel/core_pattern)
-if $node; then
-  [ "$(id -u)" = 0 ] || sudo=(sudo ${DEMO_EXIT:+-n})
-elif [[ $pattern == *[/\|@]* && ! -w /proc/sys/kernel/core_pattern ]]; then
-  [ "$(id -u)" != 0 ] || fail "cannot set core_pattern, which is read-only in most containers. Run the demo outside of the container"
-  echo "The last step needs root to set core_pattern, which is \"$pattern\". It runs with sudo."
-  sudo=(sudo ${DEMO_EXIT:+-n})
-  "${sudo[@]}" true || fail "sudo failed. Run the demo as root"
-fi
+[ "$(id -u)" = 0 ] || sudo=(sudo ${DEMO_EXIT:+-n})
+reason=$(hack/demo/check-node.sh) || without_node "$reason"
 
 # Prints the time each minute, and keeps sudo from asking again, until its input ends.
 show_progress() {
@@ -69,7 +59,7 @@ rm -rf "$tools"
 mkdir -p "$tools"
 exec {progress}> >(show_progress)
 echo "[1/4] Compiling this project (up to 7 minutes the first time)"
-if $node; then quietly make -s build; else quietly make -s build PROGRAMS='apiserver nodehandler kubectl-coredump'; fi
+if $node; then quietly make -s build; else quietly make -s build PROGRAMS='apiserver nodehandler gc kubectl-coredump'; fi
 quietly go build -ldflags='-s -w' -o _output/demo/ ./hack/demo
 quietly go build -o _output/demo/ ./test/crash/crasher
 for version in 1.0.0 1.1.0; do
@@ -82,5 +72,12 @@ echo "[3/4] Compiling an S3 server (up to 1 minute)"
 quietly add s3server
 exec {progress}>&-
 echo "[4/4] Starting the cluster (1 minute)"
-exec "${sudo[@]}" env "PATH=$PATH" "DEMO_EXIT=${DEMO_EXIT:-}" "COREDUMP_BIN=$PWD/_output/bin" \
-  "COREDUMP_CONTROLPLANE=$tools" "COREDUMP_S3SERVER=$tools/s3server" _output/demo/demo --node=$node --parent=$PPID
+demo=(env "PATH=$PATH" "DEMO_EXIT=${DEMO_EXIT:-}" "COREDUMP_BIN=$PWD/_output/bin"
+  "COREDUMP_CONTROLPLANE=$tools" "COREDUMP_S3SERVER=$tools/s3server" _output/demo/demo "--parent=$PPID")
+if $node; then
+  code=0
+  "${sudo[@]}" "${demo[@]}" --node || code=$?
+  [ $code = 3 ] || exit $code # exitNoNode in hack/demo/node.go
+  without_node "the node failed to start with the error above"
+fi
+exec "${demo[@]}"

@@ -2,13 +2,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command demo demonstrates the project on this machine. With --node, the pods of a small shop
-// crash on a real node, and the plugin explains why. Otherwise, or if the node cannot start, a
-// process crashes, and a tenant downloads its core with kubectl.
+// crash on a real node, and the plugin explains why (node.go, tour.go). Otherwise, the programs run
+// as processes without any privilege, and upload one core (withoutnode.go). Both show the bucket,
+// RBAC and gc (lifecycle.go).
 //
 // Run it with "make demo". It reads the paths of the programs from the environment: COREDUMP_BIN
 // (this project), COREDUMP_CONTROLPLANE (kube-apiserver, etcd, kubectl and those of a node) and
-// COREDUMP_S3SERVER (the S3 server). The programs that crash must be in its own directory. The
-// cluster stays available until Ctrl-C. With DEMO_EXIT=1, the demo exits immediately.
+// COREDUMP_S3SERVER (the S3 server). The programs that crash must be in _output/demo. The cluster
+// stays available until Ctrl-C. With DEMO_EXIT=1, the demo exits immediately.
 //
 // A workload has its program in shop/main.go, its Deployment in shop.go, and its commands in
 // tour.go.
@@ -20,13 +21,22 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.io/coredump/test/cluster"
+)
+
+const (
+	// minFree lets the node handler keep dumps on a disk that is nearly full.
+	minFree      = "--min-free=1%"
+	bucketPolicy = "artifacts/s3/bucket-policy.json"
+	// stageTime is the maximum time for the start, and for the tour. Each needs less than a minute
+	// on an idle machine.
+	stageTime = 6 * time.Minute
 )
 
 func main() {
@@ -39,11 +49,7 @@ func main() {
 		go endWith(*parent)
 	}
 	if *node {
-		code, err := runWithNode(ctx)
-		if err == nil {
-			os.Exit(code)
-		}
-		fmt.Printf("The demo runs without a node, so it has no pods, rollout or web page: %v.\n", err)
+		os.Exit(runWithNode(ctx))
 	}
 	if err := runWithoutNode(ctx); err != nil && ctx.Err() == nil {
 		fmt.Fprintln(os.Stderr, "demo:", err)
@@ -60,48 +66,4 @@ func endWith(pid int) {
 	if err == nil || errors.Is(err, unix.ESRCH) {
 		_ = unix.Kill(os.Getpid(), unix.SIGTERM)
 	}
-}
-
-// removeAtEnd removes dir when the caller calls remove, or when this process is killed.
-func removeAtEnd(dir string) (remove func(), err error) {
-	// The second attempt is for files that the servers wrote while the kernel ended them.
-	cmd := exec.Command("sh", "-c", `cat; rm -rf "$0" || { sleep 1; rm -rf "$0"; }`, dir)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, err
-	}
-	return func() {
-		in.Close()
-		_ = cmd.Wait()
-	}, cmd.Start()
-}
-
-func runWithoutNode(ctx context.Context) (err error) {
-	dir, err := os.MkdirTemp("", "coredump-test-demo-")
-	if err != nil {
-		return err
-	}
-	remove, err := removeAtEnd(dir)
-	if err != nil {
-		return err
-	}
-	defer remove()
-	d := &demo{dir: dir, out: os.Stdout}
-	defer d.stop()
-	if err := d.setUp(ctx); err != nil {
-		return err
-	}
-	if err := d.show(ctx); err != nil {
-		return err
-	}
-	if os.Getenv("DEMO_EXIT") != "" {
-		return nil
-	}
-	if err := giveToUser(dir); err != nil {
-		return err
-	}
-	d.printNextSteps()
-	<-ctx.Done()
-	return nil
 }

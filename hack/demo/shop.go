@@ -14,9 +14,6 @@ import (
 )
 
 const (
-	// developer is the user that has access to the namespace of the shop, and to nothing else.
-	developer = "alice"
-
 	shopImage   = "example.com/shop:"
 	goodVersion = "1.0.0"
 	badVersion  = "1.1.0"
@@ -64,13 +61,10 @@ func deployShop(ctx context.Context, node *cluster.Node) error {
 		manifests += fmt.Sprintf(service, name, shopImage+goodVersion)
 	}
 	c := node.Cluster
-	for _, args := range []string{
-		"create namespace " + namespace,
-		"create rolebinding edit --clusterrole=edit --user=" + developer,
-		"create rolebinding download --clusterrole=coredump-downloader --user=" + developer,
-		"create -f -",
-		"rollout status deployment/checkout",
-	} {
+	if err := createTenants(ctx, c, "edit"); err != nil {
+		return err
+	}
+	for _, args := range []string{"create -f -", "rollout status deployment/checkout"} {
 		cmd := c.Command(ctx, c.Admin, strings.Fields(args+" -n "+namespace)...)
 		cmd.Stdin = strings.NewReader(manifests)
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -81,12 +75,13 @@ func deployShop(ctx context.Context, node *cluster.Node) error {
 }
 
 // awaitCrashes blocks until three broken services have a crash group, and cart has a dump. It
-// returns the name of that dump.
+// returns the name of cart's pod.
 func awaitCrashes(ctx context.Context) (string, error) {
-	_, err := awaitOutput(ctx, "kubectl coredump list --group -n shop", "applyCoupon", "payments", "search")
-	if err != nil {
-		return "", err
+	for _, text := range []string{"applyCoupon", "payments", "search"} {
+		if _, err := asUser.await(ctx, step{command: "kubectl coredump list --group -n shop", shows: text}); err != nil {
+			return "", err
+		}
 	}
-	names, err := awaitOutput(ctx, "kubectl get coredumps -o name -n shop", "/cart-")
-	return regexp.MustCompile(`cart-\S+`).FindString(names), err
+	names, err := asUser.await(ctx, step{command: "kubectl get coredumps -o name -n shop", shows: "/cart-"})
+	return regexp.MustCompile(`cart-[^.]+`).FindString(names), err
 }

@@ -8,28 +8,16 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"regexp"
-	"strings"
 
 	"example.io/coredump/test/cluster"
 )
 
-// step is a command of the tour.
-type step struct {
-	sentence, command string
-	// shows is a text that the output must contain. Until it does, the command is repeated, because
-	// the parts of a crash arrive one after the other.
-	shows string
-	// needs is a program without which the step is skipped.
-	needs    string
-	exitCode int
-}
+// coresOfCart is the default of --max-per-stack-per-hour. Afterwards, no new core arrives while the
+// tour shows the bucket.
+const coresOfCart = 3
 
-// dumpName stands for the name of a dump of cart in a command.
-const dumpName = "DUMP"
-
-var steps = []step{{
+var crashSteps = []step{{
 	sentence: "Several services of a shop are down. One command says why, and which one fails because of another.",
 	command:  "kubectl coredump info -n shop",
 	shows:    "These fail to reach it",
@@ -45,16 +33,13 @@ var steps = []step{{
 	command:  "kubectl coredump info deployment/cart -n shop",
 	shows:    "coupon SUMMER",
 }, {
-	sentence: "The node has uploaded the core to S3. kubectl alone downloads it, if RBAC allows that.",
-	command: "kubectl get --raw /apis/coredump.example.io/v1alpha1/namespaces/shop/coredumps/" + dumpName + "/dump \\\n" +
-		"    | tar -tz | grep -v context/",
-	shows: "app/core-shop-",
-}, {
 	sentence: "debug opens the core dump in gdb, without access to the node or the image.",
 	command:  "kubectl coredump debug deployment/cart -n shop -- -batch -ex 'print *order' 2>&1 | tail -4",
 	shows:    "id = 1042",
 	needs:    "gdb",
-}, {
+}}
+
+var rolloutSteps = []step{{
 	sentence: "A new version of checkout is rolled out.",
 	command:  "kubectl set image deployment/checkout -n shop app=" + shopImage + badVersion,
 }, {
@@ -64,44 +49,25 @@ var steps = []step{{
 }}
 
 // tour deploys the shop, and explains its crashes.
-func tour(ctx context.Context, node *cluster.Node) error {
+func tour(ctx context.Context, d *cluster.Deployment) error {
 	ctx, cancel := context.WithTimeout(ctx, stageTime)
 	defer cancel()
 	fmt.Println("      Deploying a shop, and waiting for its crashes")
-	if err := deployShop(ctx, node); err != nil {
+	if err := deployShop(ctx, d.Node); err != nil {
 		return err
 	}
-	dump, err := awaitCrashes(ctx)
+	cart, err := awaitCrashes(ctx)
 	if err != nil {
 		return err
 	}
-	for _, s := range steps {
-		s.command = strings.ReplaceAll(s.command, dumpName, dump)
-		if err := s.run(ctx); err != nil {
-			return err
-		}
+	if err := asUser.show(ctx, crashSteps...); err != nil {
+		return err
 	}
-	return nil
-}
-
-func (s step) run(ctx context.Context) error {
-	fmt.Printf("\n# %s\n$ %s\n", s.sentence, s.command)
-	if _, err := exec.LookPath(s.needs); s.needs != "" && err != nil {
-		fmt.Printf("Skipped, because %s is not installed.\n", s.needs)
-		return nil
+	system := &cluster.System{Cluster: d.Node.Cluster, Store: d.Store, Bin: os.Getenv("COREDUMP_BIN")}
+	if err := showLifecycle(ctx, system, asUser, cart, coresOfCart); err != nil {
+		return err
 	}
-	if s.shows == "" {
-		return runAsUser(ctx, s.command, os.Stdout, s.exitCode) // tables then fit the terminal
-	}
-	attempts, cancel := context.WithTimeout(ctx, stageTime/4)
-	defer cancel()
-	out, err := awaitOutput(attempts, s.command, s.shows)
-	if err != nil && s.needs != "" && ctx.Err() == nil {
-		fmt.Printf("Skipped, because it failed with the %s of this machine: %v\n", s.needs, err)
-		return nil
-	}
-	fmt.Print(out)
-	return err
+	return asUser.show(ctx, rolloutSteps...)
 }
 
 const nextSteps = `

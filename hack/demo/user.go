@@ -6,13 +6,11 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"example.io/coredump/test/cluster"
@@ -75,34 +73,13 @@ func userCommand(ctx context.Context, command string) *exec.Cmd {
 	return cmd
 }
 
-// runAsUser runs a command as the user's own shell would. It returns an error if the command has
-// another exit code than want.
-func runAsUser(ctx context.Context, command string, out io.Writer, want int) error {
+// asUser runs a command as the user's own shell would.
+var asUser shell = func(ctx context.Context, command string, out io.Writer) error {
 	cmd := userCommand(ctx, command)
 	cmd.Stdout = out
 	cmd.Stderr = out
 	if err := cluster.InHostNetwork(cmd.Start); err != nil {
 		return err
 	}
-	_ = cmd.Wait()
-	if cmd.ProcessState.ExitCode() != want {
-		return fmt.Errorf("%s: %s, want exit status %d", command, cmd.ProcessState, want)
-	}
-	return nil
-}
-
-// awaitOutput repeats a command until its output contains all texts, and returns the last output.
-func awaitOutput(ctx context.Context, command string, texts ...string) (string, error) {
-	var out strings.Builder
-	err := cluster.Poll(ctx, func(ctx context.Context) error {
-		out.Reset()
-		err := runAsUser(ctx, command, &out, 0)
-		for _, text := range texts {
-			if !strings.Contains(out.String(), text) {
-				return fmt.Errorf("%s does not show %q:\n%s", command, text, &out)
-			}
-		}
-		return err
-	})
-	return out.String(), err
+	return cmd.Wait()
 }

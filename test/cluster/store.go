@@ -157,5 +157,17 @@ func (s *Store) Put(ctx context.Context, key string, data []byte) error {
 	return err
 }
 
+// Keys returns the first 1,000 keys with a prefix, in their order, as the owner of the bucket.
+func (s *Store) Keys(ctx context.Context, prefix string) (keys []string, err error) {
+	list, err := s.client().ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: aws.String(Bucket), Prefix: &prefix})
+	if err != nil {
+		return nil, err
+	}
+	for _, object := range list.Contents {
+		keys = append(keys, *object.Key)
+	}
+	return keys, nil
+}
+
 // RootEnv returns environment variables with the credentials of the owner of the bucket.
 func (s *Store) RootEnv() []string { return s.Env(root) }

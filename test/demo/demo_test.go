@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -36,6 +37,7 @@ func TestDemoExplainsCrashesToUserOfSudo(t *testing.T) {
 		"kubectl get --raw", "\napp/core-shop-",
 		"null pointer in main.applyCoupon", "log: pricing order 1042", "id = 1042, cents = 5990",
 		"index out of range", "image 1.0.0 → 1.1.0")
+	checkLifecycle(t, out, "cart-")
 
 	commands := regexp.MustCompile(`export .*\n(kubectl .*\n)+`).FindString(out)
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", commands)
@@ -121,6 +123,33 @@ func requireNode(t *testing.T) {
 	t.Helper()
 	if err := cluster.Unsupported(); err != nil {
 		required.Missing(t, "this machine cannot run a node: "+err.Error())
+	}
+}
+
+// checkLifecycle checks the part that both demos share, for the pod whose name has the prefix.
+func checkLifecycle(t *testing.T, out, pod string) {
+	t.Helper()
+	const gc = "$ gc --max-per-container=1"
+	download := "$ kubectl get --raw /apis/coredump.example.io/v1alpha1/namespaces/shop/coredumpendpoints/" + pod
+	inOrder(t, out, "\nshop/"+pod, download, "| tar", "\napp/core-", download, "(Forbidden)", `User "mallory"`,
+		gc, `rule="max-per-container"`)
+	key := regexp.MustCompile(`(?m)^shop/` + pod + `[^/]*/app/\S+\.core\.zst$`)
+	before, after, _ := strings.Cut(out, gc)
+	stored := key.FindAllString(before, -1)
+	kept := key.FindAllString(after, -1)
+	if len(stored) < 2 || !slices.Equal(kept, []string{slices.Max(stored)}) {
+		t.Errorf("the bucket has %q before gc and %q after it, want several cores and then the newest", stored, kept)
+	}
+}
+
+func inOrder(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for i, part := range parts {
+		var found bool
+		if _, text, found = strings.Cut(text, part); !found {
+			t.Errorf("the output lacks %q after %q", part, parts[:i])
+			return
+		}
 	}
 }
 
