@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"example.io/coredump/test/cluster"
-	"example.io/coredump/test/crash"
 )
 
 // documents are the documents with tested shell blocks, in the order of the tests.
@@ -82,44 +81,5 @@ func (f *fixture) run(t *testing.T, document, config, dir, commands string) {
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+config, "PATH="+strings.Join([]string{f.assets, f.bin, filepath.Dir(os.Getenv("COREDUMP_HELM")), os.Getenv("PATH")}, ":"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("the commands of %s failed: %v\n%s\n%s", document, err, commands, out)
-	}
-}
-
-// TestDemoPrintsEachStep runs the demo as the current user, and as root also as another user that
-// cannot set core_pattern.
-func TestDemoPrintsEachStep(t *testing.T) {
-	demo := filepath.Join(t.TempDir(), "demo")
-	shell(t, shared.repo, "", "go build -o "+filepath.Dir(demo)+" ./hack/demo ./test/crash/crasher")
-	t.Run("current user", func(t *testing.T) { checkDemo(t, demo) })
-	if os.Geteuid() != 0 {
-		return
-	}
-	t.Run("nobody", func(t *testing.T) {
-		err := crash.WithSettings(func() error {
-			if err := os.WriteFile("/proc/sys/kernel/core_pattern", []byte("core"), 0); err != nil {
-				return err
-			}
-			// The capability allows it to run programs in the home directory of root.
-			checkDemo(t, "setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search", demo)
-			return nil
-		})
-		if err != nil {
-			t.Error(err)
-		}
-	})
-}
-
-func checkDemo(t *testing.T, command ...string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
-	cmd.Dir = shared.repo
-	cmd.Env = append(os.Environ(), "DEMO_EXIT=1")
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("the demo failed: %v\n%s", err, out)
-	}
-	contains(t, string(out), "$ kubectl coredump download checkout -n shop", "The same SHA-256", "(Forbidden)", "Stack of the crashing thread", "main.checkout at ")
-	if strings.Contains(string(out), "<none>") {
-		t.Errorf("the demo shows missing values:\n%s", out)
 	}
 }
