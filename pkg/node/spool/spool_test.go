@@ -24,12 +24,7 @@ var must = required.NoError
 
 func open(t testing.TB) *Spool {
 	t.Helper()
-	return openIn(t, required.MemoryDir(t))
-}
-
-func openIn(t testing.TB, dir string) *Spool {
-	t.Helper()
-	s, err := Open(filepath.Join(dir, "spool"))
+	s, err := Open(filepath.Join(required.MemoryDir(t), "spool"))
 	must(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s

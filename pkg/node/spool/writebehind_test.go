@@ -78,7 +78,7 @@ func TestWriteBehindDoesNotWaitForAHangingDisk(t *testing.T) {
 		<-disk
 		return nil
 	})
-	w := writeLarge(t, openIn(t, t.TempDir()))
+	w := writeLarge(t, open(t))
 	<-waiting
 	for i := range int64(2 * maxWaitingPieces) {
 		w.behind.Advance(largeCore+i*pieceSize, largeCore+i*pieceSize)
@@ -101,7 +101,7 @@ func TestCoreOfAKilledWriterIsCompleteOnlyAfterItsLastWait(t *testing.T) {
 				<-disk
 				return nil
 			})
-			w := writeLarge(t, openIn(t, t.TempDir()))
+			w := writeLarge(t, open(t))
 			<-waiting
 			w.behind.Stop()
 			respond := sync.OnceFunc(func() {
@@ -124,7 +124,7 @@ func TestCoreIsCompleteWithoutSyncFileRange(t *testing.T) {
 	original := syncRange
 	t.Cleanup(func() { syncRange = original })
 	syncRange = func(*os.File, int64, int64, int) error { return unix.ENOSYS }
-	w := writeLarge(t, openIn(t, t.TempDir()))
+	w := writeLarge(t, open(t))
 	must(t, finishLarge(w))
 	if o := outcomeOf(t, w); o.Truncated != "" || o.Error != "" {
 		t.Errorf("outcome = %+v, want a complete core without an error", o)
