@@ -5,6 +5,7 @@ package fetch
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -165,8 +166,10 @@ func TestExistingFilesThatAreNotPrivateAreNotUsed(t *testing.T) {
 		for kind, create := range map[string]func(path, other string) error{
 			"link":      func(path, other string) error { return os.Symlink(other, path) },
 			"hard link": func(path, other string) error { return os.Link(other, path) },
-			"readable":  func(path, other string) error { return os.WriteFile(path, nil, 0o644) },
 			"directory": func(path, other string) error { return os.Mkdir(path, 0o700) },
+			"readable": func(path, other string) error {
+				return errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, 0o644)) // with any umask
+			},
 		} {
 			dir := newDir(t)
 			other := filepath.Join(required.MemoryDir(t), "other") // links need the same file system
