@@ -19,7 +19,7 @@ func (b *Bucket) List(ctx context.Context, prefix, after string) iter.Seq2[stora
 	return func(yield func(storage.Object, error) bool) {
 		last := after
 		start := ""
-		if after != "" {
+		if after != "" && after >= prefix { // Garage 2.2 can return nothing for a start before the prefix
 			start = b.Prefix + after
 		}
 		for obj, err := range b.Client.List(ctx, b.Prefix+prefix, start, false) {

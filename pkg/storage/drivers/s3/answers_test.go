@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -26,12 +25,7 @@ func answering(t *testing.T, handler http.HandlerFunc) *Bucket {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	for k, v := range map[string]string{
-		"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret",
-		"AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,
-	} {
-		t.Setenv(k, v)
-	}
+	(&storagetest.S3{}).SetenvOf(t, "id", "secret")
 	opts := Options{Bucket: "bucket", Endpoint: server.URL, PathStyle: true, Transfer: storagetest.Transfer()}
 	opts.Attempts = 1
 	return open(t, opts)
@@ -116,6 +110,21 @@ func TestInvalidListIsNotEmptyBucket(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Garage 2.2 ends a list at the first key after the start that lacks the prefix.
+func TestListDoesNotStartBeforeItsPrefix(t *testing.T) {
+	for after, want := range map[string]string{"bank/key": "", "shop/key": "shop/key"} {
+		b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+			if got := r.URL.Query().Get("start-after"); got != want {
+				t.Errorf("a list of shop/ after %q sends the start %q, want %q", after, got, want)
+			}
+			_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+		})
+		for obj, err := range b.List(t.Context(), "shop/", after) {
+			t.Errorf("List yields %+v, %v; want nothing", obj, err)
+		}
 	}
 }
 
