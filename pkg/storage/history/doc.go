@@ -27,7 +27,8 @@
 // Keys do not show the workload of a record, but the history does for those that it counts, and so
 // for their pods. Readers of one workload use that to skip the records of others; see Neighbors.
 //
-// Only one of two concurrent runs can write a number. Clusters that share a bucket have separate
-// histories, because the UIDs of their namespaces differ. The object _gc/history/<cluster UID>.json
-// shows since when all crashes of a cluster are counted.
+// Only one of two concurrent runs can write a number, if the store has conditional writes. In other
+// stores, runs must not overlap. Clusters that share a bucket have separate histories, because the
+// UIDs of their namespaces differ. The object _gc/history/<cluster UID>.json shows since when all
+// crashes of a cluster are counted.
 package history

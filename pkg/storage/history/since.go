@@ -40,11 +40,13 @@ func (p period) begin(now time.Time) time.Time {
 // and the maximum age of the groups. The zero time means now. See Save for limits.
 func Begin(ctx context.Context, b storage.Bucket, clusterUID string, since time.Time, limits Limits) error {
 	p := period{Since: since.UTC(), MaxAge: int64(limits.MaxAge / time.Second)}
-	err := p.put(ctx, b, clusterUID, true)
-	if !errors.Is(err, storage.ErrExists) {
-		return err
+	known, err := readPeriod(ctx, b, clusterUID) // first, because some stores ignore IfAbsent
+	if errors.Is(err, storage.ErrNotFound) {
+		if err := p.put(ctx, b, clusterUID, true); !errors.Is(err, storage.ErrExists) {
+			return err
+		}
+		known, err = readPeriod(ctx, b, clusterUID)
 	}
-	known, err := readPeriod(ctx, b, clusterUID)
 	if err != nil || known.MaxAge == p.MaxAge || limits.Now.IsZero() {
 		return err
 	}
