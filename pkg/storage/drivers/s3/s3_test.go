@@ -14,6 +14,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -163,6 +164,8 @@ func capture(t *testing.T) (endpoint string, requests func() []*http.Request) {
 		w.Header().Set("X-Amz-Checksum-Crc64nvme", r.Header.Get("X-Amz-Checksum-Crc64nvme"))
 		w.Header().Set("Content-Type", "application/xml")
 		switch operation(r) {
+		case http.MethodHead:
+			w.WriteHeader(http.StatusNotFound)
 		case "create":
 			_, _ = io.WriteString(w,
 				`<InitiateMultipartUploadResult><UploadId>id</UploadId></InitiateMultipartUploadResult>`)
@@ -183,8 +186,9 @@ func TestConditionalUploadOfKnownSizeIsOneRequest(t *testing.T) {
 	if _, err := b.Put(t.Context(), "ns/large", storagetest.Stream(storagetest.Bytes(11*mib)), opts); err != nil {
 		t.Fatal(err)
 	}
-	if got := requests(); len(got) != 1 || got[0].Header.Get("If-None-Match") != "*" {
-		t.Errorf("Put sends %d requests, want one with If-None-Match", len(got))
+	got := slices.DeleteFunc(requests(), func(r *http.Request) bool { return r.Method == http.MethodHead })
+	if len(got) != 1 || got[0].Header.Get("If-None-Match") != "*" {
+		t.Errorf("Put sends %d writes, want one with If-None-Match", len(got))
 	}
 }
 
@@ -243,7 +247,7 @@ func TestRequestsContainOptions(t *testing.T) {
 			}
 		}
 	}
-	// Write-only credentials must be sufficient for Put, so it must not read or list.
+	// Write-only credentials must be sufficient for Put, so it must not depend on reads or lists.
 	if want := map[string]int{"put": 1, "create": 1, "part": 3, "complete": 1}; !maps.Equal(operations, want) {
 		t.Errorf("got the requests %v, want %v", operations, want)
 	}
