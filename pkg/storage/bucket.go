@@ -104,8 +104,9 @@ type Bucket interface {
 // PutOptions are the options of Bucket.Put.
 type PutOptions struct {
 	// IfAbsent makes Put return ErrExists if the key exists. If there are several writers at the
-	// same time, exactly one succeeds. Also set MaxSize: some stores check this only for data in
-	// one request, so a driver can hold that much in memory.
+	// same time, exactly one succeeds, except in S3 stores without conditional writes. Also set
+	// MaxSize: some stores check this only for data in one request, so a driver can hold that much
+	// in memory.
 	IfAbsent bool
 	// MaxSize is an upper bound of the length in bytes, or 0 if it is unknown. Drivers derive the
 	// size of the parts from it. Without it, Put fails if the store does not accept as many parts

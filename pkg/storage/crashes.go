@@ -62,9 +62,12 @@ func (c *Crashes) create(ctx context.Context, key string, k CrashKey, crash *v1a
 	_, err = c.bucket.Put(ctx, key, bytes.NewReader(data), opts)
 	if errors.Is(err, ErrExists) {
 		// Some stores and proxies also send this response if they refuse a request for another
-		// reason.
-		_, err = c.bucket.Stat(ctx, key)
-		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDenied) {
+		// reason, and a website in place of the store has a page for each key.
+		var obj Object
+		if obj, err = c.bucket.Stat(ctx, key); err == nil {
+			_, err = c.read(ctx, obj)
+		}
+		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDenied) || errors.Is(err, ErrCorrupt) {
 			opts.IfAbsent = false
 			_, err = c.bucket.Put(ctx, key, bytes.NewReader(data), opts)
 		}

@@ -29,21 +29,11 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// startCeph starts Ceph RGW with a bucket that has no policy. Like a user, it selects md5 if an
-// upload fails with that advice.
+// startCeph starts Ceph RGW with a bucket that has no policy.
 func startCeph(t *testing.T, prefix string) *store {
 	t.Helper()
 	s := &store{prefix: prefix, uploads: 1, S3: storagetest.StartCeph(t, secrets)}
 	s.createBucket(t, bucket)
-	b := s.as(t, s.AccessKey).Bucket()
-	if _, err := b.Put(t.Context(), "probe", strings.NewReader("x"), storage.PutOptions{}); err != nil {
-		if t.Log(err); !strings.Contains(err.Error(), "set checksum=md5") {
-			t.FailNow()
-		}
-		s.checksum = "md5"
-	}
-	_, err := b.Delete(t.Context(), "probe")
-	required.NoError(t, err)
 	return s
 }
 
@@ -55,15 +45,20 @@ func (s *store) createBucket(t *testing.T, name string) {
 
 func TestBucketInCeph(t *testing.T) {
 	s := startCeph(t, "")
+	s.SetenvOf(t, s.AccessKey, s.SecretKey)
 	buckets := 0
 	open := func(t *testing.T) *drivers3.Bucket {
 		buckets++
 		name := fmt.Sprint("bucket-", buckets)
 		s.createBucket(t, name)
 		b, err := drivers3.Open(t.Context(), drivers3.Options{
-			Bucket: name, Prefix: "some/prefix", Endpoint: s.Endpoint, PathStyle: true, Checksum: s.checksum,
+			Bucket: name, Prefix: "some/prefix", Endpoint: s.Endpoint, PathStyle: true,
 			Transfer: storagetest.Transfer(),
 		})
+		required.NoError(t, err)
+		// Ceph 18 needs md5. Unlike a node, the suite does not repeat an upload in parts.
+		storagetest.Put(t, b, "probe", []byte("x"))
+		_, err = b.Delete(t.Context(), "probe")
 		required.NoError(t, err)
 		return b
 	}
@@ -160,9 +155,6 @@ func errorOf[T any](_ T, err error) error { return err }
 func (s *store) removeAllDumps(t *testing.T) {
 	t.Helper()
 	url := fmt.Sprintf("s3://%s/%s?endpoint=%s", bucket, s.prefix, s.Endpoint)
-	if s.checksum != "" {
-		url += "&checksum=" + s.checksum
-	}
 	cmd := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("COREDUMP_BIN"), "gc"), "--store="+url,
 		"--max-bytes=1Mi", "--min-retention=0s", "--force")
 	cmd.Env = s.EnvOf(gc, s.secret(gc))

@@ -4,18 +4,22 @@
 package s3
 
 import (
+	"context"
 	"crypto/md5"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"hash"
 	"hash/crc32"
+	"net/http"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/minio/crc64nvme"
+	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -38,8 +42,11 @@ var algorithms = []algorithm{
 	{"crc32c", types.ChecksumAlgorithmCrc32c,
 		func() hash.Hash { return crc32.New(crc32.MakeTable(crc32.Castagnoli)) }, false},
 	{"sha256", types.ChecksumAlgorithmSha256, sha256.New, false},
-	{"md5", "", md5.New, false},
+	md5Checksum,
 }
+
+// md5Checksum is the algorithm that all stores support.
+var md5Checksum = algorithm{"md5", "", md5.New, false}
 
 // Checksums returns the names of the algorithms.
 func Checksums() (names []string) {
@@ -74,13 +81,12 @@ func encode(sum []byte) *string { return aws.String(base64.StdEncoding.EncodeToS
 
 // confirm compares the checksum that the store returned with ours. A store that returns none does
 // not support the algorithm, and has confirmed nothing.
-func (a algorithm) confirm(returned *string, sum string) error {
+func (a algorithm) confirm(returned, etag *string, sum string) error {
 	switch {
 	case returned == nil && a.sdk == "":
 		return nil // with KMS the ETag is not an MD5, but the store has verified Content-MD5
 	case returned == nil:
-		return fmt.Errorf("%w checksum=%s: the store does not support it; set checksum=md5 in the URL",
-			storage.ErrInvalid, a.name)
+		return &unconfirmedError{algorithm: a.name, hasMD5: md5OfETag(etag) != nil}
 	}
 	// Some stores omit the number of parts.
 	theirs, _, _ := strings.Cut(*returned, "-")
@@ -89,6 +95,46 @@ func (a algorithm) confirm(returned *string, sum string) error {
 		return fmt.Errorf("%w: the store has %s %.80s, but %s was sent", storage.ErrCorrupt, a.name, *returned, sum)
 	}
 	return nil
+}
+
+// unconfirmedError is an ErrInvalid for data that the store has accepted without returning its
+// checksum, as Ceph 18 and Swift 2.30 do.
+type unconfirmedError struct {
+	algorithm string
+	// hasMD5 reports whether the ETag of the response has the form of an MD5.
+	hasMD5 bool
+}
+
+func (e *unconfirmedError) Error() string {
+	return fmt.Sprintf("%v checksum=%s: the store does not support it; set checksum=md5 in the URL",
+		storage.ErrInvalid, e.algorithm)
+}
+
+func (e *unconfirmedError) Unwrap() error { return storage.ErrInvalid }
+
+// needsMD5 reports whether the error of an upload shows that the store needs md5 instead of a.
+func (a algorithm) needsMD5(err error) bool {
+	if unconfirmed, ok := errors.AsType[*unconfirmedError](err); ok {
+		// With any other ETag, md5 would trust a website that accepts all requests.
+		return unconfirmed.hasMD5
+	}
+	// Later versions of Swift refuse a header that they cannot verify; see _get_checksum_hasher in
+	// their s3request.py.
+	return status(err) == http.StatusNotImplemented && strings.Contains(err.Error(), "x-amz-checksum-"+a.name)
+}
+
+// switchToMD5 reports whether an upload that has failed with the algorithm used must be repeated
+// with md5. If so, all later uploads use md5. It never replaces an algorithm from the options.
+func (s *store) switchToMD5(ctx context.Context, used algorithm, err error) bool {
+	isDefault := s.opts.Checksum == "" && used.name != md5Checksum.name
+	if !isDefault || !used.needsMD5(err) {
+		return false
+	}
+	if s.nextChecksum.Swap(&md5Checksum) != &md5Checksum {
+		klog.FromContext(ctx).Info("[coredump] Switched to the checksum md5, because the store does not support the default",
+			"default", used.name)
+	}
+	return true
 }
 
 // text returns the checksum in the format of storage.Object.Checksum.

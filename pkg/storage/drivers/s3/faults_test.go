@@ -82,7 +82,7 @@ func TestKindsOfFailedUploads(t *testing.T) {
 }
 
 func TestUploadVerifiesReturnedChecksum(t *testing.T) {
-	f := openFaulty(t, nil)
+	f := openFaulty(t, func(o *Options) { o.Checksum = "crc64nvme" })
 	const header = "X-Amz-Checksum-Crc64nvme"
 	for _, size := range []int{100, 6 * mib} {
 		for name, c := range map[string]struct {
@@ -115,8 +115,8 @@ func TestUploadVerifiesReturnedChecksum(t *testing.T) {
 }
 
 // Ceph 18 ignores all checksums but md5.
-func TestUnsupportedChecksumAdvisesMD5(t *testing.T) {
-	f := openFaulty(t, nil)
+func TestUnsupportedChecksumInURLAdvisesMD5(t *testing.T) {
+	f := openFaulty(t, func(o *Options) { o.Checksum = "crc64nvme" })
 	f.ChangeResponses(func(resp *http.Response) { resp.Header.Del("X-Amz-Checksum-Crc64nvme") })
 	_, err := f.Put(t.Context(), "ns/key", strings.NewReader("core"), storage.PutOptions{})
 	if want := "set checksum=md5 in the URL"; err == nil || !strings.Contains(err.Error(), want) {

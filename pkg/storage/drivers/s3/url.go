@@ -31,7 +31,7 @@ An upload needs part-size × (concurrency + 1) bytes of memory, 24 MiB by defaul
 be longer than part-size × 10,000 uses larger parts, and needs memory for at least two of them.`,
 	Parameters: func() storeurl.Parameters {
 		var u urlOptions
-		u.setDefaults()
+		u.SetDefaults()
 		return u.parameters()
 	},
 	Open: storeurl.Open(parseURL, Open),
@@ -59,8 +59,8 @@ func (o *urlOptions) parameters() (p storeurl.Parameters) {
 		"Storage class of new objects. It must allow immediate reads, unlike `GLACIER` and `DEEP_ARCHIVE`. "+
 			"Default: the store's setting.", o.setStorageClass)
 	p.Enum(&o.Checksum, "checksum",
-		"Checksum that the store verifies and returns. Use another one if the store does not support the default; "+
-			"all stores support `md5`, which is sent as Content-MD5.", Checksums()...)
+		"Checksum that the store verifies and returns. All stores support `md5`, which is sent as Content-MD5. "+
+			"Default: `crc64nvme`, or `md5` if the store does not support that.", Checksums()...)
 	o.Transfer.Parameters(&p, MinPartSize, MaxPartSize)
 	return p
 }
@@ -72,7 +72,7 @@ var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 // parseURL returns the options in a URL. Its error has a line for each mistake.
 func parseURL(u *url.URL) (Options, error) {
 	var opts urlOptions
-	opts.setDefaults()
+	opts.SetDefaults()
 	errs := []error{opts.parameters().Parse(u)}
 
 	if opts.Bucket = u.Host; !bucketName.MatchString(u.Host) {

@@ -29,7 +29,7 @@ func TestParseURL(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want.setDefaults()
+		want.SetDefaults()
 		if got, err := parseURL(u); err != nil || got != want {
 			t.Errorf("%s:\ngot  %+v, %v\nwant %+v", raw, got, err, want)
 		}
