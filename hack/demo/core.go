@@ -26,9 +26,9 @@ const (
 	recording = "hack/demo/recorded/crash.tar.gz"
 )
 
-// getCore returns a core and its architecture, as in GOARCH, and says where it comes from. It leaves
-// the executable "crasher" and its source in the empty directory dir. It needs no privilege, and
-// changes no kernel setting.
+// getCore returns a core and its architecture, as in GOARCH, and says where it comes from. It
+// leaves the executable "crasher" and its source in the empty directory dir. It needs no privilege,
+// and changes no kernel setting.
 func getCore(ctx context.Context, dir string) (core []byte, arch string, err error) {
 	run := func(program string, args ...string) error {
 		cmd := exec.CommandContext(ctx, program, args...)

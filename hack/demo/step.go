@@ -91,7 +91,7 @@ func (sh shell) run(ctx context.Context, s step, out io.Writer) error {
 	return nil
 }
 
-// await repeats the command of a step until it has the expected result, and returns the last output.
+// await repeats a step's command until it has the expected result, and returns the last output.
 func (sh shell) await(ctx context.Context, s step) (string, error) {
 	var out strings.Builder
 	err := cluster.Poll(ctx, func(ctx context.Context) error {

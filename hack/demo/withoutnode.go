@@ -107,7 +107,7 @@ func (d *smallDemo) start(ctx context.Context) error {
 	if d.handler, err = d.system.StartNodeHandler(ctx, d.mkdir("dumps"), minFree, "--settle=2s"); err != nil {
 		return err
 	}
-	// kube-controller-manager copies the rules of the last two roles to view, but it may be missing.
+	// kube-controller-manager adds the last two roles to view, but it may be missing.
 	if err := createTenants(ctx, d.cluster, "view", "system:aggregate-to-view", "coredump-log-reader"); err != nil {
 		return err
 	}

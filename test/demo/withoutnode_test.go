@@ -39,7 +39,7 @@ func TestDemoUsesSudoOnlyForTheNode(t *testing.T) {
 	}
 }
 
-// runAsOrdinaryUser runs make demo with a value of core_pattern, and with a script in place of sudo.
+// runAsOrdinaryUser runs make demo with a value of core_pattern, and a script in place of sudo.
 // It checks what each demo without a node must print, and returns the output and the calls of sudo.
 func runAsOrdinaryUser(t *testing.T, pattern, sudo string) (out, calls string) {
 	t.Helper()
