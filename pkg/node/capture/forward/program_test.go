@@ -63,7 +63,7 @@ func TestProgramCanPassStreamToAnotherProcess(t *testing.T) {
 		os.WriteFile(dir+"/gate", []byte("go\n"), 0)
 	}()
 	if err := (Program{Args: []string{"/bin/sh", "-c", script}, Namespaces: "/proc/self/ns"}).Run(t.Context(), stream); err != nil {
-		t.Error(err)
+		t.Fatalf("Run = %v, want no error", err)
 	}
 	for { // the reader may still be writing the file
 		if _, err := os.Stat(dir + "/done"); err == nil {

@@ -27,8 +27,8 @@ func HostNamespaces() string {
 }
 
 // InMountNamespace calls f on a separate thread in the mount namespace in dir (see HostNamespaces),
-// and returns its error. The root and working directory are the root of that namespace. Processes
-// that f starts are in the namespace, but goroutines are not.
+// and returns its error. f must use absolute paths. Processes that f starts are in the namespace,
+// but goroutines are not.
 //
 // It needs CAP_SYS_ADMIN and CAP_SYS_CHROOT, unless the caller is already in that namespace.
 func InMountNamespace(dir string, f func() error) error { return runIn(dir, nil, f) }
@@ -56,17 +56,10 @@ func InCgroupNamespace(dir string, f func()) (err error) {
 // runIn calls f in the mount namespace in dir, and in the optional ones if that is allowed.
 func runIn(dir string, optional []string, f func() error) (err error) {
 	Run(func() {
-		if err = unix.Unshare(unix.CLONE_FS); err != nil {
-			err = fmt.Errorf("unshare(CLONE_FS): %w", err)
-			return
-		}
 		for _, kind := range optional {
 			_ = join(dir, kind)
 		}
 		if err = join(dir, "mnt"); err == nil {
-			err = unix.Chdir("/")
-		}
-		if err == nil {
 			err = f()
 		}
 	})
@@ -87,7 +80,15 @@ func join(dir, kind string) error {
 		return fmt.Errorf("open %s namespace of the host (%s): %w", kind, permissions, err)
 	}
 	defer ns.Close()
-	if err := unix.Setns(int(ns.Fd()), 0); err != nil {
+	if kind == "mnt" {
+		// setns(2) changes the root and the working directory, which threads share. The default
+		// seccomp profiles of containers allow unshare only with CAP_SYS_ADMIN.
+		err = unix.Unshare(unix.CLONE_FS)
+	}
+	if err == nil {
+		err = unix.Setns(int(ns.Fd()), 0)
+	}
+	if err != nil {
 		return fmt.Errorf("join the namespace %s (needs CAP_SYS_ADMIN and CAP_SYS_CHROOT): %w", ns.Name(), err)
 	}
 	return nil
