@@ -11,29 +11,36 @@ import (
 
 const (
 	sharedMemory = "/dev/shm"
-	// memoryForAll is enough space for all tests at the same time. Docker provides only 64 MiB.
-	memoryForAll = 1 << 30
+	// minFreeBytes is enough space for all tests at the same time. Docker provides only 64 MiB.
+	minFreeBytes = 1 << 30
 )
 
-// MemoryDir returns a new directory, in memory if there is enough. Programs that sync each file to
-// the disk would wait for it most of the time.
+// MemoryDir returns a new directory with the mode 0700, in memory if there is enough. Programs that
+// sync each file to the disk would wait for it most of the time.
 func MemoryDir(t testing.TB) string {
 	t.Helper()
 	var fs syscall.Statfs_t
-	if syscall.Statfs(sharedMemory, &fs) != nil || fs.Bavail*uint64(fs.Bsize) < memoryForAll {
-		return t.TempDir()
+	if syscall.Statfs(sharedMemory, &fs) != nil || fs.Bavail*uint64(fs.Bsize) < minFreeBytes {
+		return privateDir(t)
 	}
 	return SmallMemoryDir(t)
 }
 
-// SmallMemoryDir is like MemoryDir, but uses memory even in a container. It is for a test that a
-// slow disk would break, and that writes only a few MiB.
+// SmallMemoryDir is like MemoryDir, but uses memory even in a container. It is for a test that
+// depends on a tmpfs, and that writes only a few MiB.
 func SmallMemoryDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(sharedMemory, "coredump")
 	if err != nil {
-		return t.TempDir()
+		return privateDir(t)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+func privateDir(t testing.TB) string {
+	t.Helper()
+	dir := t.TempDir()
+	NoError(t, os.Chmod(dir, 0o700))
 	return dir
 }

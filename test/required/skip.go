@@ -52,8 +52,8 @@ func Root(t testing.TB, why string) {
 	}
 }
 
-// IsRoot reports whether the test runs as root, with which it checks more. Otherwise it logs "NOT
-// TESTED" and that part, so that "make test-all" runs the test again as root.
+// IsRoot reports whether the test runs as root. If not, it logs part as "NOT TESTED", so that
+// "make test-all" repeats the test as root.
 func IsRoot(t testing.TB, part string) bool {
 	t.Helper()
 	root := os.Geteuid() == 0

@@ -16,7 +16,8 @@ const (
 
 // hasWriter reports whether a process has the file open for writing. It requests a read lease,
 // which the kernel refuses (EAGAIN) while a descriptor or a mapping for writing exists; see
-// F_SETLEASE in fcntl(2). fsnotify v1.10 does not provide the event IN_CLOSE_WRITE.
+// F_SETLEASE in fcntl(2). On overlayfs, only descriptors count. fsnotify v1.10 does not provide the
+// event IN_CLOSE_WRITE.
 //
 // The lease requires the ownership of the file or CAP_LEASE, and a file system with leases. It is
 // released immediately. A process that opens the file for writing meanwhile waits for microseconds,

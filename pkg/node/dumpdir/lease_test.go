@@ -31,7 +31,10 @@ func TestW16_LeaseDoesNotBlockOpen(t *testing.T) {
 }
 
 func TestWritersAreDetected(t *testing.T) {
-	r, dir := openRoot(t)
+	dir := required.SmallMemoryDir(t) // in a container, t.TempDir is on overlayfs
+	r, err := OpenRoot(dir)
+	must(t, err)
+	defer r.Close()
 	name := filepath.Join(dir, "core")
 	w, err := os.Create(name)
 	must(t, err)

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"unsafe"
 
+	"golang.org/x/sys/unix"
+
 	"example.io/coredump/test/required"
 )
 
@@ -15,6 +17,9 @@ import (
 var secret = []byte("memory of another tenant")
 
 func TestReadExclusiveIgnoresTheNextProcessWithTheID(t *testing.T) {
+	if _, err := unix.ProcessVMReadv(os.Getpid(), nil, nil, 0); err != nil {
+		required.Missing(t, "a seccomp profile forbids process_vm_readv: "+err.Error())
+	}
 	address := uint64(uintptr(unsafe.Pointer(&secret[0])))
 	got := make([]byte, len(secret))
 	own, err := OpenRunning(os.Getpid())
