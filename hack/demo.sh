@@ -73,7 +73,7 @@ quietly add s3server
 exec {progress}>&-
 echo "[4/4] Starting the cluster (1 minute)"
 demo=(env "PATH=$PATH" "DEMO_EXIT=${DEMO_EXIT:-}" "COREDUMP_BIN=$PWD/_output/bin"
-  "COREDUMP_CONTROLPLANE=$tools" "COREDUMP_S3SERVER=$tools/s3server" _output/demo/demo "--parent=$PPID")
+  "COREDUMP_CONTROLPLANE=$tools" "COREDUMP_S3SERVER=$tools/s3server" _output/demo/demo "--parents=$PPID,$$")
 if $node; then
   code=0
   "${sudo[@]}" "${demo[@]}" --node || code=$?

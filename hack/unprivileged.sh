@@ -4,8 +4,8 @@
 #
 #   hack/unprivileged.sh make test
 #
-# A user namespace maps root to the ID 1000, without capabilities. The command so keeps its caches
-# and can write all files of root: this is not a sandbox.
+# A user namespace maps root to the ID 1000, without capabilities. The command therefore keeps its
+# caches, and can write all files of root: this is not a sandbox.
 set -euo pipefail
 
 [ $# -gt 0 ] || { echo "usage: hack/unprivileged.sh COMMAND [ARGUMENT...]" >&2; exit 2; }
@@ -16,7 +16,7 @@ as_user=(unshare --mount sh -ec '
   mount -o bind,ro /proc/sys /proc/sys
   exec unshare --map-user=1000 --map-group=1000 "$@"' sh)
 if ! "${as_user[@]}" true; then
-  echo "=== SKIPPED, NOT PASSED: an ordinary user needs namespaces, which this machine refuses ===" >&2
+  echo "NOT TESTED as an ordinary user: cannot create namespaces. Outside of CI, the command runs as root." >&2
   [ "${CI:-}" != true ] || exit 1
   exec "$@"
 fi

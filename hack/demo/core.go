@@ -39,8 +39,8 @@ func getCore(ctx context.Context, dir string) (core []byte, arch string, err err
 		say("A program has crashed, and the kernel has written its core.")
 		return core, runtime.GOARCH, run("cp", crasher, crasherSource, dir)
 	}
-	say("The demo uses a recorded core of a small program. Everything after that is real.\n"+
-		"# It cannot get a new core here: %v.", err)
+	say("The demo cannot get a new core here: %v.\n"+
+		"# It uses a recorded core of a small program. All further steps are real.", err)
 	if err := run("tar", "--no-same-owner", "-xzmf", recording, "-C", dir); err != nil {
 		return nil, "", fmt.Errorf("extract %s: %w", recording, err)
 	}

@@ -18,13 +18,13 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
 	"time"
 
+	"github.com/spf13/pflag"
 	"golang.org/x/sys/unix"
 
 	"example.io/coredump/test/cluster"
@@ -40,13 +40,15 @@ const (
 )
 
 func main() {
-	node := flag.Bool("node", false, "start a node; needs root")
-	parent := flag.Int("parent", os.Getppid(), "end when the process with this ID ends")
-	flag.Parse()
+	node := pflag.Bool("node", false, "start a node; needs root")
+	parents := pflag.IntSlice("parents", []int{os.Getppid()}, "end when one of the processes with these IDs ends")
+	pflag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if cluster.Outside() {
-		go endWith(*parent)
+		for _, pid := range *parents {
+			go endWith(pid)
+		}
 	}
 	if *node {
 		os.Exit(runWithNode(ctx))

@@ -78,10 +78,10 @@ func deployShop(ctx context.Context, node *cluster.Node) error {
 // returns the name of cart's pod.
 func awaitCrashes(ctx context.Context) (string, error) {
 	for _, text := range []string{"applyCoupon", "payments", "search"} {
-		if _, err := asUser.await(ctx, step{command: "kubectl coredump list --group -n shop", shows: text}); err != nil {
+		if _, err := developerShell.await(ctx, step{command: "kubectl coredump list --group -n shop", shows: text}); err != nil {
 			return "", err
 		}
 	}
-	names, err := asUser.await(ctx, step{command: "kubectl get coredumps -o name -n shop", shows: "/cart-"})
+	names, err := developerShell.await(ctx, step{command: "kubectl get coredumps -o name -n shop", shows: "/cart-"})
 	return regexp.MustCompile(`cart-[^.]+`).FindString(names), err
 }

@@ -13,8 +13,8 @@ import (
 	"example.io/coredump/test/cluster"
 )
 
-// coresOfCart is the default of --max-per-stack-per-hour. Afterwards, no new core arrives while the
-// tour shows the bucket.
+// coresOfCart is the default of --max-per-stack-per-hour. After that many cores, no new one arrives
+// while the tour shows the bucket.
 const coresOfCart = 3
 
 var crashSteps = []step{{
@@ -60,14 +60,14 @@ func tour(ctx context.Context, d *cluster.Deployment) error {
 	if err != nil {
 		return err
 	}
-	if err := asUser.show(ctx, crashSteps...); err != nil {
+	if err := developerShell.show(ctx, crashSteps...); err != nil {
 		return err
 	}
 	system := &cluster.System{Cluster: d.Node.Cluster, Store: d.Store, Bin: os.Getenv("COREDUMP_BIN")}
-	if err := showLifecycle(ctx, system, asUser, cart, coresOfCart); err != nil {
+	if err := showLifecycle(ctx, system, developerShell, cart, coresOfCart); err != nil {
 		return err
 	}
-	return asUser.show(ctx, rolloutSteps...)
+	return developerShell.show(ctx, rolloutSteps...)
 }
 
 const nextSteps = `

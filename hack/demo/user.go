@@ -73,8 +73,8 @@ func userCommand(ctx context.Context, command string) *exec.Cmd {
 	return cmd
 }
 
-// asUser runs a command as the user's own shell would.
-var asUser shell = func(ctx context.Context, command string, out io.Writer) error {
+// developerShell runs a command as the user's own shell would.
+var developerShell shell = func(ctx context.Context, command string, out io.Writer) error {
 	cmd := userCommand(ctx, command)
 	cmd.Stdout = out
 	cmd.Stderr = out

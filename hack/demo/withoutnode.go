@@ -142,7 +142,7 @@ func (d *smallDemo) show(ctx context.Context) error {
 		command:  "kubectl coredump download " + crashedPod + " -n " + namespace + " && sha256sum *.core",
 		shows:    sum,
 	}, step{
-		sentence: "Why did it crash? A node stores the stack trace. Here, the plugin finds the names in the program.",
+		sentence: "info shows why it crashed. Without a node, --symbol-path supplies the names of the functions.",
 		command:  infoCommand,
 		shows:    "checkout at ",
 	})
