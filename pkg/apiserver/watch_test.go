@@ -176,9 +176,7 @@ func TestWatchResumesFromTheLastInitialEvent(t *testing.T) {
 		incomplete := first.last
 		first.next()
 		_ = first.closer()
-		if path != shopPods { // the version of an endpoint identifies its dumps
-			f.fails("admin", path+"?watch=true&resourceVersion="+incomplete, http.StatusGone, "list again")
-		}
+		f.fails("admin", path+"?watch=true&timeoutSeconds=1&resourceVersion="+incomplete, http.StatusGone, "list again")
 
 		f.put("shop", "web-2", "app", 7, []byte("core"))
 		resumed := f.watch("admin", path+"?resourceVersion="+first.last)
@@ -189,6 +187,23 @@ func TestWatchResumesFromTheLastInitialEvent(t *testing.T) {
 		if e, _ := resumed.next(); e.Type != watch.Deleted || !strings.Contains(e.Object.Name, "web-1") {
 			t.Errorf("%s continues with %s %s, want the deletion of web-1", path, e.Type, e.Object.Name)
 		}
+	}
+}
+
+func TestWatchExpiresIfInitialEventsEndAtARecentObject(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{shopDumps, shopPods, shopCrashes, shopGroups} {
+		f := start(t)
+		f.put("shop", "web-1", "app", 9, []byte("core"))
+		running := f.watch("admin", path)
+		running.next()
+		f.put("shop", "web-0", "app", 8, []byte("core"))
+		running.next()
+
+		cut := f.watch("admin", path)
+		cut.next()
+		_ = cut.closer()
+		f.fails("admin", path+"?watch=true&timeoutSeconds=1&resourceVersion="+cut.last, http.StatusGone, "list again")
 	}
 }
 

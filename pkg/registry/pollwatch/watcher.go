@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -26,6 +27,8 @@ const (
 	maxQueue = 64
 	// maxReady is the maximum number of events that wait for the connection.
 	maxReady = 16
+	// incompleteOffset is larger than the offsets that package storage adds to resource versions.
+	incompleteOffset = 100
 )
 
 // watcher is the watch of one client. It implements watch.Interface.
@@ -163,7 +166,7 @@ func (w *watcher[T]) sendInitial(ctx context.Context) (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if last != nil && !w.emit(ctx, watch.Event{Type: watch.Added, Object: last}) {
+		if last != nil && !w.emitAt(ctx, incompleteVersion(last), watch.Event{Type: watch.Added, Object: last}) {
 			return false, w.endError()
 		}
 		last = obj
@@ -176,6 +179,14 @@ func (w *watcher[T]) sendInitial(ctx context.Context) (more bool, err error) {
 		return false, w.endError()
 	}
 	return true, nil
+}
+
+// incompleteVersion returns the resource version for an initial event before the last one. A client
+// that resumes from it gets 410 Expired. From the object's own version, it would miss the remaining
+// objects. The result is the same in each watch, because clients compare versions to find changes.
+func incompleteVersion(obj runtime.Object) string {
+	version, _ := strconv.ParseInt(obj.(metav1.Object).GetResourceVersion(), 10, 64) // this server has set it
+	return strconv.FormatInt(version+incompleteOffset, 10)
 }
 
 // sendBatch sends the events of the batch. more is false if the watch has ended.
