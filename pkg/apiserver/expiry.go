@@ -5,6 +5,8 @@ package apiserver
 
 import (
 	"context"
+	"crypto/x509"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -41,7 +43,8 @@ func (c Config) addExpiryReport(server *genericapiserver.GenericAPIServer) error
 	})
 }
 
-// reportExpiry sets the metric, and logs an error if the current certificate has expired.
+// reportExpiry sets the metric, and logs an error if the current certificate has expired. The
+// earliest expiry in its chain counts.
 func reportExpiry(ctx context.Context, serving dynamiccertificates.CertKeyContentProvider, now time.Time) {
 	logger := klog.FromContext(ctx)
 	pem, _ := serving.CurrentCertKeyContent()
@@ -50,7 +53,7 @@ func reportExpiry(ctx context.Context, serving dynamiccertificates.CertKeyConten
 		logger.Error(err, "Failed to parse the serving certificate")
 		return
 	}
-	expiry := chain[0].NotAfter
+	expiry := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
 	certificateExpiry.Set(float64(expiry.Unix()))
 	if now.After(expiry) {
 		logger.Error(nil, "The serving certificate has expired; Kubernetes cannot delete any namespace until you renew it",

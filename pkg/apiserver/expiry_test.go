@@ -4,8 +4,13 @@
 package apiserver
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -52,5 +57,25 @@ func TestOnlyAnExpiredCertificateIsLogged(t *testing.T) {
 		if !strings.Contains(log.String(), want) {
 			t.Errorf("the log for an expired certificate is %q, want %q in it", log.String(), want)
 		}
+	}
+}
+
+func TestCertificateExpiresWithItsChain(t *testing.T) {
+	serving, expiry := certificateWithExpiry(t)
+	public, private, err := ed25519.GenerateKey(rand.Reader)
+	required.NoError(t, err)
+	authority := &x509.Certificate{NotAfter: expiry.Add(-time.Hour)}
+	der, err := x509.CreateCertificate(rand.Reader, authority, authority, public, private)
+	required.NoError(t, err)
+	chain, key := serving.CurrentCertKeyContent()
+	chain = slices.Concat(chain, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	serving, err = dynamiccertificates.NewStaticCertKeyContent("chain", chain, key)
+	required.NoError(t, err)
+	var log strings.Builder
+	ctx := klog.NewContext(t.Context(), textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&log))))
+
+	reportExpiry(ctx, serving, expiry)
+	if want := authority.NotAfter.Format(time.RFC3339); !strings.Contains(log.String(), want) {
+		t.Errorf("the log is %q, want the expiry of the authority, %s", log.String(), want)
 	}
 }
