@@ -137,3 +137,35 @@ func TestMakeCertsUsesTheLifetimeOfTheAuthority(t *testing.T) {
 		})
 	}
 }
+
+func TestMakeCertsExplainsAndKeepsAnUnusableAuthority(t *testing.T) {
+	required.Programs(t, "openssl")
+	t.Parallel()
+	for name, tc := range map[string]struct{ change, want string }{
+		"no key":         {"rm ca.key", "only one of ca.crt and ca.key"},
+		"no certificate": {"rm ca.crt", "only one of ca.crt and ca.key"},
+		"another key":    {"cp tls.key ca.key", "match"},
+		"another issuer": {"cp tls.key ca.key; cp tls.crt ca.crt", "unable to get local issuer certificate"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			shell := func(script string) string {
+				cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+				cmd.Dir = dir
+				out, err := cmd.Output()
+				required.NoError(t, err)
+				return string(out)
+			}
+			run(t, "./make-certs.sh", dir)
+			shell(tc.change)
+			before := shell("cat ./*")
+			out, err := exec.CommandContext(t.Context(), "./make-certs.sh", dir).CombinedOutput()
+			if err == nil || !strings.Contains(string(out), tc.want) || strings.Contains(string(out), "remove ca.crt") {
+				t.Errorf("make-certs.sh returns %v, want a failure with %q and no advice to remove the authority:\n%s", err, tc.want, out)
+			}
+			if shell("cat ./*") != before {
+				t.Error("make-certs.sh changes the files, want them unchanged")
+			}
+		})
+	}
+}
