@@ -125,6 +125,17 @@ func TestNotesNameTheIgnoredStore(t *testing.T) {
 	}
 }
 
+func TestChartRequiresValuesOnlyWhereItUsesThem(t *testing.T) {
+	t.Parallel()
+	const valid = "image.registry=coredump.invalid,quickStart.enabled=true,tls.existingSecret=tls,"
+	for _, name := range []string{"gc.schedule", "quickStart.image", "quickStart.size", "monitoring.namespace"} {
+		checkRejected(t, map[string]string{valid + name + "=null": name + " is empty"})
+	}
+	render(t, "--set=quickStart.image=null,quickStart.size=null,networkPolicy.enabled=false,monitoring.namespace=null")
+	render(t, "--set=quickStart.enabled=true,quickStart.temporary=true,capture.mode=none,quickStart.size=null")
+	render(t, "--is-upgrade", "--set=monitoring.namespace=null")
+}
+
 func TestChartRejectsInvalidValues(t *testing.T) {
 	t.Parallel()
 	const valid = "image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls,"
