@@ -230,6 +230,8 @@ func TestRequestsContainOptions(t *testing.T) {
 		case "put", "create":
 			want = map[string]string{"X-Amz-Server-Side-Encryption": "aws:kms",
 				"X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id": "the-key", "X-Amz-Storage-Class": "STANDARD_IA"}
+		case http.MethodHead:
+			continue
 		case "complete":
 			want = map[string]string{"X-Amz-Mp-Object-Size": fmt.Sprint(11 * mib),
 				"X-Amz-Checksum-Type": "FULL_OBJECT", "If-None-Match": "*"}
@@ -248,6 +250,8 @@ func TestRequestsContainOptions(t *testing.T) {
 		}
 	}
 	// Write-only credentials must be sufficient for Put, so it must not depend on reads or lists.
+	// The store may deny the HEAD of IfAbsent.
+	delete(operations, http.MethodHead)
 	if want := map[string]int{"put": 1, "create": 1, "part": 3, "complete": 1}; !maps.Equal(operations, want) {
 		t.Errorf("got the requests %v, want %v", operations, want)
 	}
@@ -261,5 +265,21 @@ func TestUnknownCertificateAuthorityIsRejected(t *testing.T) {
 	if err := open(t, opts).Ping(t.Context()); !errors.Is(err, storage.ErrUnavailable) ||
 		!strings.Contains(err.Error(), "certificate") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestWriteOnlyAccountUploadsInPartsIfAbsent(t *testing.T) {
+	s, _ := imitate(t, quirks{})
+	b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodHead || r.Method == http.MethodGet {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		s.ServeHTTP(w, r)
+	})
+	data := strings.Repeat("x", 17*mib)
+	_, err := b.Put(t.Context(), "key", strings.NewReader(data), storage.PutOptions{IfAbsent: true})
+	if got := s.objects.Content()["key"]; err != nil || got != data {
+		t.Errorf("Put returns %v and stores %d bytes, want the %d bytes of the data", err, len(got), len(data))
 	}
 }
