@@ -134,6 +134,7 @@ func TestAnswerToCheckDecidesAboutConditionalWrite(t *testing.T) {
 		content string
 	}{
 		"outage":                         {garage, 503, storage.ErrUnavailable, "old"},
+		"expired token":                  {garage, 400, storage.ErrDenied, "old"},
 		"write-only account":             {quirks{}, 403, storage.ErrExists, "old"},
 		"write-only account in Swift":    {swift, 403, nil, "new"},
 		"another writer after the check": {laterSwift, 404, storage.ErrExists, "old"},
@@ -154,6 +155,17 @@ func TestAnswerToCheckDecidesAboutConditionalWrite(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestUploadInPartsKeepsAnObjectWithoutConditions(t *testing.T) {
+	withoutConditions(t, func(t *testing.T, b writtenByDriver) {
+		_, err := b.Put(t.Context(), "key", strings.NewReader("old"), ifAbsent)
+		required.NoError(t, err)
+		_, err = b.Put(t.Context(), "key", strings.NewReader(strings.Repeat("x", 9*mib)), storage.PutOptions{IfAbsent: true})
+		if got := b.Content()["key"]; !errors.Is(err, storage.ErrExists) || got != "old" {
+			t.Errorf("Put returns %v and leaves %.10q, want %v and the old content", err, got, storage.ErrExists)
+		}
+	})
 }
 
 // Amazon charges for each request.

@@ -251,8 +251,7 @@ func TestRequestsContainOptions(t *testing.T) {
 	}
 	// Write-only credentials must be sufficient for Put, so it must not depend on reads or lists.
 	// The store may deny the HEAD of IfAbsent.
-	delete(operations, http.MethodHead)
-	if want := map[string]int{"put": 1, "create": 1, "part": 3, "complete": 1}; !maps.Equal(operations, want) {
+	if want := map[string]int{"HEAD": 1, "put": 1, "create": 1, "part": 3, "complete": 1}; !maps.Equal(operations, want) {
 		t.Errorf("got the requests %v, want %v", operations, want)
 	}
 }
