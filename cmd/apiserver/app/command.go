@@ -44,6 +44,7 @@ object itself. A DELETED object may contain only the fields that follow from its
 410 Expired after:
   -  an old version, or the version of a list with other selectors
   -  a deletion that only another replica has seen, or the deletion of the namespace
+  -  an initial event other than the last
   -  very many changes at once
   -  the recovery of a namespace that a watch of all crashgroups has skipped
   -  a list from another replica, if it had several pages or crashgroups have changed since
