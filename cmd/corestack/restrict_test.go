@@ -55,7 +55,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestP19_RestrictedProgramHasNoPermissions(t *testing.T) {
-	required.IsRoot(t, "the change to the user nobody")
+	required.IsRoot(t, "the change of the user ID")
 	// The test is compiled again, because the race detector needs more memory and system calls.
 	program := filepath.Join(t.TempDir(), "test")
 	build := exec.Command("go", "test", "-c", "-o", program, ".")

@@ -22,7 +22,7 @@ const (
 	// crasher is the program that crashes. hack/demo.sh has compiled it from crasherSource.
 	crasher       = "_output/demo/crasher"
 	crasherSource = "test/crash/crasher/main.go"
-	// recording contains another program with that name, and its core; see record.sh beside it.
+	// recording contains another program with that name, and its core; see recorded/record.sh.
 	recording = "hack/demo/recorded/crash.tar.gz"
 )
 

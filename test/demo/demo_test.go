@@ -126,7 +126,7 @@ func requireNode(t *testing.T) {
 	}
 }
 
-// checkLifecycle checks the part that both demos share, for the pod whose name has the prefix.
+// checkLifecycle checks the part that both demos share. pod is a prefix of the pod's name.
 func checkLifecycle(t *testing.T, out, pod string) {
 	t.Helper()
 	const gc = "$ gc --max-per-container=1"
