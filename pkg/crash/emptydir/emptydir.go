@@ -36,9 +36,11 @@ type Directory struct {
 // Collected is the directory with the dumps of a pod, or zero if nothing can be collected.
 type Collected struct {
 	Directory
-	// Writers are the containers that can write to the directory, at least one. The one to which
-	// its dumps belong is first.
+	// Writers are the containers that can write to the directory, at least one. The one that
+	// has most probably written a dump is first.
 	Writers []string
+	// ByDefault is true if the first writer is the default container. All dumps then belong to it.
+	ByDefault bool
 	// Shared is true if another container can write while the first writer runs. The run that has
 	// written a file is then uncertain.
 	Shared bool
@@ -90,6 +92,7 @@ func (v *Collected) find(p *corev1.Pod, value string) error {
 			quote(value), usePath)
 	}
 	v.Directory = at.Directory
+	v.ByDefault = v.Writers[0] == p.Annotations[annotationDefaultContainer]
 	for _, e := range p.Spec.EphemeralContainers {
 		containers = append(containers, corev1.Container(e.EphemeralContainerCommon))
 	}

@@ -119,11 +119,13 @@ func (n *node) VolumeRun(_ context.Context, _ *identity.VolumeRequest, at time.T
 	return identity.RunStart{}
 }
 
-func (n *node) VolumeWriter(_ context.Context, r *identity.VolumeRequest, _ time.Time) (identity.Container, error) {
+func (n *node) VolumeWriter(_ context.Context, r *identity.VolumeRequest, run identity.RunStart, _ time.Time) (identity.Container, error) {
 	if n.apiDown.Load() {
 		return r.Pod, identity.ErrUnavailable
 	}
-	return n.request().Pod, nil
+	writer := n.request().Pod
+	writer.ContainerID = run.ID
+	return writer, nil
 }
 
 func (n *node) InvalidSettings(_ context.Context, _ identity.Container, settings []admission.InvalidSetting) {

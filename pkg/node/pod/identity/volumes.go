@@ -5,6 +5,7 @@ package identity
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
@@ -43,14 +44,36 @@ func (s *Sources) VolumeRun(ctx context.Context, r *VolumeRequest, at time.Time)
 	return s.runDuring(ctx, p, r.Writers[0], at, at)
 }
 
-// VolumeWriter returns the first writer of a valid request, with its settings at a time or later,
-// but without a run. It returns ErrUnavailable if the API server does not respond.
-func (s *Sources) VolumeWriter(ctx context.Context, r *VolumeRequest, at time.Time) (Container, error) {
+// VolumeWriter returns the container to which a file of a valid request belongs, with its settings
+// at the file's time or later. run is a result of VolumeRun for that time. VolumeWriter returns
+// ErrUnavailable if the API server does not respond.
+func (s *Sources) VolumeWriter(ctx context.Context, r *VolumeRequest, run RunStart, at time.Time) (Container, error) {
 	c := r.Pod
 	c.Container = r.Writers[0]
 	if p := s.Kubernetes.cache.byUID(c.PodUID); p != nil {
+		if run.ID == "" {
+			c.Container, run = s.laterWriter(ctx, p, r, at)
+		}
 		c.Sources = nil
 		s.Kubernetes.addContainer(ctx, &c, p)
 	}
+	c.ContainerID = run.ID
 	return s.Kubernetes.Confirm(ctx, c, at)
+}
+
+// laterWriter chooses the container for a time at which the first writer has no known run. It
+// returns the next writer that ran then, and that run. In doubt, it returns the first one and zero.
+func (s *Sources) laterWriter(ctx context.Context, p *pod, r *VolumeRequest, at time.Time) (string, RunStart) {
+	// A container that has restarted since then may have had a run that is no longer known.
+	restartedSince := func(i instance) bool { return i.Restarted && !i.Started.Before(at.Truncate(time.Second)) }
+	first := r.Writers[0]
+	if c := p.container(first); r.ByDefault || c == nil || slices.ContainsFunc(c.Instances, restartedSince) {
+		return first, RunStart{}
+	}
+	for _, name := range r.Writers[1:] {
+		if run := s.runDuring(ctx, p, name, at, at); run.ID != "" {
+			return name, run
+		}
+	}
+	return first, RunStart{}
 }
