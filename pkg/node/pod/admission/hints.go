@@ -74,6 +74,16 @@ func FilePatterns(annotations map[string]string) ([]string, []InvalidSetting) {
 		invalid.add(OnPod, key, "%s probably matches nothing: write names such as %s with commas between them, without a directory "+
 			"or quotes", quote(patterns[i]), nameExamples[key])
 	}
+	matchesMost := func(pattern string) bool {
+		return matchesAll(strings.ReplaceAll(pattern, ".", "")) && pattern[0] != '.'
+	}
+	if i := slices.IndexFunc(patterns, matchesMost); i >= 0 {
+		invalid.add(OnPod, key, "%s stores and removes even pid files and libraries: write names such as %s", quote(patterns[i]), nameExamples[key])
+	}
+	if i := slices.IndexFunc(patterns, func(pattern string) bool { return pattern[0] == '!' }); i >= 0 {
+		invalid.add(OnPod, key, "%s excludes nothing: the node stores and removes each file that matches any pattern, so list only "+
+			"the wanted names", quote(patterns[i]))
+	}
 	return patterns, invalid
 }
 

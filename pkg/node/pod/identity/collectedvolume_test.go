@@ -180,3 +180,15 @@ func TestSettingsThatCollectNothingAreReported(t *testing.T) {
 		t.Errorf("the result for a pod without settings is %+v, want nil", v)
 	}
 }
+
+func TestRiskyPatternsApplyWithAWarning(t *testing.T) {
+	for patterns, want := range map[string]string{
+		"a,*.*": `"*.*" stores and removes even`, "*.???": "stores and removes even", "*.log,!app.log": `"!app.log" excludes nothing`,
+		"*.log.*,a!": "",
+	} {
+		v := collectedVolumeOf(chartPod(map[string]string{coredump.CollectVolumeAnnotation: "/tmp", coredump.CollectFilesAnnotation: patterns}))
+		if got := problems(v); strings.Join(v.Files, ",") != patterns || !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("the result for %q is %+v, want all patterns and the warning %q", patterns, v, want)
+		}
+	}
+}

@@ -94,6 +94,9 @@ func captured(c *publish.Crash) string {
 		return note(s)
 	}
 	s += " as " + safetext.Line(c.Name(), 400) + ", available after upload."
+	if c.Meta.Collected != nil {
+		s += " Collected files are stored and removed from the volume."
+	}
 	download := "To get it: " + downloadCommand(c.Container.Namespace, c.Name())
 	if whole := note(s, showCommand(c), download); strings.HasSuffix(whole, download) {
 		return whole

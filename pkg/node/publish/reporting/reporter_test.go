@@ -177,6 +177,16 @@ func TestCapturedDumpCreatesEventWithDownloadCommand(t *testing.T) {
 	}
 }
 
+func TestEventOfACollectedFileNamesItsRemoval(t *testing.T) {
+	r, events := newReporter()
+	c := newTestCrash()
+	c.Meta.Collected = &spool.Collected{Volume: "dumps", File: "config.json", Format: "file"}
+	r.CaptureEnded(t.Context(), c, admission.Counts{})
+	if got, want := events.take()[0].note, "stored and removed from the volume. To get it: "; !strings.Contains(got, want) {
+		t.Errorf("the Event says %q, want %q in it", got, want)
+	}
+}
+
 func TestEventsOfSuppressedDumpsContainCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, events := newReporter()
