@@ -125,6 +125,11 @@ func TestAdviceLeadsToADump(t *testing.T) {
 			change: func(pod *corev1.PodSpec, _ *corev1.Container) { mountEmptyDir(pod, "/dumps") },
 			cause:  "OutOfMemoryError", steps: []string{annotate}, open: hasOrders,
 		},
+		"missing-directory": {
+			image: adviceImage, command: java("-Xmx16m", dumpOn, "-XX:HeapDumpPath=/dumps/heap/", "Shop"),
+			change: func(pod *corev1.PodSpec, _ *corev1.Container) { mountEmptyDir(pod, "/dumps") },
+			cause:  "OutOfMemoryError", steps: []string{mount + "/heap", annotate + "/heap"}, open: hasOrders,
+		},
 		"dotnet": {
 			image: runtimesImage, command: []string{dotnet, payDLL, "oom"},
 			cause: ".NET heap is full",
@@ -175,8 +180,9 @@ var adviceSteps = []struct {
 }
 
 func mountEmptyDir(pod *corev1.PodSpec, path string) {
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
-	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "dumps", MountPath: path})
+	name := filepath.Base(path)
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: name, MountPath: path})
 }
 
 func (f *fixture) followAdvice(t *testing.T, name string, j journey) {

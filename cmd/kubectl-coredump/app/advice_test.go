@@ -64,6 +64,9 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		annotate   = "add the pod annotation coredump.example.io/collect-volume: "
 		nodes      = ". Nodes need capture.collectVolumes=true."
 		mount      = "Also mount an emptyDir at /dumps, and " + annotate + "/dumps" + nodes
+		javaFlags  = "For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="
+		create     = "mount an emptyDir at /tmp/dumps unless the pod creates that directory"
+		correct    = "set the pod annotation coredump.example.io/collect-volume: /tmp."
 		javaOn     = "args: [-XX:+HeapDumpOnOutOfMemoryError, -XX:HeapDumpPath=/tmp], "
 		report     = "#  SIGSEGV (0xb) at pc=0x1, pid=1, tid=2\n# An error report file with more information is saved as:"
 		leave      = "set shareProcessNamespace: true in the pod, or start it with an init such as tini."
@@ -128,6 +131,16 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		"not yet collected": {fullJavaHeap, "", javaOn + collects("v"), []string{"No heap dump from /tmp was found so far. The node collects only finished files."}},
 		"deleted pod": {fullJavaHeap, wrote("/tmp/a.hprof"), "",
 			[]string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation coredump.example.io/collect-volume."}},
+
+		"subdirectory":      {fullJavaHeap, "", collects("/tmp/dumps"), []string{javaFlags + "/tmp/dumps.", "Also " + create + "."}},
+		"trailing space":    {fullJavaHeap, "", collects(`"/tmp/dumps "`), []string{javaFlags + "/tmp/dumps.", "Also " + create + "."}},
+		"written as a file": {fullJavaHeap, wrote("/tmp/dumps"), collects("/tmp/dumps"), []string{"To keep the heap dump, " + create + "."}},
+		"pattern":           {fullJavaHeap, "", collects("/tmp/*.hprof"), []string{javaFlags + "/tmp.", "Also " + correct}},
+		"name of the dump":  {fullJavaHeap, wrote("/tmp/a.hprof"), collects("/tmp/a.hprof"), []string{"To keep the heap dump, " + correct}},
+		"missing directory": {fullJavaHeap, wrote("/tmp/dumps/") + "\nUnable to create /tmp/dumps/: Is a directory", tmp,
+			[]string{"To keep the heap dump, " + create + ", and " + annotate + "/tmp/dumps" + nodes}},
+		"directory with an extension": {fullJavaHeap, wrote("/tmp/a.dump/a.hprof"), collects("/tmp/a.dump"),
+			[]string{"No heap dump from /tmp/a.dump was found so far. The node collects only finished files."}},
 
 		"Node.js": {abort, nodeFull, small,
 			[]string{warning + ". For that run, raise the memory limit to 1216Mi, and keep the heap at its size with --max-old-space-size=48." + nodeFlags, mount}},

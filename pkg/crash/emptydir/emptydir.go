@@ -48,10 +48,15 @@ type Collected struct {
 
 // Find returns the directory for a value of coredump.CollectVolumeAnnotation. Errors are texts for
 // the owner of the pod. With an error, the result is zero, unless it only seems to be the wrong
-// directory.
+// directory. Find ignores white space around the value.
 func Find(p *corev1.Pod, value string) (Collected, error) {
 	var v Collected
+	value = strings.TrimSpace(value)
 	err := v.find(p, value)
+	if dir := path.Clean(value); path.IsAbs(dir) && Plain(p, dir) != dir {
+		err = fmt.Errorf("write %s instead, and let the program write directly there: the node takes %s as the exact name of a directory",
+			safetext.Line(Plain(p, dir), 256), quote(value))
+	}
 	return v, err
 }
 

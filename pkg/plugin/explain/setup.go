@@ -4,6 +4,7 @@
 package explain
 
 import (
+	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -102,6 +103,26 @@ func (s *setup) inEmptyDir(dir string) bool {
 	return ok && path.IsAbs(dir)
 }
 
+// noDirectory matches how a JVM reports that the directory of its heap dump is missing. The second
+// error is for a path that ends with a slash.
+var noDirectory = regexp.MustCompile(`Unable to create \S+: (No such file or|Is a) directory`)
+
+// exists reports whether a directory of the container is known to exist. No runtime creates it, and
+// Java writes a file with its name instead.
+func (s *setup) exists(r *Runtime, dir string) bool {
+	wroteThere := r.wrote.MatchString(s.log) && s.dumpDirectory(r) == dir && !noDirectory.MatchString(s.log)
+	return wroteThere || emptydir.IsMountPoint(s.container, dir) || dir == path.Clean(s.container.WorkingDir)
+}
+
+// targetDirectory returns the directory to which a runtime should write its heap dump.
+func (s *setup) targetDirectory(r *Runtime) string {
+	dir := cmp.Or(s.collected(), s.proposedDirectory(s.dumpDirectory(r)))
+	if s.exists(r, dir) {
+		return dir
+	}
+	return emptydir.Plain(s.pod, dir)
+}
+
 // usualDirectory is the directory for dumps in the manual.
 const usualDirectory = "/dumps"
 
@@ -136,7 +157,7 @@ func (s *setup) hasRoom(dir string) bool {
 func (s *setup) collected() string {
 	value := s.pod.Annotations[coredump.CollectVolumeAnnotation]
 	collected, _ := emptydir.Find(s.pod, value) // an Event has the error
-	paths := []string{path.Clean(value)}
+	paths := []string{path.Clean(strings.TrimSpace(value))}
 	for _, m := range s.container.VolumeMounts {
 		paths = append(paths, path.Clean(m.MountPath))
 	}

@@ -192,3 +192,27 @@ func TestRiskyPatternsApplyWithAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestUnlikelyDirectoryIsCollectedWithAWarning(t *testing.T) {
+	for value, want := range map[string]struct{ dir, warning string }{
+		"/dumps/ ":               {".", ""},
+		" dumps\n":               {".", ""},
+		"/dumps/v1.2/core":       {"v1.2/core", ""},
+		"/dumps/mounted.dump/a":  {"a", ""},
+		"/dumps/*":               {"*", "write /dumps"},
+		"/dumps/*.hprof":         {"*.hprof", "write /dumps"},
+		"/dumps/heap.hprof\n":    {"heap.hprof", "write /dumps"},
+		"/dumps/a/heap.hprof.gz": {"a/heap.hprof.gz", "write /dumps/a"},
+		"/dumps/%p/":             {"%p", "write /dumps"},
+		"/dumps/$(POD)/a/*":      {"$(POD)/a/*", "write /dumps"},
+		"/unmounted/*.hprof":     {"", "write /unmounted"},
+	} {
+		p := chartPod(map[string]string{coredump.CollectVolumeAnnotation: value})
+		app := &p.Spec.Containers[1]
+		app.VolumeMounts = append(app.VolumeMounts, corev1.VolumeMount{Name: "dumps", MountPath: "/dumps/mounted.dump"})
+		v := collectedVolumeOf(p)
+		if warning, _, _ := strings.Cut(problems(v), " instead"); v.Dir != want.dir || warning != want.warning {
+			t.Errorf("the result for %q is %+v, want %+v", value, v, want)
+		}
+	}
+}
