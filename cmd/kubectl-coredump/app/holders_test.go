@@ -93,7 +93,7 @@ func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
 		"a quarter":     {change: func(q fullQueue) { q.found.Variables[0].Bytes = q.found.ObjectBytes / 4 }, title: unchanged, below: queue},
 		"from jcmd":     {change: func(q fullQueue) { q.found.OutOfMemory = false }, title: unchanged, below: queue},
 		"another image": {change: func(q fullQueue) { q.dump.Spec.Image += "0" }, title: unchanged, below: queue},
-		"a sidecar":     {change: func(q fullQueue) { q.dump.Spec.ContainerName = "agent" }, title: unchanged},
+		"a sidecar":     {change: func(q fullQueue) { q.dump.Spec.ContainerName = "agent" }, title: "Java heap is full: 53 of 64 MiB in " + queue},
 		"no holder":     {change: func(q fullQueue) { q.found.Variables = nil }, title: unchanged, below: "No single holder"},
 		"gave up":       {change: func(q fullQueue) { *q.found = v1alpha1.JavaDump{Incomplete: true} }, title: unchanged, below: "gave up"},
 		"not searched":  {change: func(q fullQueue) { q.dump.Status.Summary = nil }, title: unchanged},
@@ -107,6 +107,45 @@ func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
 			title, rest, _ := strings.Cut(q.Out.String(), "\n")
 			if !strings.Contains(title, "orders: "+test.title) || !strings.Contains(rest, test.below) {
 				t.Errorf("info prints this, want the title %q, and %q below it:\n%s", test.title, test.below, &q.Out)
+			}
+		})
+	}
+}
+
+func TestHeapDumpOfAnotherContainerMustFitTheFullHeap(t *testing.T) {
+	writeAt := func(offset time.Duration) func(fullQueue) {
+		return func(q fullQueue) { q.dump.Spec.Process.Time.Time = q.crash.LastTime().Add(offset) }
+	}
+	for name, test := range map[string]struct {
+		change func(fullQueue)
+		want   bool
+	}{
+		"last minute":     {writeAt(-time.Minute), true},
+		"earlier":         {writeAt(-61 * time.Second), false},
+		"after the crash": {writeAt(time.Second), false},
+		"before the run":  {func(q fullQueue) { q.crash.Spec.Process.Exit.StartTime = &q.crash.Spec.Process.Time }, false},
+		"another runtime": {func(q fullQueue) { q.dump.Spec.Capture.Format = v1alpha1.FormatHeapSnapshot }, false},
+		"another pod":     {func(q fullQueue) { q.dump.Spec.PodUID = "other" }, false},
+		"hostPath":        {func(q fullQueue) { q.dump.Spec.Capture.Volume = "" }, false},
+		"older own dump":  {func(q fullQueue) { q.HeapDump("orders", time.Hour+2*time.Minute, nil) }, false},
+		"no full heap":    {func(q fullQueue) { clustertest.OOMKill.Record(q.crash); clear(q.Logs) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newFullQueue(t, fullJavaHeap, heapSpace)
+			q.dump.Spec.ContainerName = "nginx"
+			q.dump.Spec.Image = "nginx"
+			test.change(q)
+			q.Expect(0, nil, "info", q.crash.Name)
+			out := q.Out.String()
+			offered := strings.Contains(out, "To download the heap dump") && strings.Contains(out, q.dump.Name)
+			if offered != test.want || strings.Contains(out, "Java heap is full: 53") != test.want {
+				t.Errorf("info prints this; want the dump as that of the crash, with its holder in the title: %t\n%s", test.want, out)
+			}
+			if test.want {
+				q.Expect(0, []string{"To see its crash, run kubectl coredump info " + q.crash.Name}, "info", q.dump.Name)
+				if q.Expect(0, nil, "download", "orders", "-o", q.Dir); strings.Contains(q.Err.String(), "warning") {
+					t.Errorf("download must not warn of the dump's own crash:\n%s", &q.Err)
+				}
 			}
 		})
 	}

@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -42,11 +43,11 @@ func (s *Session) recentDumps(ctx context.Context, c *v1alpha1.PodCrash) (dumps 
 }
 
 // RecentHeapDump returns the last heap dump of the run of a crash, even before its upload. It
-// returns nil if the newest records of the pod have none.
-func (s *Session) RecentHeapDump(ctx context.Context, c *v1alpha1.PodCrash) (*v1alpha1.PodCrash, error) {
+// returns nil if the newest records of the pod have none. full is a result of explain.FullHeap.
+func (s *Session) RecentHeapDump(ctx context.Context, c *v1alpha1.PodCrash, full *explain.Runtime) (*v1alpha1.PodCrash, error) {
 	dumps, err := s.recentDumps(ctx, c)
-	if i := slices.IndexFunc(dumps, func(d v1alpha1.PodCrash) bool { return explain.IsHeapDumpOf(&d.Spec, c) }); i >= 0 {
-		return &dumps[i], nil
+	if d := explain.HeapDumpOf(dumps, c, full); d != nil {
+		return d, nil
 	}
 	return nil, err
 }
@@ -58,8 +59,8 @@ func (s *Session) RecentFiles(ctx context.Context, c *v1alpha1.PodCrash) ([]v1al
 }
 
 // StoredHeapDump returns the last stored heap dump of the run of a crash, or else the newest heap
-// dump of its workload, or nil.
-func (s *Session) StoredHeapDump(ctx context.Context, c *v1alpha1.PodCrash) (*v1alpha1.PodCrash, error) {
+// dump of its workload, or nil. full is a result of explain.FullHeap.
+func (s *Session) StoredHeapDump(ctx context.Context, c *v1alpha1.PodCrash, full *explain.Runtime) (*v1alpha1.PodCrash, error) {
 	t := Target{Workload: c.Workload()}
 	if c.Spec.WorkloadName == crash.SharedWorkload { // its pods are unrelated
 		t = Target{Pod: c.Spec.PodName}
@@ -70,9 +71,11 @@ func (s *Session) StoredHeapDump(ctx context.Context, c *v1alpha1.PodCrash) (*v1
 		return nil, err
 	}
 	SortRecords(dumps, "time")
-	slices.Reverse(dumps)
-	own := slices.IndexFunc(dumps, func(d Record) bool { return explain.IsHeapDumpOf(&d.Spec, c) })
-	return dumps[max(own, 0)].PodCrash, nil
+	var newest []v1alpha1.PodCrash
+	for _, d := range slices.Backward(dumps) {
+		newest = append(newest, *d.PodCrash)
+	}
+	return cmp.Or(explain.HeapDumpOf(newest, c, full), &newest[0]), nil
 }
 
 func isCore(r Record) bool { return r.Spec.DumpKind() == v1alpha1.KindCore }
@@ -94,7 +97,7 @@ func (s *Session) heapDumpHint(ctx context.Context, c *v1alpha1.PodCrash) string
 	}
 	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
 	defer cancel()
-	d, _ := s.RecentHeapDump(ctx, c) // the error of the caller is useful without the hint
+	d, _ := s.RecentHeapDump(ctx, c, explain.FullHeap(c, nil)) // the error of the caller is useful without the hint
 	if d == nil {
 		return ""
 	}

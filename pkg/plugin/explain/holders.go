@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/memory"
 )
@@ -25,12 +26,28 @@ func (e *Explanation) NameHolders() {
 	}
 	e.Holders = memory.ExplainHeapDump(e.heapDump)
 	holder := memory.FullHeapHolder(e.heapDump, e.crash)
-	if holder == "" || !e.diedOfJavaHeap() {
+	if holder == "" || !e.dumpsCrashedProgram() || !e.diedOfJavaHeap() {
 		return
 	}
 	e.Title = fullJavaHeap + ": " + holder
 	e.Heading = fullJavaHeap
 	e.Location = holder
+}
+
+// dumpsCrashedProgram reports whether the heap dump is from the program that has crashed.
+func (e *Explanation) dumpsCrashedProgram() bool {
+	if e.heapDump.Spec.ContainerName != e.crash.Spec.ContainerName {
+		return e.hasOwnHeapDump // a misfiled dump also has the image of the other container
+	}
+	return sameImage(&e.heapDump.Spec, &e.crash.Spec)
+}
+
+// sameImage reports whether two records are known to have the same image.
+func sameImage(a, b *v1alpha1.CoreDumpSpec) bool {
+	if a.ImageID != "" && b.ImageID != "" {
+		return a.ImageID == b.ImageID
+	}
+	return a.Image != "" && a.Image == b.Image
 }
 
 // diedOfJavaHeap reports whether the crash is an OutOfMemoryError about the heap. Only the log has
