@@ -21,21 +21,36 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-// searchTimeout limits the search in one heap dump, and so the delay of its record.
+// searchTimeout limits the search in one heap dump with its wait for other searches, and so the
+// delay of its record.
 const searchTimeout = 3 * time.Minute
 
 // HolderSearch lets corestack find the fields that hold the memory in heap dumps of Java. It
-// searches one dump at a time, and no dump waits for another. It is safe for concurrent use.
+// searches one dump at a time, and the others wait in order. It is safe for concurrent use.
 type HolderSearch struct {
 	// Program is the path of corestack.
 	Program string
 	// Quota is that of the spool.
 	Quota spool.Quota
 
-	// running is locked until corestack has ended. It is independent of the Tracer, so that no
-	// crash waits for a search.
-	running sync.Mutex
+	// running has an element until corestack has ended. It is independent of the Tracer, so that
+	// no crash waits for a search.
+	running chan struct{}
+	create  sync.Once
 }
+
+// acquire blocks until no other search runs. It returns false if ctx ends first.
+func (s *HolderSearch) acquire(ctx context.Context) bool {
+	s.create.Do(func() { s.running = make(chan struct{}, 1) })
+	select {
+	case s.running <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (s *HolderSearch) release() { <-s.running }
 
 // applies reports whether a dump is a complete HPROF from an emptyDir. s can be nil.
 func (s *HolderSearch) applies(c *publish.Crash) bool {
@@ -59,13 +74,15 @@ func (s *HolderSearch) find(ctx context.Context, f *file, size int64) *v1alpha1.
 	if free, err := f.opts.Spool.FreeSpace(s.Quota); err != nil || free.Bytes < size {
 		return skip("the spool has less free space than the dump needs")
 	}
-	if !s.running.TryLock() {
-		return skip("another search runs")
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	if !s.acquire(ctx) {
+		return skip("another search still runs")
 	}
 	// This result remains if the search fails, or if the node handler is killed during it.
 	c.Heap = javaHeap(&stacktrace.JavaDump{Incomplete: true})
 	if err := c.SaveHeap(f.entry); err != nil {
-		s.running.Unlock()
+		s.release()
 		c.Heap = nil
 		return skip(err.Error())
 	}
@@ -83,11 +100,9 @@ func (s *HolderSearch) find(ctx context.Context, f *file, size int64) *v1alpha1.
 	return c.Heap
 }
 
-// run runs corestack, and unlocks running when it has ended.
+// run runs corestack, and calls release when it has ended.
 func (s *HolderSearch) run(ctx context.Context, dump *os.File) (*stacktrace.JavaDump, error) {
-	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
-	defer cancel()
-	out, err := corestack.Run(ctx, s.Program, corestack.Source{Core: dump, HPROF: true}, s.running.Unlock)
+	out, err := corestack.Run(ctx, s.Program, corestack.Source{Core: dump, HPROF: true}, s.release)
 	if err != nil {
 		return nil, fmt.Errorf("run corestack: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -114,8 +115,10 @@ func TestOnlyOneSearchRunsAndNoneIsRepeatedAfterAKill(t *testing.T) {
 	for n.runs() == 0 {
 		time.Sleep(time.Millisecond)
 	}
-	if got := attempt(t.Context(), t, second); got != nil {
-		t.Errorf("during another search, the result is %+v, want none", got)
+	limited, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if got := attempt(limited, t, second); got != nil || limited.Err() == nil {
+		t.Errorf("during another search, the result is %+v (%v), want none at the end of its time", got, limited.Err())
 	}
 	// The entry is now as a killed node handler leaves it.
 	if got := attempt(t.Context(), t, first); !reflect.DeepEqual(got, gaveUp) {
@@ -128,6 +131,19 @@ func TestOnlyOneSearchRunsAndNoneIsRepeatedAfterAKill(t *testing.T) {
 	if got := attempt(ctx, t, second); got != nil || n.runs() != 1 {
 		t.Errorf("after the shutdown, the result is %+v after %d runs, want none after one", got, n.runs())
 	}
+}
+
+func TestDumpsOfReplicasAreAllSearched(t *testing.T) {
+	n := newSearchNode(t, "/bin/mkdir $0.lock && /bin/rmdir $0.lock && "+printHolders)
+	var uploads sync.WaitGroup
+	for _, d := range []upload.Dump{n.add(t, v1alpha1.FormatHPROF, ""), n.add(t, v1alpha1.FormatHPROF, ""), n.add(t, v1alpha1.FormatHPROF, "")} {
+		uploads.Go(func() {
+			if got := attempt(t.Context(), t, d); !reflect.DeepEqual(got, foundHolders) {
+				t.Errorf("the result for %s is %+v, want %+v", d.ID(), got, foundHolders)
+			}
+		})
+	}
+	uploads.Wait()
 }
 
 func TestDumpsThatAreNotSearched(t *testing.T) {
