@@ -8,11 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/test/released"
 )
 
 func TestHistoriesOfReleaseAreLoaded(t *testing.T) {
-	dir := filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node", ".spool", historyDir)
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
 	for _, name := range []string{
 		"dcf4cc34-307d-490a-b7d3-c3bb1c6ccbcd.json", // four runs, with two refused dumps
 		"855ea7ad-89c4-45e1-8f82-22b41554e569.json",
@@ -20,7 +23,7 @@ func TestHistoriesOfReleaseAreLoaded(t *testing.T) {
 		"46fd1cd8-38c1-4d0e-895e-18bb9d2a8f01-files.json",
 		"dd8503d1-25c6-49dd-ae81-64e760a74923-files.json",
 	} {
-		file := filepath.Join(dir, name)
-		released.CheckLoaded(t, file, loadHistory(file, time.Time{}))
+		file := filepath.Join(s.Path(), "volumes", name)
+		released.CheckLoaded(t, file, loadHistory(s.State(spool.Volumes).File(name), time.Time{}))
 	}
 }

@@ -108,7 +108,12 @@ func TestRecoverCompletesInterruptedRemoval(t *testing.T) {
 
 func TestRecoverRemovesOldTemporaryFiles(t *testing.T) {
 	s := open(t)
-	for _, prefix := range []string{incomingDir + "/" + newPrefix, atomicfile.Prefix} {
+	prefixes := []string{incomingDir + "/" + newPrefix, atomicfile.Prefix}
+	for _, dir := range []string{"exits/", "records/", "volumes/", "snapshots/"} {
+		must(t, os.Mkdir(filepath.Join(s.Path(), dir), 0o700))
+		prefixes = append(prefixes, dir+atomicfile.Prefix)
+	}
+	for _, prefix := range prefixes {
 		old := filepath.Join(s.Path(), prefix+"old")
 		young := filepath.Join(s.Path(), prefix+"young")
 		must(t, errors.Join(os.Mkdir(old, 0o700), os.Mkdir(young, 0o700), os.Chtimes(old, time.Time{}, time.Now().Add(-2*temporaryAge))))

@@ -9,17 +9,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/test/released"
 )
 
 func TestCountersOfReleaseAreLoaded(t *testing.T) {
-	dir := filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node", ".spool")
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 31, 9, 30, 0, 0, time.UTC))) // sets the fake clock
 		onePerStack := config
 		onePerStack.MaxPerLocation = 1
 		dumps := New(onePerStack)
-		must(t, dumps.Load(filepath.Join(dir, "judge.json")))
+		must(t, dumps.Load(s.State(spool.DumpCounts)))
 		feed := Workload{Namespace: "promises-shop", Kind: "StatefulSet", Name: "feed"}
 		if got := dumps.Counts(feed); got.Kept != 2 || got.Suppressed != 2 {
 			t.Errorf("feed has the counters %+v, want 2 kept and 2 suppressed dumps", got)
@@ -29,7 +32,7 @@ func TestCountersOfReleaseAreLoaded(t *testing.T) {
 		}
 
 		files := New(config)
-		must(t, files.Load(filepath.Join(dir, "file-counts.json")))
+		must(t, files.Load(s.State(spool.FileCounts)))
 		for _, pod := range []string{"train/dd8503d1-25c6-49dd-ae81-64e760a74923", "audit/46fd1cd8-38c1-4d0e-895e-18bb9d2a8f01"} {
 			own, namespace := files.windows(Workload{Namespace: "promises-shop", Kind: "Pod", Name: pod})
 			if own.Kept != 1 || namespace.Kept != 2 {

@@ -7,14 +7,17 @@ import (
 	"path/filepath"
 	"testing"
 
+	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/test/released"
 )
 
 func TestPodsOfReleaseAreRestoredWithTheirRuns(t *testing.T) {
-	file := filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node", ".spool", "pods.json")
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
 	k := NewKubernetes(nil, "node-1")
-	must(t, k.Restore(file))
-	released.CheckLoaded(t, file, podFile{Version: 1, Pods: []*pod{
+	must(t, k.Restore(s.State(spool.Pods)))
+	released.CheckLoaded(t, filepath.Join(s.Path(), "pods.json"), podFile{Version: 1, Pods: []*pod{
 		k.cache.byUID("855ea7ad-89c4-45e1-8f82-22b41554e569"), // search
 		k.cache.byUID("269d63f5-d898-4f6a-98e3-cc52bd526a0b"), // index
 		k.cache.byUID("dcf4cc34-307d-490a-b7d3-c3bb1c6ccbcd"), // feed-0
