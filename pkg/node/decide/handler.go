@@ -70,7 +70,8 @@ type Recorder interface {
 	LogOf(c *publish.Crash) []byte
 }
 
-// Options configure a Handler. All fields except Exits, Files, Collecting and Memory are required.
+// Options configure a Handler. All fields except Exits, Files, Collecting, Memory and Holders are
+// required.
 type Options struct {
 	Spool    *spool.Spool
 	Node     identity.Node
