@@ -52,6 +52,7 @@ func (f *fixture) languages(t *testing.T) map[string]string {
 	for name, command := range map[string][]string{
 		"threads":   {"gcc", "-O2", "-g", "-fomit-frame-pointer", "-pthread", "crash/crash.c"},
 		"stripped":  {"gcc", "-O2", "-s", "-pthread", "crash/crash.c"},
+		"noid":      {"gcc", "-O2", "-g", "-Wl,--build-id=none", "-pthread", "crash/crash.c"},
 		"recursion": {"gcc", "-O1", "-g", "stacks/recursion.c"},
 		"bugs":      {"gcc", "-O2", "-g", "-w", "../../pkg/stacktrace/tracer/testdata/bugs.c"},
 		"gobugs":    {"go", "build", "../../pkg/stacktrace/tracer/testdata/bugs.go"},

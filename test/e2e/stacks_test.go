@@ -8,8 +8,10 @@ package e2e
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -62,6 +64,7 @@ func testStacks(t *testing.T, m mode) {
 			}
 		}, "/stripped", "-t", "3"),
 		stack("debuglink", in("null pointer in crash_here (crash.c:", "crash_here", "crash", "thread"), "/split", "-t", "14"),
+		stack("noid", in("null pointer in crash_here (crash.c:", "crash_here", "crash", "thread"), "/noid", "-t", "3"),
 		stack("recursion", func(t *testing.T, s *v1alpha1.CrashSummary) {
 			omitted := int32(0)
 			for _, frame := range s.Frames {
@@ -99,6 +102,21 @@ func testStacks(t *testing.T, m mode) {
 		}
 		if len(modules) < 4 || modules[0].Path != "/exception" { // with libstdc++, libc and the dynamic linker
 			t.Errorf("modules = %+v, want /exception and at least 3 libraries", modules)
+		}
+	})
+	t.Run("debug opens a program without a build ID that only the image has", func(t *testing.T) {
+		for _, flag := range []string{"--download=false", "--dir=" + t.TempDir()} {
+			var stdout, stderr string
+			await(t, func(context.Context) error { // the core can be stored before its programs
+				stdout, stderr, _ = f.runPlugin(t, user, "debug", "noid", "-n", ns, flag, "--", "-batch", "-ex", "bt")
+				if strings.Contains(stderr, "upload has not finished") {
+					return errors.New(stderr)
+				}
+				return nil
+			})
+			if !regexp.MustCompile(`(?s)#0 .*crash_here .*crash\.c:.* thread `).MatchString(stdout) || strings.Contains(stderr, "no file for") {
+				t.Errorf("debug %s: want crash_here with its line, its callers, and no missing file:\n%s%s", flag, stderr, stdout)
+			}
 		}
 	})
 	t.Run("different bugs in the same instruction of libc", func(t *testing.T) {

@@ -59,7 +59,6 @@ func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.Cor
 		if err != nil {
 			return nil, fmt.Errorf("compare %s: %w", dumps[i].Name, err)
 		}
-		files.Sysroot = files.Links // contains the files that were found
 	}
 	return crashes, nil
 }

@@ -108,9 +108,6 @@ func openFile(ctx context.Context, files *download.ProgramFiles, o *options) err
 		return err
 	}
 	if len(files.Opened)+len(files.Missing) == 0 { // OpenRemotely may have collected them
-		if o.executable != "" && o.sysroot == "" {
-			files.Sysroot = "/" // for libraries without build IDs, as the debuggers do
-		}
 		files.Collect(ctx, readCrashInfo(core))
 		files.Warn(files.App.ErrOut)
 	}
@@ -119,7 +116,7 @@ func openFile(ctx context.Context, files *download.ProgramFiles, o *options) err
 	}
 	root := ""
 	args := o.debuggerArgs
-	if len(files.Opened) > 0 {
+	if len(files.Opened)+len(files.Missing) > 0 { // without a root, debuggers choose files by their paths
 		root = files.Links
 		args = append(searchOptions(o.debugger, root), args...)
 	}

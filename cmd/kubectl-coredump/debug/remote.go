@@ -42,7 +42,7 @@ func OpenRemotely(ctx context.Context, files *download.ProgramFiles, debugger st
 	defer end()
 	detach := context.AfterFunc(ctx, end)
 	defer detach()
-	threadNames := startThreadNames(session, files.Session, files.Dump)
+	threadNames := startThreadNames(session, files)
 	r, err := files.OpenRemote(session, files.Dump, &fetch.Meter{})
 	if err != nil {
 		return err

@@ -107,7 +107,7 @@ func TestDebugWithFilesFromTheServer(t *testing.T) {
 	stack := []string{"checkout_total", "total.c:1", "main", "server.c:1"}
 	bt := []string{"--", "-batch", "-ex", "bt"}
 	openWithoutDebugger(c, "warning: no file for "+program)
-	if _, first, _ := strings.Cut(c.Err.String(), "warning: "); !strings.HasPrefix(first, "the program is missing. Specify it with --executable") {
+	if lines := strings.Split(c.Err.String(), "warning: "); !strings.Contains(lines[1], "specify the program with --executable") {
 		t.Errorf("the first warning must say how to get the program: %s", &c.Err)
 	}
 	if output := c.Err.String(); strings.Contains(output, "failed") {

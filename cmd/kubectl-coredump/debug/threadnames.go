@@ -5,12 +5,10 @@ package debug
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
@@ -20,21 +18,20 @@ const threadNamesTimeout = 5 * time.Second
 // startThreadNames reads the names of the threads of a dump in the background, by thread ID. The
 // returned function waits for them. It returns nil if the dump has no names, or if they cannot be
 // read, for example from an earlier version of the server.
-func startThreadNames(ctx context.Context, s *cluster.Session, dump *v1alpha1.CoreDump) (wait func() map[int64]string) {
+func startThreadNames(ctx context.Context, p *download.ProgramFiles) (wait func() map[int64]string) {
 	names := make(chan map[int64]string, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(ctx, threadNamesTimeout)
 		defer cancel()
-		names <- threadNames(ctx, s, dump)
+		names <- threadNames(ctx, p)
 	}()
 	return func() map[int64]string { return <-names }
 }
 
-func threadNames(ctx context.Context, s *cluster.Session, dump *v1alpha1.CoreDump) map[int64]string {
-	stored := dump.Status.Context
-	if stored == nil || !slices.ContainsFunc(stored.Files, func(f v1alpha1.ContextFile) bool { return f.Name == contextarchive.ThreadsFile }) {
+func threadNames(ctx context.Context, p *download.ProgramFiles) map[int64]string {
+	if p.ContextFileSize(contextarchive.ThreadsFile) == 0 {
 		return nil
 	}
-	files, _ := s.CrashContext(ctx, s.Namespace, dump.Name)
+	files, _ := p.CrashContext(ctx, p.Namespace, p.Dump.Name)
 	return crash.ParseThreadNames(contextarchive.Find(files, contextarchive.ThreadsFile))
 }

@@ -38,7 +38,7 @@ func (h *Handler) Ended(crash *ipc.Request) {
 			h.removeRepeat(s, o) // can change o
 		}
 		hasCore := o != nil && o.Suppressed == ""
-		h.releaseFiles(s, hasCore)
+		h.start(&s.collecting, func() { h.releaseFiles(s, hasCore) })
 		if hasCore {
 			h.recordEarly(s)
 		}

@@ -5,6 +5,8 @@ package decide
 
 import (
 	"errors"
+	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 	"k8s.io/klog/v2"
@@ -13,8 +15,19 @@ import (
 	"example.io/coredump/pkg/node/capture/ipc"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish/modules"
+	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/contextarchive"
 )
+
+// matchedFiles describes the files that the tracer has matched to their mappings at a time; see
+// stacktrace.Report. It is zero if there is no report.
+type matchedFiles struct {
+	at        time.Time
+	buildIDs  []string
+	withoutID []stacktrace.CodeFile
+}
 
 // maxFiles returns the number of mapped files that the node handler keeps open for one crash. All
 // crashes together must not use up its descriptors: up to 64 are being captured, and 32 wait for
@@ -58,35 +71,69 @@ func (h *Handler) moduleOwner(s *session) (identity.Container, bool) {
 }
 
 // releaseFiles closes the mapped files of the process, because open files keep the file systems of
-// the container active. If store is true, those with a build ID may be stored first.
+// the container active. If store is true, the executable and the libraries may be stored first.
+// That can take seconds.
 func (h *Handler) releaseFiles(s *session, store bool) {
 	h.mu.Lock()
 	files := s.files
 	s.files = nil
 	h.mu.Unlock()
-	if store && len(files) > 0 {
+	if store && len(files) > 0 && !s.matched.at.IsZero() {
 		files = h.storeModules(s, files)
 	}
 	// Closing the last descriptor of a deleted file can take long. Other crashes must not wait.
 	corestack.CloseFiles(files)
 }
 
-// storeModules passes the mapped files with a build ID to Options.StoreModules, which closes them,
-// if they may be stored. It returns the others.
+// storeModules passes the executable and the libraries to Options.StoreModules, which closes them,
+// if they may be stored. It returns the other files.
 func (h *Handler) storeModules(s *session, files []corestack.File) (others []corestack.File) {
 	owner, ok := h.moduleOwner(s)
 	if !ok {
 		return files
 	}
+	// The tracer can have more files than the session, and its output is not trusted.
+	withoutID := slices.DeleteFunc(s.matched.withoutID, func(f stacktrace.CodeFile) bool {
+		return f.Index < 0 || f.Index >= len(files)
+	})
+	sums := h.saveDigests(s, files, withoutID)
 	var found []modules.File
-	for i, f := range files {
-		if i < len(s.buildIDs) && s.buildIDs[i] != "" {
-			m := storage.Module{Namespace: owner.Namespace, NamespaceUID: owner.NamespaceUID, BuildID: s.buildIDs[i]}
-			found = append(found, modules.File{Module: m, File: f.File})
-		} else {
-			others = append(others, f)
+	take := func(i int, id string, hashed bool) {
+		if id != "" && files[i].File != nil {
+			m := storage.Module{Namespace: owner.Namespace, NamespaceUID: owner.NamespaceUID, BuildID: id, Hashed: hashed}
+			found = append(found, modules.File{Module: m, File: files[i].File})
+			files[i].File = nil
 		}
 	}
+	for i := range min(len(files), len(s.matched.buildIDs)) {
+		take(i, s.matched.buildIDs[i], false)
+	}
+	for i, sum := range sums {
+		take(withoutID[i].Index, sum, true)
+	}
 	h.opts.StoreModules(found)
-	return others
+	return slices.DeleteFunc(files, func(f corestack.File) bool { return f.File == nil })
+}
+
+// saveDigests adds the digests of the selected files to the crash context. It returns the result of
+// modules.Hash, or nil if it cannot save them, because no debugger could then find the files.
+func (h *Handler) saveDigests(s *session, files []corestack.File, selected []stacktrace.CodeFile) []string {
+	contents := make([]modules.Content, len(selected))
+	for i, f := range selected {
+		contents[i] = files[f.Index].File
+	}
+	sums := modules.Hash(s.ctx, contents, s.matched.at)
+	digests := make([]contextarchive.Digest, len(selected))
+	for i, f := range selected {
+		digests[i] = contextarchive.Digest{Start: f.Start, Executable: f.Executable, SHA256: sums[i]}
+	}
+	err := h.withEntry(s.crash.Entry, func(e *spool.Entry) error {
+		return e.WriteFile(spool.ContextDir+"/"+contextarchive.DigestsFile, contextarchive.EncodeDigests(digests))
+	})
+	if err != nil {
+		klog.FromContext(s.ctx).Info("[coredump] Failed to save the digests of programs; storing only those with a build ID",
+			"dump", s.crash.Entry, "err", err)
+		return nil
+	}
+	return sums
 }

@@ -5,7 +5,9 @@ package decide
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -15,8 +17,11 @@ import (
 
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/publish/modules"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/contextarchive"
 )
 
 func TestP20_ModulesAreStoredOnlyForIdentifiedPods(t *testing.T) {
@@ -54,6 +59,57 @@ func TestP20_ModulesAreStoredOnlyForIdentifiedPods(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOnlyMatchedFilesAreStoredUnderTheirDigests(t *testing.T) {
+	for _, label := range []string{admission.Enabled, admission.Disabled} {
+		f := newFixture(t)
+		f.identity.result.NamespaceLabels = map[string]string{admission.KeyStoreModules: label}
+		w, crash := f.begin(t)
+		f.Decide(t.Context(), crash)
+		for _, content := range []string{"libc", "model", "program"} {
+			_, err := f.open(t, crash).WriteString(content)
+			must(t, err)
+		}
+		r := report("main")
+		r.WithoutID = []stacktrace.CodeFile{{Index: -1}, {Index: 2, Start: 0x4000, Executable: true}, {Index: 3}}
+		f.tracedWith(t, w, crash, r)
+		e := f.end(t, w, crash, spool.Outcome{Answered: true})
+		saved, _ := e.ReadFile(spool.ContextDir+"/"+contextarchive.DigestsFile, maxContext)
+		var want []storage.Module
+		var digests []byte
+		if label == admission.Enabled {
+			sum := fmt.Sprintf("%x", sha256.Sum256([]byte("program")))
+			want = []storage.Module{
+				{Namespace: "shop", NamespaceUID: "u", BuildID: "00ff"},
+				{Namespace: "shop", NamespaceUID: "u", BuildID: sum, Hashed: true},
+			}
+			digests = contextarchive.EncodeDigests([]contextarchive.Digest{{Start: 0x4000, Executable: true, SHA256: sum}})
+		}
+		if !slices.Equal(f.stored, want) || !slices.Equal(saved, digests) {
+			t.Errorf("%s: stored %+v with the digests %s, want %+v with %s", label, f.stored, saved, want, digests)
+		}
+	}
+}
+
+func TestOnlyTheUploadOfTheCoreWaitsForDigests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hashed := make(chan struct{})
+		f := newFixture(t, func(o *Options) { o.StoreModules = func([]modules.File) { <-hashed } })
+		f.identity.result.NamespaceLabels = map[string]string{admission.KeyStoreModules: admission.Enabled}
+		w, crash := f.begin(t)
+		f.Decide(t.Context(), crash)
+		defer f.open(t, crash).Close()
+		finish(t, w, spool.Outcome{Answered: true})
+		f.Ended(crash)
+		synctest.Wait()
+		f.scanOnce(t)
+		if len(f.recorded) != 1 || len(f.offered) != 0 {
+			t.Errorf("%d records and %d uploads, want only the record", len(f.recorded), len(f.offered))
+		}
+		close(hashed)
+		f.wait(t, crash.Entry).Close()
+	})
 }
 
 func TestFirstMappedFilesOfAllMessagesAreKept(t *testing.T) {

@@ -41,12 +41,12 @@ type session struct {
 	preparing, collecting sync.WaitGroup
 
 	// traced is true if Traced has found the stack traces, and second is its decision, if any.
-	// location, buildIDs and echo come from the stack traces, and so does signal in mode socket.
+	// location, matched and echo come from the stack traces, and so does signal in mode socket.
 	// Only Traced and then Ended use these fields.
 	traced   bool
 	second   capture.Decision
 	location string
-	buildIDs []string
+	matched  matchedFiles
 	echo     bool
 	signal   int32
 	recorded bool

@@ -50,6 +50,7 @@ func SaveStacks(e *spool.Entry, r *stacktrace.Report) error {
 	}
 	saved := *r
 	saved.BuildIDs = nil // without the files, they have no meaning
+	saved.WithoutID = nil
 	b, err := json.Marshal(saved)
 	if err != nil {
 		return fmt.Errorf("save stack traces: %w", err)

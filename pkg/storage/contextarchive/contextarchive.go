@@ -22,6 +22,9 @@ const (
 	LogFile       = "log.txt"
 	// ThreadsFile contains the ID and the quoted name of each thread, one in each line.
 	ThreadsFile = "proc/threads"
+	// DigestsFile contains a list of Digest in JSON, which can be empty. It exists if the node has
+	// tried to store the programs of the process. Nodes up to 0.5.0 do not write it.
+	DigestsFile = "digests.json"
 )
 
 const (

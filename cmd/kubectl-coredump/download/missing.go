@@ -1,0 +1,125 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package download
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/storage/contextarchive"
+)
+
+// missingFile is a file that ProgramFiles did not find, with the error of the search.
+type missingFile struct {
+	module
+	err error
+}
+
+// Reasons that need more than a flag as advice.
+const (
+	notStored   = "The node stored no programs for this crash"
+	notHashed   = "The node stored no files without a build ID for this crash"
+	notUploaded = "The upload has not finished, or has reached a limit"
+	// failed is one reason for all errors, because their texts differ for each file.
+	failed = "Reading the file failed"
+)
+
+const howToStore = "Nodes store programs with the label coredump.example.io/store-modules=enabled of the namespace, " +
+	"or the Helm value capture.storeModules or recommended. If one of these was set before the crash, " +
+	"an administrator can check the version and the log of the node handler.\n"
+
+// Warn prints the files that were not found, with one sentence for each reason that also says what
+// to do. It prints nothing if it has just printed the same.
+func (p *ProgramFiles) Warn(out io.Writer) {
+	var reasons []string // in the order of the files, so that the executable comes first
+	files := map[string][]missingFile{}
+	for _, m := range p.Missing {
+		reason := p.whyMissing(m)
+		if files[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+		files[reason] = append(files[reason], m)
+	}
+	var text strings.Builder
+	for _, reason := range reasons {
+		fmt.Fprintf(&text, "warning: no file for %s. The debugger does not know the functions in it.\n%s\n",
+			listFiles(files[reason]), withAdvice(reason, files[reason][0]))
+	}
+	if files[notStored] != nil || files[notHashed] != nil {
+		text.WriteString(howToStore)
+	}
+	if text.String() != p.warned {
+		p.warned = text.String()
+		fmt.Fprint(out, p.warned)
+	}
+}
+
+// whyMissing returns the reason why the cluster has not sent a file, as the start of a sentence.
+func (p *ProgramFiles) whyMissing(m missingFile) string {
+	code := cli.HTTPStatus(m.err)
+	unlisted := errors.Is(m.err, errNotListed)
+	storing := p.ContextFileSize(contextarchive.DigestsFile) > 0
+	downloaded := slices.ContainsFunc(p.Opened, func(f *os.File) bool { return strings.HasPrefix(f.Name(), p.Dir) })
+	switch {
+	case errors.Is(m.err, errNotHashed):
+		return "The file changed after the crash, or the node could not read it in time"
+	case code == http.StatusBadRequest:
+		return "This version of the API server does not send programs"
+	case code != http.StatusNotFound && !unlisted:
+		return failed
+	case p.Dump.Spec.Capture.Mode == v1alpha1.CaptureFile:
+		return "Nodes store no programs for a core that was written to a file"
+	case unlisted && p.Dump.Status.Truncated:
+		return "The truncated core does not identify the file"
+	case unlisted && storing:
+		return "The file is on a volume, was overwritten, or has no code"
+	case unlisted:
+		return notHashed
+	case m.digest != "":
+		return notUploaded
+	case storing || downloaded:
+		return "The file is on a volume, or its upload has not finished or has reached a limit"
+	}
+	return notStored
+}
+
+// withAdvice completes the sentence of a reason. first is the first file with that reason.
+func withAdvice(reason string, first missingFile) string {
+	var steps []string
+	if reason == notUploaded {
+		steps = append(steps, "try again in a minute")
+	}
+	if reason == failed {
+		reason += " (" + cli.Message(first.err) + ")"
+	}
+	if first.executable {
+		steps = append(steps, "specify the program with --executable=FILE")
+	} else {
+		steps = append(steps, "specify the files of the container with --sysroot=DIRECTORY")
+	}
+	if first.BuildID != "" {
+		steps = append(steps, "set DEBUGINFOD_URLS")
+	}
+	return reason + ": " + strings.Join(steps, ", ") + ", or use debug --debugger-image=IMAGE."
+}
+
+// listFiles returns the paths and build IDs of the first files, and the number of the others.
+func listFiles(files []missingFile) string {
+	const shown = 5
+	var names []string
+	for _, m := range files[:min(shown, len(files))] {
+		names = append(names, cli.Line(m.Path)+cli.Enclose(" (build ID ", m.BuildID, ")"))
+	}
+	if len(files) > shown {
+		names = append(names, fmt.Sprintf("%d others", len(files)-shown))
+	}
+	return strings.Join(names, ", ")
+}
