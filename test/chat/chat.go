@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -23,6 +22,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"example.io/coredump/test/ports"
 	"example.io/coredump/test/required"
 )
 
@@ -79,10 +79,9 @@ func Start(t *testing.T, example string, replacements ...string) *Chat {
 // run starts Alertmanager with the configuration in a directory, and returns its address when it is
 // ready.
 func run(t *testing.T, program, work string) string {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := ports.Reserve()
 	required.NoError(t, err)
-	address := free.Addr().String()
-	required.NoError(t, free.Close())
+	address := "127.0.0.1:" + port
 	cmd := exec.CommandContext(t.Context(), program, "--config.file="+work+"/config.yaml", "--storage.path="+work,
 		"--cluster.listen-address=", "--web.listen-address="+address, "--web.external-url=http://"+address)
 	var log strings.Builder

@@ -7,6 +7,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"example.io/coredump/test/ports"
 )
 
 func (c *Cluster) startAPIServer(ctx context.Context) error {
@@ -22,12 +24,11 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 	if c.tokens, err = c.ca.Client("service-account-tokens"); err != nil {
 		return err
 	}
-	ports, err := FreePorts(1)
+	port, err := ports.Reserve()
 	if err != nil {
 		return err
 	}
 	address := "127.0.0.1"
-	port := ports[0]
 	if c.Node {
 		address = serviceAddress
 		port = "443"

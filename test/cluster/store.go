@@ -18,6 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"example.io/coredump/test/ports"
 )
 
 // Bucket is the name of the bucket in all stores.
@@ -52,11 +54,11 @@ func StartStoreAt(ctx context.Context, address, dir, program, policy string) (*S
 	if err := s.writeAccounts(); err != nil {
 		return nil, err
 	}
-	ports, err := FreePorts(1)
+	port, err := ports.Reserve()
 	if err != nil {
 		return nil, err
 	}
-	s.Endpoint = "http://" + net.JoinHostPort(address, ports[0])
+	s.Endpoint = "http://" + net.JoinHostPort(address, port)
 	if err := s.Start(ctx); err != nil {
 		return s, err
 	}

@@ -17,6 +17,8 @@ import (
 	"strconv"
 	"sync"
 	"text/template"
+
+	"example.io/coredump/test/ports"
 )
 
 // SystemNamespace is the namespace of artifacts/base.
@@ -43,11 +45,11 @@ type System struct {
 // Install applies artifacts/base with a Service that points to the port of StartAPIServer on
 // localhost.
 func Install(ctx context.Context, c *Cluster, s *Store, bin, repo string) (*System, error) {
-	ports, err := FreePorts(1)
+	port, err := ports.Reserve()
 	if err != nil {
 		return nil, err
 	}
-	sys := &System{Cluster: c, Store: s, Bin: bin, Repo: repo, port: ports[0]}
+	sys := &System{Cluster: c, Store: s, Bin: bin, Repo: repo, port: port}
 	overlay := filepath.Join(c.Dir, "overlay")
 	if err := sys.writeOverlay(overlay); err != nil {
 		return sys, err
@@ -195,11 +197,11 @@ func (s *System) StartNodeHandler(ctx context.Context, dir string, args ...strin
 	if err != nil {
 		return nil, err
 	}
-	ports, err := FreePorts(1)
+	port, err := ports.Reserve()
 	if err != nil {
 		return nil, err
 	}
-	address := "127.0.0.1:" + ports[0]
+	address := "127.0.0.1:" + port
 	args = append([]string{"--capture=file", "--store=" + s.Store.URL(), "--kubeconfig=" + config, "--listen-address=" + address}, args...)
 	p, err := s.start("nodehandler", []string{"NODE_NAME=node-1", "CLUSTER_NAME=test"}, append(args, dir)...)
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 
 	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/ports"
 	"example.io/coredump/test/required"
 )
 
@@ -33,9 +34,9 @@ func (f *fixture) awaitNotify(t *testing.T, texts ...string) string {
 		alerts.Store(string(body))
 	}))
 	defer alertmanager.Close()
-	ports, err := cluster.FreePorts(1)
+	port, err := ports.Reserve()
 	required.NoError(t, err)
-	address := "127.0.0.1:" + ports[0]
+	address := "127.0.0.1:" + port
 	p, err := cluster.StartProcess(t.TempDir(), "notify", []string{"KUBECONFIG=" + f.cluster.Admin}, filepath.Join(f.bin, "kubectl-coredump"),
 		"notify", "-A", "--interval=200ms", "--alertmanager="+alertmanager.URL, "--listen="+address)
 	required.NoError(t, err)

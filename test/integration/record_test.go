@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/ports"
 	"example.io/coredump/test/released"
 )
 
@@ -189,11 +190,11 @@ func (r *recording) drained(t *testing.T, h *cluster.NodeHandler) {
 // served returns the list of the dumps in the bucket, as another apiserver returns it.
 func (r *recording) served(t *testing.T) string {
 	t.Helper()
-	ports, err := cluster.FreePorts(1)
+	port, err := ports.Reserve()
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := shared.system.StartAPIServer(t.Context(), "--store=file://"+filepath.Join(r.data, "bucket"), "--secure-port="+ports[0])
+	server, err := shared.system.StartAPIServer(t.Context(), "--store=file://"+filepath.Join(r.data, "bucket"), "--secure-port="+port)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +206,7 @@ func (r *recording) served(t *testing.T) string {
 	client := shared.client(t, pair.Cert, pair.Key)
 	var list map[string]any
 	err = server.WaitFor(t.Context(), func(ctx context.Context) error {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://127.0.0.1:"+ports[0]+api+"/coredumps", nil)
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://127.0.0.1:"+port+api+"/coredumps", nil)
 		if err != nil {
 			return err
 		}

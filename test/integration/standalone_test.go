@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/ports"
 )
 
 // standalone is an API server that the example of apiserver --help has started. kube-apiserver does
@@ -39,11 +40,11 @@ func (f *fixture) apiserverExample(t *testing.T, comment string) string {
 // startStandalone runs the example with the ports of the test and additional flags.
 func (f *fixture) startStandalone(t *testing.T, flags string) standalone {
 	t.Helper()
-	ports, err := cluster.FreePorts(1)
+	port, err := ports.Reserve()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := standalone{dir: t.TempDir(), port: ports[0]}
+	s := standalone{dir: t.TempDir(), port: port}
 	shell(t, s.dir, "", "mkdir .kube && cp "+f.cluster.Admin+" .kube/config")
 	local := strings.NewReplacer("http://127.0.0.1:9000", f.store.Endpoint, "8443", s.port)
 	command := "cd && exec " + local.Replace(f.apiserverExample(t, "Outside of a pod")) + " " + flags

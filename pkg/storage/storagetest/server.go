@@ -6,7 +6,6 @@ package storagetest
 import (
 	"bytes"
 	"crypto/tls"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/test/ports"
 	"example.io/coredump/test/required"
 )
 
@@ -56,15 +56,11 @@ func program(t testing.TB, env, tool, path string) string {
 // startServer starts a server on a free port. command returns its command for an address.
 func startServer(t testing.TB, scheme string, command func(addr string) *exec.Cmd) *Server {
 	t.Helper()
-	s := &Server{t: t, command: command}
-	for range 5 { // another process can take the port before the server does
-		addr := freeAddress(t)
-		s.Endpoint = scheme + "://" + addr
-		if s.start(addr) {
-			break
-		}
-	}
-	if s.cmd == nil {
+	port, err := ports.Reserve()
+	required.NoError(t, err)
+	addr := "127.0.0.1:" + port
+	s := &Server{Endpoint: scheme + "://" + addr, t: t, command: command}
+	if !s.start(addr) {
 		t.Fatalf("the server did not start: %s", s.stderr.String())
 	}
 	t.Cleanup(s.Stop)
@@ -147,14 +143,4 @@ func (s *Server) start(addr string) bool {
 	_ = cmd.Process.Kill()
 	<-exited
 	return false
-}
-
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
