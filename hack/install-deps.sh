@@ -69,6 +69,7 @@ mmdebstrap  mmdebstrap      vm      installs Debian for it
 mke2fs      e2fsprogs       vm      writes its disk
 ip          iproute2        vm      configures its network
 ssh         openssh-client  vm      runs commands in it
+gdb         gdb             vm      lets it continue after a freeze
 aarch64-linux-gnu-g++ g++-aarch64-linux-gnu arm64 builds the programs that crash on ARM64
 mmdebstrap  mmdebstrap      ceph    unpacks Ceph
 ip          iproute2        ceph    configures the network namespace

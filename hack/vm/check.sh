@@ -12,7 +12,7 @@ needs() {
 [ "$(id -u)" = 0 ] || needs root
 [ "$(uname -m)" = x86_64 ] || needs "an x86-64 machine"
 grep -qx ID=debian /etc/os-release || needs "Debian, from whose packages it is built"
-for program in "${emulator[0]}" mmdebstrap mke2fs ip ssh; do
+for program in "${emulator[0]}" mmdebstrap mke2fs ip ssh gdb; do
   command -v "$program" >/dev/null || needs "$program: hack/install-deps.sh vm"
 done
 unshare --net --mount --pid --fork --mount-proc true 2>/dev/null || needs "the permission to create namespaces"

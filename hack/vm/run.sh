@@ -50,8 +50,11 @@ kernel+=(norandmaps mitigations=off init_on_alloc=0 nowatchdog no_timer_check ts
   -kernel "$COREDUMP_VM_IMAGE/kernel" -append "${kernel[*]}" \
   -drive "file=$COREDUMP_VM_IMAGE/disk,format=raw,if=none,id=disk,snapshot=on" -device nvme,drive=disk,serial=1 \
   -netdev tap,id=net,ifname=vm,script=no,downscript=no -device virtio-net-pci,netdev=net,romfile= \
-  -device virtio-rng-pci </dev/null &
+  -device virtio-rng-pci -gdb unix:/run/qemu-gdb,server=on,wait=off </dev/null &
 qemu=$!
+if [ "${COREDUMP_VM:-}" != arm64 ]; then
+  "$here/watchdog.sh" /run/qemu-gdb </dev/null &>"$COREDUMP_VM_LOGS/watchdog.log" &
+fi
 
 export COREDUMP_VM_LOGS PATH=$here:$PATH TMPDIR=/run/coredump-vm
 mkdir -m 1777 $TMPDIR
@@ -62,5 +65,9 @@ until guest true </dev/null 2>/dev/null; do
   fi
   sleep 1
 done
-"$@"
-exit # bash must remain the first process, which collects those that end
+# bash must remain the first process, which collects those that end.
+"$@" || {
+  status=$?
+  tail -n 20 "$COREDUMP_VM_LOGS"/{console,watchdog}.log >&2 2>/dev/null || true
+  exit $status
+}
