@@ -25,7 +25,7 @@ import (
 func interpreters(t *testing.T) map[string]string {
 	t.Helper()
 	programs := append(stacktest.Runtimes(t, "python3"), "/usr/bin/python3")
-	for minor := 8; minor <= 14; minor++ {
+	for minor := 8; minor <= 15; minor++ {
 		programs = append(programs, fmt.Sprintf("python3.%d", minor))
 	}
 	required.NotQuick(t, "needs Python")

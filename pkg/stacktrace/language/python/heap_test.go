@@ -100,6 +100,7 @@ var holderCases = []struct{ function, want string }{
 	{"blobs", "HELD list 600 str"},
 	{"keyed", "HELD dict 600 str"},
 	{"number_keys", "HELD dict 600 str"},
+	{"frozen", "HELD dict 600 str|HELD frozendict 600 str"},
 	{"ordered", "HELD OrderedDict 600 str"},
 	{"deque", "HELD deque 600 str"},
 	{"texts", "HELD set 600 str"},

@@ -43,7 +43,7 @@ var kinds = map[string]kind{
 	"weakref": plainKind, "weakproxy": plainKind, "weakcallableproxy": plainKind, // older names of the next ones
 	"weakref.ReferenceType": plainKind, "weakref.ProxyType": plainKind, "weakref.CallableProxyType": plainKind,
 	"str": strKind, "bytes": bytesKind, "bytearray": bytearrayKind, "array.array": arrayKind, "code": codeKind,
-	"dict": dictKind, "list": listKind, "tuple": tupleKind, "collections.deque": dequeKind,
+	"dict": dictKind, "frozendict": dictKind, "list": listKind, "tuple": tupleKind, "collections.deque": dequeKind,
 	"set": setKind, "frozenset": setKind, "_queue.SimpleQueue": queueKind, "numpy.ndarray": ndarrayKind,
 	"type": typeKind, "module": moduleKind, "function": functionKind, "frame": frameKind,
 	"generator": generatorKind, "coroutine": generatorKind, "async_generator": generatorKind,
@@ -55,8 +55,6 @@ var kinds = map[string]kind{
 const (
 	tpName, tpBasicSize, tpFlags, tpMembers = 8, 16, 152, 224
 	tpBase, tpDict, tpDictOffset            = 240, 248, 272
-	// htCachedKeys belongs to PyHeapTypeObject. In Python 3.11, it is one word earlier.
-	htCachedKeys = 864
 )
 
 // These are bits of tp_flags in object.h.
@@ -107,6 +105,18 @@ func (o *objects) class(at uint64) *class {
 	}
 	o.classes[at] = c
 	return c
+}
+
+// sharedKeys returns ht_cached_keys of a PyHeapTypeObject, since Python 3.11. It follows the
+// PyTypeObject, which has grown twice.
+func (o *objects) sharedKeys(c *class) uint64 {
+	switch {
+	case o.minor < 12:
+		return o.field(c.address, 856)
+	case o.minor < 15:
+		return o.field(c.address, 864)
+	}
+	return o.field(c.address, 872)
 }
 
 // bases returns a type, and the chain of its tp_base.

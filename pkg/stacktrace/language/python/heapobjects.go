@@ -131,11 +131,11 @@ func (o *objects) attributes(at uint64, c *class) (dict uint64, inline table) {
 	}
 	switch {
 	case o.minor == 11 && dict == 0 && o.word(at-32) != 0:
-		return 0, o.dictTable(o.field(c.address, htCachedKeys-8), o.word(at-32))
+		return 0, o.dictTable(o.sharedKeys(c), o.word(at-32))
 	case o.minor == 12 && dict%2 == 1:
-		return 0, o.dictTable(o.field(c.address, htCachedKeys), dict+1)
+		return 0, o.dictTable(o.sharedKeys(c), dict+1)
 	case o.minor >= 13 && dict == 0 && c.flags&inlineValuesFlag != 0:
-		return 0, o.dictTable(o.field(c.address, htCachedKeys), at+c.size)
+		return 0, o.dictTable(o.sharedKeys(c), at+c.size)
 	}
 	return dict, table{}
 }

@@ -106,7 +106,11 @@ func (g *graph) followFrame(from int32, at uint64, c *class) {
 		if g.minor == 11 {
 			frame += 8
 		}
-		if state := int8(g.word(frame-8) >> 24); state <= 0 { // gi_frame_state: it has not ended
+		var executing int8 // FRAME_EXECUTING in internal/pycore_frame.h
+		if g.minor >= 15 {
+			executing = 4
+		}
+		if state := int8(g.word(frame-8) >> 24); state <= executing { // gi_frame_state: it has not ended
 			g.addCall(from, frame)
 		}
 	}

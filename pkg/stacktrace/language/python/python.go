@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package python finds the Python functions that the threads of a process were running. It supports
-// CPython 3.8 to 3.14, also free-threaded builds.
+// CPython 3.8 to 3.15, also free-threaded builds.
 //
 // The interpreter runs Python functions in the C function _PyEval_EvalFrameDefault. A call of that
 // function can run several Python functions, so their frames replace all of these calls at once.

@@ -36,6 +36,7 @@ def simple_queue(items=None):
     return q
 
 def number_keys(): return dict(enumerate(blobs()))
+def frozen(): return frozendict(keyed()) if sys.version_info >= (3, 15) else keyed()
 def ordered(): return collections.OrderedDict(keyed())
 def deque(): return collections.deque(blobs(N + 70), N)
 def texts(): return {blob() + str(i) for i in range(N)}  # their hashes do not depend on addresses
