@@ -52,6 +52,7 @@
 //	the Java field that holds memory         pkg/stacktrace/hprof
 //	when a crash loop has begun              crashloop/series.go
 //	a version's name, or a known crash       timeline/names.go, timeline/known.go
+//	what a shortened record keeps            finish.go
 //	the frame at which debug opens           cause.go
 //	a column of a table                      table/columns.go
 package crash

@@ -11,7 +11,6 @@ import (
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/crash/hang"
-	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -21,18 +20,13 @@ const maxSummary = 12 << 10
 
 // addStacks adds the stacks of a report to the summary. It adds fewer frames if the summary exceeds
 // maxSummary. b divides the stack of the crashing thread.
+//
+// These frames determine the group, so their choice must not change. Finish replaces them.
 func addStacks(s *v1alpha1.CrashSummary, report *stacktrace.Report, h hang.Hang, b cause.Blame) {
-	// The goroutines of a Go program say more than its threads.
-	stacks := h.Sort(report, slices.Concat(programFirst(report.Goroutines), report.Stacks[1:]))
+	threads := newThreads(report, h, otherStacks(report, h))
 	for crashed, others := v1alpha1.MaxFrames, v1alpha1.MaxStackFrames; ; {
 		setFrames(s, report.Stacks[0].Frames, b, crashed)
-		s.Stacks = nil
-		for _, stack := range stacks {
-			if len(s.Stacks) == v1alpha1.MaxStacks || others == 0 {
-				break
-			}
-			s.Stacks = append(s.Stacks, threadStack(report, h, &stack, others))
-		}
+		setStacks(s, threads, func(*thread) int { return others })
 		if fits(s) || crashed == 1 {
 			return
 		}
@@ -47,8 +41,13 @@ func addStacks(s *v1alpha1.CrashSummary, report *stacktrace.Report, h hang.Hang,
 // setFrames sets the stack of the crashing thread to n of the frames.
 func setFrames(s *v1alpha1.CrashSummary, stack []stacktrace.Frame, b cause.Blame, n int) {
 	s.Frames = frames.Convert(shorten(stack, mostUseful(stack, b, n)))
+	setTrace(s, v1alpha1.MaxTrace)
+}
+
+// setTrace sets the trace to at most n lines.
+func setTrace(s *v1alpha1.CrashSummary, n int) {
 	s.Trace = FormatFrames(s.Frames)
-	s.Trace = s.Trace[:min(len(s.Trace), v1alpha1.MaxTrace)]
+	s.Trace = s.Trace[:min(len(s.Trace), n)]
 }
 
 // fitFrames sets as many frames of the crashing thread as fit into the summary.
@@ -66,33 +65,12 @@ func fits(s *v1alpha1.CrashSummary) bool {
 	return err != nil || len(b) <= maxSummary
 }
 
-// programFirst returns the stacks that contain functions of the program, and then the others.
-func programFirst(stacks []stacktrace.Stack) []stacktrace.Stack {
-	var program, others []stacktrace.Stack
-	for _, s := range stacks {
-		if hang.InProgram(&s) {
-			program = append(program, s)
-		} else {
-			others = append(others, s)
-		}
+// Depth returns the number of frames of a stack, including the omitted ones.
+func Depth(stack []v1alpha1.CrashFrame) (n int) {
+	for i := range stack {
+		n += 1 + max(int(stack[i].Omitted), 0)
 	}
-	return append(program, others...)
-}
-
-// threadStack converts a stack to the type of the API, with at most n frames. If these are only
-// functions that wait, the frames after the first one begin with the innermost function of the
-// program.
-func threadStack(r *stacktrace.Report, h hang.Hang, s *stacktrace.Stack, n int) v1alpha1.ThreadStack {
-	last := n
-	first := cause.IndexOwn(frames.Traced(s.Frames))
-	if first < n {
-		first = 0
-	} else {
-		last = first + n - 1
-	}
-	t := text.ThreadStack(r, h, s)
-	t.Frames = frames.Convert(shorten(s.Frames, func(i int) bool { return i >= first && i < last }))
-	return t
+	return n
 }
 
 // shorten returns the first frame, and those that keep selects by their index. The frame before a

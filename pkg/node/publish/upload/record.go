@@ -80,8 +80,7 @@ func (c *Core) describe(info corefile.CrashInfo) {
 	}
 	st.Summary = crash.Summary(traced, c.Stacks)
 	addCrashInfo(d, info)
-	crash.SetTracedGroup(d.PodCrash(), c.Stacks)
-	crash.AddLogTrace(d.PodCrash(), c.Stacks, c.LogTrace)
+	crash.Finish(d.PodCrash(), traced, c.Stacks, c.LogTrace)
 	if st.Size < st.PromisedSize {
 		st.Truncated = true
 		st.TruncatedReason = cmp.Or(st.TruncatedReason, spool.ReasonIncomplete.Text())
