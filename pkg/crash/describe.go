@@ -76,6 +76,15 @@ func FormatRole(role v1alpha1.HangRole) string { return text.Role(role) }
 // FormatRemark explains why the end of a process does not count as a crash, or returns "".
 func FormatRemark(p *v1alpha1.Process) string { return text.Remark(p) }
 
+// FormatUnsupported returns a sentence if the node could not read the runtime of the program, and
+// else "". s can be nil.
+func FormatUnsupported(s *v1alpha1.CrashSummary) string {
+	if s == nil || cause.Unsupported(s) == "" {
+		return ""
+	}
+	return "Functions can be missing, because " + cause.Unsupported(s) + "."
+}
+
 // ParseThreadNames returns the printable names in the file proc/threads of a crash context.
 func ParseThreadNames(data []byte) map[int64]string { return text.ParseThreadNames(data) }
 

@@ -84,15 +84,16 @@ func (d describer) head(e *explain.Explanation) []string {
 // stackSection returns at most n lines of a stack, from the function with the bug on.
 func stackSection(s explain.Stack, n int) section {
 	own, start := crash.SplitStart(s.Frames)
-	lines := safe(crash.FormatFrames(own)...)
+	var fault []string
 	if n > 2 {
-		lines = append(safe(s.Fault), lines...)
+		fault = safe(s.Fault)
 	}
+	lines := slices.Concat(fault, safe(crash.FormatFrames(own)...))
 	switch {
 	case n < 2:
 		lines = nil
 	case len(lines)+min(len(start), 1) > n:
-		lines = append(lines[:n-1], "... "+words.Count(len(lines)+len(start)-n+1, "more frame"))
+		lines = slices.Concat(fault, firstFrames(s, n-len(fault)))
 	case len(start) > 0:
 		lines = append(lines, "... "+words.Count(len(start), "frame")+" that start the thread")
 	}
@@ -100,6 +101,23 @@ func stackSection(s explain.Stack, n int) section {
 		s.Title += ", without the functions that report the error"
 	}
 	return section{cli.Line(s.Title), lines}
+}
+
+// firstFrames returns at most n lines of a stack that needs more. The last one counts the other
+// frames, including those that the record omits. n is at least 2.
+func firstFrames(s explain.Stack, n int) []string {
+	shown := slices.Clone(s.Frames[:min(len(s.Frames), n-1)])
+	for ; ; shown = shown[:len(shown)-1] { // each gap needs a line
+		shown[len(shown)-1].Omitted = 0
+		if len(crash.FormatFrames(shown)) < n {
+			break
+		}
+	}
+	more := words.Count(crash.Depth(s.Frames)-crash.Depth(shown), "more frame")
+	if s.MayContinue {
+		more = "at least " + more
+	}
+	return append(safe(crash.FormatFrames(shown)...), "... "+more)
 }
 
 // logSection returns the end of the log, unless the head quotes all of it.

@@ -159,6 +159,8 @@ func (e *Explanation) describeHeap(h heap, when string) {
 			e.add("No variable was found that holds much of it. " +
 				"It can be in many small variables, in garbage, or in a library written in C.")
 		}
+	case h.language == stacktrace.Python && len(h.Threads) == 0: // with threads, the version is supported
+		e.add("The node cannot read this version of Python, or the process ended during the reading.")
 	}
 }
 

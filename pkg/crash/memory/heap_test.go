@@ -37,6 +37,7 @@ func TestHeapOfEachLanguageIsExplained(t *testing.T) {
 		{limit("go", 400), "with GOMEMLIMIT=400MiB.", "set GOMEMLIMIT"},
 		{limit("go", 1024), "set GOMEMLIMIT=384MiB ", "may grow"},
 		{limit("python", 0), "a leak, or the limit is too low", "variable"},
+		{limit("python", 0), "cannot read this version of Python", "No variable"},
 		{python(173, false), "the largest holder is plot.figs (dict of 133 x Figure), with 173 of 309 MiB", "search"},
 		{python(290, false), "out of memory: 290 of 309 MiB in plot.figs (dict of 133 x Figure)", "search"},
 		{*withOthers(&profile{Language: "other", ProcessBytes: 230 << 20}, 2, 231), "461 of 512 MiB in 3 processes", "Go"},

@@ -31,7 +31,7 @@ func stack(s explain.Stack) node {
 func runningStack(all []v1alpha1.CrashFrame) node {
 	cause := crash.Cause(all, true)
 	inner := all[:len(all)-len(cause)]
-	return foldedStack(words.Count(len(inner), "inner call"), inner, cause)
+	return foldedStack(words.Count(crash.Depth(inner), "inner call"), inner, cause)
 }
 
 // foldedStack hides the inner frames behind a title.
@@ -43,7 +43,7 @@ func foldedStack(title string, inner, cause []v1alpha1.CrashFrame) node {
 	lines := frames(cause, marked)
 	own, start := crash.SplitStart(cause)
 	last := min(maxFrames, len(own))
-	rest := words.Count(len(lines)-last, "more call")
+	rest := words.Count(crash.Depth(cause[last:]), "more call")
 	if last == len(own) {
 		rest = words.Count(len(start), "call") + " that start the thread"
 	}
