@@ -208,3 +208,33 @@ func BenchmarkAdmit(b *testing.B) {
 		a.Admit(web).Done(kept)
 	}
 }
+
+func TestSpareDumpsGetHalfOfEachLimit(t *testing.T) {
+	for name, test := range map[string]struct {
+		workload, location, namespace int
+		atLeastOne                    bool
+		want                          int
+		onlySpare, ownLimit           bool
+	}{
+		"workload":              {10, 0, 0, true, 5, true, false},
+		"location":              {10, 3, 0, true, 1, true, false},
+		"namespace":             {10, 0, 4, true, 2, true, false},
+		"one for the workload":  {1, 0, 0, true, 1, false, true},
+		"one for the location":  {10, 1, 0, true, 1, false, true},
+		"one for the namespace": {10, 0, 1, true, 1, false, false},
+		"none for a snapshot":   {1, 0, 0, false, 0, true, false},
+	} {
+		a := New(Config{
+			Capture: true, MaxPerHour: test.workload, MaxPerLocation: test.location, MaxPerNamespace: test.namespace, MaxConcurrent: 2,
+		})
+		p := Pod{Namespace: "shop", Location: "hprof", Spare: true, AtLeastOne: test.atLeastOne}
+		for range test.workload {
+			a.Admit(p).Done(kept)
+		}
+		d := a.Admit(p)
+		if got := a.Counts(d.Workload).Kept; got != test.want || d.OnlySpare != test.onlySpare || d.OwnLimit != test.ownLimit {
+			t.Errorf("%s: %d dumps are kept, then OnlySpare is %t and OwnLimit %t; want %d, %t and %t",
+				name, got, d.OnlySpare, d.OwnLimit, test.want, test.onlySpare, test.ownLimit)
+		}
+	}
+}
