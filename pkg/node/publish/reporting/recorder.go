@@ -146,10 +146,15 @@ func dumpReference(c *publish.Crash) runtime.Object {
 // emit records an Event of type Warning for the object. It returns false if the object is nil or
 // has reached a limit.
 func (r *Reporter) emit(object *corev1.ObjectReference, related runtime.Object, reason EventReason, note string) bool {
+	return r.emitIn(ordinary, object, related, reason, note)
+}
+
+// emitIn is like emit, with the limits of a class.
+func (r *Reporter) emitIn(class eventClass, object *corev1.ObjectReference, related runtime.Object, reason EventReason, note string) bool {
 	if object == nil {
 		return false
 	}
-	allowed := r.allow(object, reason)
+	allowed := r.allow(object, reason, class)
 	if r.recorder != nil {
 		if allowed {
 			r.recorder.Eventf(object, related, corev1.EventTypeWarning, string(reason), eventKinds[reason].action, "%s", safetext.Line(note, maxNote))
@@ -160,18 +165,39 @@ func (r *Reporter) emit(object *corev1.ObjectReference, related runtime.Object, 
 	return allowed
 }
 
-// limitKey identifies a limiter. An object has one for each reason.
+// eventClass separates the limits of Events with the same reason. Rotated logs then cannot hide a
+// crash report, and no named file can hide a core or a heap dump.
+type eventClass int
+
+const (
+	ordinary eventClass = iota
+	namedFile
+	spareFile // a named file with spool.Collected.Spare
+)
+
+func classOf(c *publish.Crash) eventClass {
+	switch from := c.Meta.Collected; {
+	case from == nil || from.Format != string(v1alpha1.FormatFile):
+		return ordinary
+	case from.Spare:
+		return spareFile
+	}
+	return namedFile
+}
+
+// limitKey identifies a limiter. An object has one for each reason and class.
 type limitKey struct {
 	object types.UID
 	reason EventReason
+	class  eventClass
 }
 
-func (r *Reporter) allow(object *corev1.ObjectReference, reason EventReason) bool {
+func (r *Reporter) allow(object *corev1.ObjectReference, reason EventReason, class eventClass) bool {
 	uid := object.UID
 	if uid == "" {
 		uid = types.UID(object.Namespace + "/" + object.Name)
 	}
-	key := limitKey{uid, reason}
+	key := limitKey{uid, reason, class}
 	l, known := r.limits.Get(key)
 	if !known {
 		l = rate.NewLimiter(rate.Every(eventKinds[reason].interval), eventKinds[reason].burst)

@@ -18,6 +18,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"example.io/coredump/pkg/node/pod/admission"
+	"example.io/coredump/pkg/node/spool"
 )
 
 func TestP5_EventsAreLimited(t *testing.T) {
@@ -42,6 +43,26 @@ func TestP5_EventsAreLimited(t *testing.T) {
 			t.Errorf("%d Events for one pod", len(got))
 		}
 	})
+}
+
+func TestEventsOfLogsHideNeitherAReportNorACore(t *testing.T) {
+	r, events := newReporter()
+	for _, from := range []spool.Collected{{File: "gc.log", Format: "file", Spare: true}, {File: "hs_err", Format: "file"}, {File: "core"}} {
+		for range 10 {
+			c := newTestCrash()
+			c.Meta.Collected = &from
+			r.CaptureEnded(t.Context(), c, admission.Counts{})
+			c.Outcome.Suppressed = spool.ReasonRateLimit
+			r.FileRefused(t.Context(), c, false)
+		}
+		got := map[EventReason]int{}
+		for _, e := range events.take() {
+			got[EventReason(e.reason)]++
+		}
+		if got[Captured] != eventKinds[Captured].burst || got[FileRefused] != eventKinds[FileRefused].burst {
+			t.Errorf("%s has the Events %v, want a whole burst of both reasons", from.File, got)
+		}
+	}
 }
 
 func TestNodeProblemsCreateNodeEvents(t *testing.T) {

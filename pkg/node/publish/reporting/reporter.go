@@ -119,7 +119,8 @@ func (r *Reporter) FileFound(c *publish.Crash) {
 // it in favor of the dump of a later run.
 func (r *Reporter) FileRefused(ctx context.Context, c *publish.Crash, replaceable bool) {
 	suppressedTotal.WithLabelValues(namespaceLabel(c), knownReason(c.Outcome.Suppressed, suppressedReasons)).Inc()
-	r.emit(podReference(c.Container), settingReference(c.Container, c.Meta.Collected.File), FileRefused, fileRefused(c, replaceable))
+	file := settingReference(c.Container, c.Meta.Collected.File)
+	r.emitIn(classOf(c), podReference(c.Container), file, FileRefused, fileRefused(c, replaceable))
 	if r.allowLine() {
 		logger(ctx, c).Info("[coredump] Left a dump in its volume", "path", c.Meta.Collected.File, "reason", c.Suppressed().FileText(),
 			"err", c.Outcome.Error)
@@ -132,7 +133,7 @@ func (r *Reporter) kept(c *publish.Crash) {
 	ns := namespaceLabel(c)
 	pod := podReference(c.Container)
 	capturedTotal.WithLabelValues(ns).Inc()
-	r.emit(pod, dumpReference(c), Captured, captured(c))
+	r.emitIn(classOf(c), pod, dumpReference(c), Captured, captured(c))
 	if reason := c.Outcome.Truncated; reason != "" {
 		truncatedTotal.WithLabelValues(ns, knownReason(reason, truncatedReasons)).Inc()
 		r.emit(pod, dumpReference(c), Truncated, truncated(c))
