@@ -44,6 +44,9 @@ type Collected struct {
 	// Shared is true if another container can write while the first writer runs. The run that has
 	// written a file is then uncertain.
 	Shared bool
+	// PossibleWriters are the Writers, and the other containers that may be able to write there:
+	// ephemeral ones, and those with a subPathExpr.
+	PossibleWriters []string
 }
 
 // Find returns the directory for a value of coredump.CollectVolumeAnnotation. Errors are texts for
@@ -100,6 +103,11 @@ func (v *Collected) find(p *corev1.Pod, value string) error {
 	v.ByDefault = v.Writers[0] == p.Annotations[annotationDefaultContainer]
 	for _, e := range p.Spec.EphemeralContainers {
 		containers = append(containers, corev1.Container(e.EphemeralContainerCommon))
+	}
+	for _, c := range containers {
+		if slices.ContainsFunc(c.VolumeMounts, at.canBeWrittenThrough) {
+			v.PossibleWriters = append(v.PossibleWriters, c.Name)
+		}
 	}
 	hasOther := func(mounts func(corev1.VolumeMount) bool) bool {
 		return slices.ContainsFunc(containers, func(c corev1.Container) bool {

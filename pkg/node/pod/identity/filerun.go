@@ -48,26 +48,51 @@ func (s *Sources) runDuring(ctx context.Context, p *pod, name string, from, to t
 
 // lastInstances returns the last two runs of a container that were created up to a time, newest
 // first. It returns nil if c is nil, or if the runtime does not respond.
-func (c *CRI) lastInstances(ctx context.Context, podUID, name string, until time.Time) (last []instance) {
+func (c *CRI) lastInstances(ctx context.Context, podUID, name string, until time.Time) []instance {
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
+	defer cancel()
+	runs := slices.DeleteFunc(c.runsOfPod(ctx, podUID), func(r Run) bool { return r.Created.After(until) })
+	return c.lastOf(ctx, runs, name)
+}
+
+// runsOfPod returns the runs of a pod, newest first. It returns nil if c is nil, or if the runtime
+// does not respond.
+func (c *CRI) runsOfPod(ctx context.Context, podUID string) []Run {
 	if c == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, runTimeout)
-	defer cancel()
 	ofPod := &runtimeapi.ContainerFilter{LabelSelector: map[string]string{labelPodUID: podUID}}
 	runs, _ := c.runs(ctx, ofPod) // the status of the pod is enough
-	runs = slices.DeleteFunc(runs, func(r Run) bool {
-		return r.PodUID != podUID || r.Name != name || r.Created.After(until)
-	})
 	slices.SortFunc(runs, func(a, b Run) int { return b.Created.Compare(a.Created) })
-	_, scheme := c.get()
-	for _, r := range runs[:min(len(runs), 2)] {
-		status, err := c.Status(ctx, r.ContainerID)
+	return slices.DeleteFunc(runs, func(r Run) bool { return r.PodUID != podUID })
+}
+
+// lastOf returns the last two runs of a container in a result of runsOfPod, with their ends.
+func (c *CRI) lastOf(ctx context.Context, runs []Run, name string) (last []instance) {
+	for _, r := range runs {
+		if r.Name != name || len(last) == 2 {
+			continue
+		}
+		finished, err := c.endOf(ctx, r)
 		if err != nil {
 			break // the kubelet removes the older run first
 		}
+		_, scheme := c.get()
 		start := RunStart{ID: scheme + "://" + r.ContainerID, Started: r.Created, Restarted: r.Restarted}
-		last = append(last, instance{RunStart: start, Finished: createdAt(status.FinishedAt)})
+		last = append(last, instance{RunStart: start, Finished: finished})
 	}
 	return last
+}
+
+// endOf returns the end of a run, or zero while it continues. It sends a request only if neither
+// the list nor an earlier status has the answer.
+func (c *CRI) endOf(ctx context.Context, r Run) (time.Time, error) {
+	if r.State == runtimeapi.ContainerState_CONTAINER_RUNNING {
+		return time.Time{}, nil
+	}
+	if known, ok := c.ended.Get(r.ContainerID); ok {
+		return createdAt(known.(*runtimeapi.ContainerStatus).FinishedAt), nil
+	}
+	status, err := c.Status(ctx, r.ContainerID)
+	return createdAt(status.GetFinishedAt()), err
 }

@@ -15,6 +15,8 @@ type VolumeRequest struct {
 	Pod Container
 	// Running is true if a container of the pod runs, so that its volumes exist.
 	Running bool
+	// Finished is true if the pod has succeeded or failed, so that its volumes are not set up again.
+	Finished bool
 	collectedVolume
 }
 
@@ -25,12 +27,13 @@ func (s *Sources) VolumeRequests() (requests []VolumeRequest, listed bool) {
 		return nil, true
 	}
 	listed = s.Kubernetes.HasSynced()
-	for _, p := range s.Kubernetes.cache.list() {
-		if p.collected != nil && p.Deleted.IsZero() {
-			r := VolumeRequest{Pod: Container{Verified: true, Unconfirmed: true}, Running: p.isRunning(), collectedVolume: *p.collected}
-			r.Pod.setPod(p, "")
-			requests = append(requests, r)
+	pods := slices.DeleteFunc(s.Kubernetes.cache.list(), func(p *pod) bool { return p.collected == nil || !p.Deleted.IsZero() })
+	requests = make([]VolumeRequest, len(pods))
+	for i, p := range pods {
+		requests[i] = VolumeRequest{
+			Pod: Container{Verified: true, Unconfirmed: true}, Running: p.isRunning(), Finished: p.finished, collectedVolume: *p.collected,
 		}
+		requests[i].Pod.setPod(p, "")
 	}
 	return requests, listed
 }

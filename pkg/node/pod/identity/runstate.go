@@ -1,0 +1,100 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package identity
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// runStateTimeout limits the requests to the runtime for RunStates. It is short because the volume
+// is not scanned meanwhile.
+const runStateTimeout = time.Second
+
+// RunState is the state of the run that has written a file to a volume.
+type RunState int
+
+const (
+	// RunUnknown means that no known run fits the time of the file, or that its end is unknown.
+	RunUnknown RunState = iota
+	// RunContinues means that all runs that fit the time of the file continue.
+	RunContinues
+	// RunEnded means that one of them has ended, but a container with another name can still use
+	// the file: it can write there, and runs or has yet to start.
+	RunEnded
+	// RunEndedAlone is like RunEnded without such a container.
+	RunEndedAlone
+)
+
+// RunStates returns the state for a file that was finished at a time. It sends no request.
+type RunStates func(at time.Time) RunState
+
+// VolumeRunStates returns the current states for the files of a valid request. It prefers the
+// runtime, because the status of a pod can show an end only after the next run has begun.
+func (s *Sources) VolumeRunStates(ctx context.Context, r *VolumeRequest) RunStates {
+	ctx, cancel := context.WithTimeout(ctx, runStateTimeout)
+	defer cancel()
+	listed := s.CRI.runsOfPod(ctx, r.Pod.PodUID)
+	var all writers
+	if p := s.Kubernetes.cache.byUID(r.Pod.PodUID); p != nil {
+		for _, c := range p.Containers {
+			if slices.Contains(r.PossibleWriters, c.Name) {
+				all = append(all, newWriter(p, &c, s.CRI.lastOf(ctx, listed, c.Name)))
+			}
+		}
+	}
+	return all.stateAt
+}
+
+// writer is a container that can write to a volume.
+type writer struct {
+	// runs are its last runs, newest first.
+	runs []instance
+	// active is true if it runs or has yet to start.
+	active bool
+}
+
+// newWriter returns a writer with the runs from the runtime, or else with those from the status.
+func newWriter(p *pod, c *container, runs []instance) writer {
+	if len(runs) == 0 {
+		runs = slices.Clone(c.Instances)
+		for i, run := range runs {
+			if !run.Finished.IsZero() { // the status has only whole seconds
+				runs[i].Finished = run.Finished.Add(time.Second)
+			}
+		}
+	}
+	running := len(runs) > 0 && runs[0].Finished.IsZero()
+	restarts := c.Restarts && !c.Role.Init
+	starts := len(runs) == 0 || restarts
+	if p.finished || p.Terminating || !p.Deleted.IsZero() {
+		starts = false
+	}
+	if running && !p.Deleted.IsZero() { // no status will show the end of that run
+		runs = runs[1:]
+	}
+	return writer{runs: runs, active: running || starts}
+}
+
+type writers []writer
+
+func (all writers) stateAt(at time.Time) RunState {
+	isActive := func(w writer) bool { return w.active }
+	state := RunUnknown
+	for i, w := range all {
+		n := slices.IndexFunc(w.runs, func(run instance) bool { return !run.Started.After(at) })
+		switch {
+		case n < 0:
+		case w.runs[n].Finished.IsZero():
+			state = max(state, RunContinues)
+		case w.runs[n].Finished.Before(at):
+		case slices.ContainsFunc(all[:i], isActive), slices.ContainsFunc(all[i+1:], isActive):
+			state = RunEnded
+		default:
+			return RunEndedAlone
+		}
+	}
+	return state
+}
