@@ -50,7 +50,7 @@ type node struct {
 	*Collector
 	dir                        string // of the volume
 	deleted, unlisted, apiDown atomic.Bool
-	announcedRemoval           atomic.Bool
+	announcedRemoval, finished atomic.Bool
 	shared                     bool
 	subDir                     string // VolumeRequest.Dir
 	stop                       func()
@@ -59,8 +59,9 @@ type node struct {
 	annotations map[string]string
 	events      []string
 	// runs are the known runs of the container, oldest first.
-	runs        []identity.RunStart
-	runRequests int
+	runs          []identity.RunStart
+	runRequests   int
+	stateRequests atomic.Int64
 }
 
 func newNode(t *testing.T) *node {
@@ -97,6 +98,7 @@ func (n *node) request() identity.VolumeRequest {
 	r.Dir = n.subDir
 	r.Files, r.Invalid = admission.FilePatterns(n.annotations)
 	r.Shared = n.shared
+	r.Finished = n.finished.Load()
 	return r
 }
 
@@ -118,6 +120,26 @@ func (n *node) VolumeRun(_ context.Context, _ *identity.VolumeRequest, at time.T
 	}
 	return identity.RunStart{}
 }
+
+func (n *node) VolumeRunStates(context.Context, *identity.VolumeRequest) identity.RunStates {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stateRequests.Add(1)
+	runs := slices.Clone(n.runs)
+	return func(at time.Time) identity.RunState {
+		switch {
+		case len(runs) == 0 || at.Before(runs[0].Started):
+			return identity.RunUnknown
+		case at.After(runs[len(runs)-1].Started):
+			return identity.RunContinues
+		case n.shared:
+			return identity.RunEnded
+		}
+		return identity.RunEndedAlone
+	}
+}
+
+func notEnded(time.Time) bool { return false }
 
 func (n *node) VolumeWriter(_ context.Context, r *identity.VolumeRequest, run identity.RunStart, _ time.Time) (identity.Container, error) {
 	if n.apiDown.Load() {
@@ -340,14 +362,14 @@ func TestCoreIsExpectedUntilThePodsAreListed(t *testing.T) {
 func TestCoreIsExpectedWhileItWaitsForAPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
+		n.useUpHour() // only a refusal is followed by a pause
 		for i := range 5 {
 			n.write(t, fmt.Sprint("core", i), core)
 		}
 		ended := time.Now()
 		n.runFor(t, scanPause/2)
-		n.expectFiles(t, 1)
-		if !n.Collecting("uid", ended) {
-			t.Error("Collecting is false although a core is left, want true")
+		if got := n.Collecting("uid", ended); !got || len(n.events) != 4 {
+			t.Errorf("Collecting is %t after %d of five cores, want true after four", got, len(n.events))
 		}
 	})
 }
@@ -487,7 +509,7 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 				v := &dumpdir.Volume{Path: n.dir}
 				_, err := v.Scan(dumpdir.Selection{})
 				must(t, err)
-				file := v.Finished()[0]
+				file := v.Finished(notEnded)[0]
 				request := new(n.request())
 				dump := n.describe(request, request.Pod, file, false)
 				if finished {
@@ -508,6 +530,30 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFinishedPodIsScannedUntilItsVolumeIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.finished.Store(true)
+		n.apiDown.Store(true)
+		n.play(t, "run a.hprof")
+		must(t, os.RemoveAll(n.dir))
+		n.runFor(t, time.Second)
+		n.apiDown.Store(false)
+		n.runFor(t, time.Second)
+		must(t, os.Mkdir(n.dir, 0o700))
+		n.play(t, "b.hprof")
+		n.expectNames(t, "a.hprof", "b.hprof")
+		if n.Collecting("uid", time.Now()) {
+			t.Error("Collecting is true without a volume, want that no exit waits for a core")
+		}
+		n.deleted.Store(true)
+		n.runFor(t, 2*podInterval)
+		if _, watched := n.watched.Load("uid"); watched {
+			t.Error("the deleted pod is still watched, want that its goroutine ends")
+		}
+	})
 }
 
 func FuzzVolume(f *testing.F) {

@@ -366,7 +366,7 @@ func TestHeapDumpIsOpenedWhileAFileIsCopied(t *testing.T) {
 		r := new(n.request())
 		w.request.Store(r)
 		n.scan(w, r)
-		file := w.volume.Finished()[0]
+		file := w.volume.Finished(notEnded)[0]
 		file.ScanWhileReading(n.scanner(w))
 		content, err := file.Content(t.Context())
 		must(t, err)
@@ -376,8 +376,45 @@ func TestHeapDumpIsOpenedWhileAFileIsCopied(t *testing.T) {
 			t.Errorf("the copy is %q (%v), want the whole file", copied, err)
 		}
 		must(t, os.RemoveAll(n.dir))
-		if finished := w.volume.Finished(); len(finished) != 1 || finished[0].Name() != "a.hprof" {
+		if finished := w.volume.Finished(notEnded); len(finished) != 1 || finished[0].Name() != "a.hprof" {
 			t.Errorf("%d dumps are finished, want the heap dump", len(finished))
 		}
+	})
+}
+
+func TestClosedFileIsFinishedWhenItsRunHasEnded(t *testing.T) {
+	for name, test := range map[string]struct {
+		shared                 bool
+		steps, collected, left string
+	}{
+		"ended":          {false, "run a.log run b.log", "a.log", "b.log"},
+		"unknown run":    {false, "a.log run", "", "a.log"},
+		"second writer":  {true, "run a.log run", "", "a.log"},
+		"after settling": {true, "run a.log run settle", "a.log", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode(t)
+				n.shared = test.shared
+				n.annotate(coredump.CollectFilesAnnotation, "*.log")
+				n.play(t, test.steps)
+				n.expectNames(t, test.collected, test.left)
+			})
+		})
+	}
+}
+
+func TestClosedFilesOfAnEndedRunAreCollectedWithoutAPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.annotate(coredump.CollectFilesAnnotation, "*.log")
+		n.play(t, "run open.log 1.log 2.log 3.log 4.log 5.log 6.log 7.log")
+		n.write(t, "cut.hprof", zipped(hprof[:999]))
+		writer, err := os.OpenFile(filepath.Join(n.dir, "open.log"), os.O_WRONLY, 0)
+		must(t, err)
+		defer writer.Close()
+		n.startRun(t)
+		n.runFor(t, 3*scanPause)
+		n.expectNames(t, "1.log 2.log 3.log 4.log 5.log 6.log 7.log cut.hprof", "open.log")
 	})
 }
