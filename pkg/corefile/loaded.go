@@ -98,11 +98,17 @@ func (c *Core) readLibraries() {
 	})
 }
 
-// Libraries returns the paths in the list that the dynamic linker maintains for debuggers. It reads
-// the list from the memory of the process.
-func (c *Core) Libraries() (paths []string) {
+// Libraries returns the paths of the mapped libraries, by their names in the list that the dynamic
+// linker maintains for debuggers. They differ if the name is a symbolic link. Libraries reads the
+// list from the memory of the process.
+func (c *Core) Libraries() map[string]string {
+	paths := map[string]string{}
 	c.guard(func() {
-		c.linkMap(func(_ uint64, name string) { paths = append(paths, name) })
+		c.linkMap(func(base uint64, name string) {
+			if f := c.mappings.fileAt(base); f != nil && f.Start == base && name != "" {
+				paths[name] = f.Path
+			}
+		})
 	})
 	return paths
 }

@@ -27,7 +27,8 @@ func TestDebugWithFilesWithoutABuildID(t *testing.T) {
 	c.Exec = cli.New().Exec
 	c.Modules = map[string][]byte{}
 	var digests []contextarchive.Digest
-	for _, m := range readCrashInfo(core).Modules[:2] {
+	parsed, _ := stacktest.Files(t, core)
+	for _, m := range parsed.CrashInfo().Modules[:2] {
 		content := clustertest.Read(t, m.Path)
 		sum := fmt.Sprintf("%x", sha256.Sum256(content))
 		c.Modules[sum] = content

@@ -108,7 +108,7 @@ func openFile(ctx context.Context, files *download.ProgramFiles, o *options) err
 		return err
 	}
 	if len(files.Opened)+len(files.Missing) == 0 { // OpenRemotely may have collected them
-		files.Collect(ctx, readCrashInfo(core))
+		collectForFile(ctx, files, core)
 		files.Warn(files.App.ErrOut)
 	}
 	if err := ctx.Err(); err != nil {
@@ -134,16 +134,15 @@ func executableOf(dump *v1alpha1.CoreDump) corefile.CrashInfo {
 	return corefile.CrashInfo{Executable: m.Path, Modules: []corefile.Module{m}}
 }
 
-// readCrashInfo returns the crash information of a core. It is empty if the file cannot be read:
-// the debugger reports the reason.
-func readCrashInfo(core string) (info corefile.CrashInfo) {
-	f, err := os.Open(core)
+// collectForFile collects the files of a downloaded core. It does nothing if the core cannot be
+// read: the debugger reports the reason.
+func collectForFile(ctx context.Context, files *download.ProgramFiles, path string) {
+	f, err := os.Open(path)
 	if err != nil {
-		return info
+		return
 	}
 	defer f.Close()
-	if stat, err := f.Stat(); err == nil {
-		info, _ = corefile.ReadCrashInfo(f, stat.Size())
+	if core, err := corefile.Open(f, files.Dump.Status.Size); err == nil {
+		files.CollectFor(ctx, core)
 	}
-	return info
 }

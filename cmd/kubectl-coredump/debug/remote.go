@@ -58,7 +58,7 @@ func OpenRemotely(ctx context.Context, files *download.ProgramFiles, debugger st
 	if _, err := exec.LookPath(program); err != nil { // before the download of the files
 		return cli.NotInstalled(debugger)
 	}
-	found := files.Collect(session, core.CrashInfo())
+	found := files.CollectFor(session, core)
 	files.Warn(files.App.ErrOut)
 	process, err := gdbremote.NewProcess(core, found, threadNames())
 	if err != nil {

@@ -75,6 +75,19 @@ func TestDebugWithoutADownload(t *testing.T) {
 	}
 }
 
+func TestDebugFindsALibraryThatWasLoadedThroughALink(t *testing.T) {
+	library := stacktest.Compile(t, "openblas.c", "void multiply(int *p) { *p = 42; }", "-g", "-fPIC", "-shared")
+	link := filepath.Join(t.TempDir(), "libcblas.so.3")
+	required.NoError(t, os.Symlink(library, link))
+	core, _ := stacktest.Crash(t, stacktest.Compile(t, "server.c", "void multiply(int *p); int main(void) { multiply(0); }", link))
+	c := clustertest.New(t, Command)
+	c.Exec = cli.New().Exec
+	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
+	for _, flag := range []string{"--download=false", "--dir=" + c.Dir} {
+		open(c, []string{"multiply (p=0x0)"}, flag, "--", "-batch", "-ex", "bt")
+	}
+}
+
 func TestDebugNamesMissingFiles(t *testing.T) {
 	program, _, core := stacktest.CrashInLibrary(t)
 	c := clustertest.New(t, Command)

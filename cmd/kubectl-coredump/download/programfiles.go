@@ -109,9 +109,31 @@ func (p *ProgramFiles) Collect(ctx context.Context, info corefile.CrashInfo) (fo
 		p.link(ctx, m.Module, file)
 	}
 	for _, m := range p.Missing { // a debugger would use another file with the same name
-		_ = os.Remove(filepath.Join(p.Links, filepath.Base(m.Path)))
+		_ = os.Remove(below(p.Links, filepath.Base(m.Path)))
 	}
 	return found
+}
+
+// CollectFor is like Collect for the modules of a core. It also links each library under the name
+// by which the process has loaded it: in conda-forge, libcblas.so.3 is a link to OpenBLAS.
+func (p *ProgramFiles) CollectFor(ctx context.Context, core *corefile.Core) []stacktrace.File {
+	found := p.Collect(ctx, core.CrashInfo())
+	for name, path := range core.Libraries() {
+		if target, err := os.Readlink(below(p.Links, path)); err == nil {
+			p.linkPath(target, name)
+		}
+	}
+	return found
+}
+
+// below returns a path of the process in a directory. The result cannot leave the directory.
+func below(dir, path string) string { return filepath.Join(dir, filepath.Join("/", path)) }
+
+// linkPath links a file under a path of the process, unless that has a link.
+func (p *ProgramFiles) linkPath(target, path string) {
+	path = below(p.Links, path)
+	_ = os.MkdirAll(filepath.Dir(path), 0o700)
+	_ = os.Symlink(target, path)
 }
 
 // link links a file under the names by which debuggers search for it: its path, its name, and the
@@ -122,9 +144,7 @@ func (p *ProgramFiles) link(ctx context.Context, m corefile.Module, file *os.Fil
 	if err != nil {
 		return
 	}
-	path := filepath.Join(p.Links, filepath.Join("/", m.Path))
-	_ = os.MkdirAll(filepath.Dir(path), 0o700)
-	_ = os.Symlink(target, path)
+	p.linkPath(target, m.Path)
 	_ = os.Symlink(target, filepath.Join(p.Links, filepath.Base(m.Path)))
 	f, err := elf.NewFile(file)
 	if err != nil {
