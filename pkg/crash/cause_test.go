@@ -67,7 +67,7 @@ func TestCauseIsTheInnermostFunctionOfTheProgram(t *testing.T) {
 		want        string
 	}{
 		"fault":                  {"parse@server:/src/a.c main@server:/src/a.c", false, "parse"},
-		"named library function": {"strlen@libc load@server:/src/a.c main@server:/src/a.c", false, "strlen, called from load (a.c:0)"},
+		"named library function": {"strlen@libc load@server:/src/a.c main@server:/src/a.c", false, "strlen, called from load (a.c)"},
 		"library without names":  {"@libc load@server:/src/a.c main@server:/src/a.c", false, "load"},
 		"damaged heap":           {"@libc raise@libc abort@libc @libc @libc @libc @libc free@libc drop@server:/src/a.c main@server:/src/a.c", true, "drop"},
 		"null function":          {"@ call@server:/src/a.c main@server:/src/a.c", false, "call"},
@@ -111,7 +111,7 @@ func TestDeadlockIsCausedByTheMainGoroutine(t *testing.T) {
 			{ThreadIDs: []int64{1}, State: "select (no cases)", Frames: parse(t, "runtime.gopark@server:runtime/a.go main.wait@server:/src/a.go")},
 		},
 	}
-	if got := CrashedIn(s); got != "main.wait (a.go:0)" {
+	if got := CrashedIn(s); got != "main.wait (a.go)" {
 		t.Errorf("blames %s", got)
 	}
 }

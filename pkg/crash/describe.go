@@ -64,6 +64,9 @@ func FormatFrames(stack []v1alpha1.CrashFrame) []string { return text.Frames(sta
 // FormatFrame formats a frame like FormatFrames, without the number.
 func FormatFrame(f *v1alpha1.CrashFrame) string { return text.Frame(f) }
 
+// FormatSource returns the name of the source file of a frame, with the line if that is known.
+func FormatSource(f *v1alpha1.CrashFrame) string { return text.Source(f) }
+
 // FormatCalls describes the first n frames in one line, or returns "" if the first has no name.
 func FormatCalls(stack []v1alpha1.CrashFrame, n int) string { return text.Calls(stack, n) }
 

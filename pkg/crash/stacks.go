@@ -143,6 +143,9 @@ func WithoutStacks(signal string, s *v1alpha1.CrashSummary) *v1alpha1.CrashSumma
 	if extension := c.Extension(); extension != nil {
 		small.Frames = append(extension[:extension.Physical()+1].Plain(), small.Frames...)
 	}
+	if native := c.JNI(); native != nil {
+		small.Frames = append(native.Plain(), small.Frames...)
+	}
 	if cause.IsExit(s) { // its error does not depend on frames
 		return &small
 	}

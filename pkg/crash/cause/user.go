@@ -4,6 +4,7 @@
 package cause
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -47,6 +48,31 @@ func (c Crash) Extension() frames.Stack {
 		return nil
 	}
 	return native
+}
+
+// JNI returns the native frames of a fault in a library that Java has called, if Cause begins with
+// a method of Java. Otherwise it returns nil. The frames begin with the innermost function that
+// belongs neither to the C library nor to the virtual machine, and end before the method.
+func (c Crash) JNI() frames.Stack {
+	isJava := func(f frames.Frame) bool { return f.Language == string(stacktrace.Java) }
+	if !slices.ContainsFunc(c.Stack, isJava) || c.Kind("SIGABRT") != v1alpha1.ErrorFault {
+		return nil
+	}
+	if slices.IndexFunc(c.Cause(), isJava) != 0 {
+		return nil
+	}
+	stack := c.Blame().Stack
+	native := stack[:slices.IndexFunc(stack, isJava)]
+	for i, f := range native {
+		inFile := f.Module != "" || f.Inlined
+		if inFile && !f.Is(frames.RuntimeLibrary|frames.Interpreter|frames.Toolchain) {
+			return native[i:]
+		}
+		if f.Omitted > 0 { // that function can be missing
+			break
+		}
+	}
+	return nil
 }
 
 // Bystander reports whether the stack shows only where the runtime noticed the error: in a parked
@@ -112,6 +138,6 @@ func IndexUser(stack frames.Stack) int {
 func inside(stack frames.Stack, dependency string) frames.Stack {
 	stack = slices.Clone(stack)
 	stack[0].CrashFrame = new(*stack[0].CrashFrame)
-	stack[0].Dependency = dependency
+	stack[0].Dependency = cmp.Or(dependency, stack[0].Dependency) // lists omit the frames that name it
 	return stack
 }

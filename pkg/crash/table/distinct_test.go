@@ -28,7 +28,7 @@ func TestGroupsOfAWorkloadNeverHaveEqualRows(t *testing.T) {
 		add("app", "Error: "+name+" EIO")
 	}
 	for width, want := range map[int][]string{
-		500: {"abort|get [from load]", "abort|main [load]", "abort|parse [00002]", "builtins.KeyError|run (load.py:0), inside orm", "Error: load EIO|"},
+		500: {"abort|get [from load]", "abort|main [load]", "abort|parse [00002]", "builtins.KeyError|run (load.py), inside orm", "Error: load EIO|"},
 		1:   {"abort|get [00000]", "abort|main [load]", "abort|parse [00002]", "KeyError|run [00003]", "Error: lo...|"},
 	} {
 		table, err := New(list, nil, CrashGroupColumns, time.Now())

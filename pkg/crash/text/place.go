@@ -5,7 +5,6 @@ package text
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"slices"
 
@@ -43,7 +42,14 @@ func Place(c cause.Crash, n int) string {
 		}
 	}
 	if extension := c.Extension(); extension != nil {
-		place += fmt.Sprintf(" (%s:%d)", path.Base(extension[0].File), extension[0].Line)
+		place += " (" + Source(extension[0].CrashFrame) + ")"
+	}
+	if native := c.JNI(); native != nil {
+		function := Calls(native.Plain(), 1)
+		if function == "" {
+			function, _ = formatUnnamed(native)
+		}
+		place = function + ", reached through " + place
 	}
 	if own := cause.IndexOwn(blamed); own >= 0 && blamed[own:].Contains(frames.Signal) {
 		place += ", in a signal handler"

@@ -95,7 +95,7 @@ func frame(f v1alpha1.CrashFrame, isCause bool) node {
 	at := path.Base(f.Module)
 	switch {
 	case f.File != "":
-		at = fmt.Sprintf("%s:%d", path.Base(f.File), f.Line)
+		at = crash.FormatSource(&f)
 	case f.Module == "":
 		at = f.Address
 	case f.Function == "":
