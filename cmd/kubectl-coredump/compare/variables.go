@@ -44,10 +44,13 @@ func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.Cor
 	}
 	for i := range dumps {
 		files.Dump = &dumps[i]
-		summary := dumps[i].Status.Summary
-		selection := append(debug.MuslOptions(summary), debug.GDBOptions(crash.OriginOf(summary))...)
+		origin := crash.OriginOf(dumps[i].Status.Summary)
+		selection, err := debug.ScriptOptions(ctx, s, files.Dump, "gdb", origin, debug.WriteIn(files.Dir))
+		if err != nil {
+			return nil, err
+		}
 		args := append(selection, "-batch", "-iex", "set script-extension strict", "-x", script)
-		err := debug.OpenRemotely(ctx, files, "gdb", args, func(commandLine []string) error {
+		err = debug.OpenRemotely(ctx, files, "gdb", args, func(commandLine []string) error {
 			c, err := runScript(ctx, s.App, commandLine)
 			crashes = append(crashes, c)
 			return err

@@ -56,10 +56,7 @@ func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.Cor
 	}
 	files.Executable = o.executable
 	files.Sysroot = o.sysroot
-	selection, err := originOptions(o.debugger, o.origin, func(name, content string) (string, error) {
-		file := filepath.Join(files.Dir, name)
-		return file, os.WriteFile(file, []byte(content), 0o600)
-	})
+	selection, err := ScriptOptions(ctx, d.Session, dump, o.debugger, o.origin, WriteIn(files.Dir))
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/stacktrace"
@@ -23,10 +22,10 @@ var muslScript string
 // muslPath matches musl in Alpine, and in other distributions. The file of glibc is libc.so.6.
 var muslPath = regexp.MustCompile(`/(ld-musl-[^/]*|libc\.so)$`)
 
-// MuslOptions returns the options with which gdb passes the frames of musl on amd64, or nil if a
+// muslOptions returns the options with which gdb passes the frames of musl on amd64, or nil if a
 // summary has none. musl has no unwind tables, so gdb gets the addresses that the node has found.
-// s can be nil.
-func MuslOptions(s *v1alpha1.CrashSummary) []string {
+// It is for dumps without hints, such as those of release 18891cf0. s can be nil.
+func muslOptions(s *v1alpha1.CrashSummary) []string {
 	if s == nil || s.Architecture != "amd64" {
 		return nil
 	}
@@ -53,9 +52,3 @@ func MuslOptions(s *v1alpha1.CrashSummary) []string {
 	}
 	return []string{"-iex", python(fmt.Sprintf("%sregister(%s, %s)", muslScript, list(stacks), list(musl)))}
 }
-
-// list returns a list in Python and Starlark.
-func list(items []string) string { return "[" + strings.Join(items, ", ") + "]" }
-
-// python returns the command with which gdb runs a script.
-func python(script string) string { return fmt.Sprintf("python exec(%+q, {})", script) }

@@ -13,14 +13,17 @@ FrameId = collections.namedtuple('FrameId', 'sp pc')
 
 
 def read_stack(sp):
-    """Returns the words from a stack pointer on, as far as the core has them."""
+    """Returns the words from a stack pointer on, with zeros for the pages that the core lacks."""
     data = b''
-    try:
-        for _ in range(PAGES):
-            start = sp + len(data)
-            data += bytes(gdb.selected_inferior().read_memory(start, PAGE - start % PAGE))
-    except gdb.MemoryError:
-        pass
+    for _ in range(PAGES):
+        start = sp + len(data)
+        size = PAGE - start % PAGE
+        try:
+            data += bytes(gdb.selected_inferior().read_memory(start, size))
+        except gdb.MemoryError:
+            if any(data):  # the next stack belongs to another thread
+                break
+            data += bytes(size)  # after an overflow, the stack pointer is below the stack
     return struct.unpack_from('<%dQ' % (len(data) // 8), data)
 
 

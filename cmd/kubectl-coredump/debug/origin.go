@@ -81,8 +81,8 @@ func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.Co
 	return origin
 }
 
-// GDBOptions returns the options with which gdb selects an origin after it has opened the core.
-func GDBOptions(origin crash.Origin) []string {
+// gdbOrigin returns the options with which gdb selects an origin after it has opened the core.
+func gdbOrigin(origin crash.Origin) []string {
 	if origin.Thread == 0 {
 		return nil
 	}
@@ -93,14 +93,9 @@ func GDBOptions(origin crash.Origin) []string {
 	return []string{"-ex", python(script)}
 }
 
-// originOptions is like GDBOptions, for any debugger. write creates a file that the debugger can
-// read, and returns its path. lldb gets no options: it could only search with Python, which its
-// packages often lack.
-func originOptions(debugger string, origin crash.Origin, write func(name, content string) (string, error)) ([]string, error) {
-	if debugger == "gdb" {
-		return GDBOptions(origin), nil
-	}
-	if debugger != "delve" || origin.Thread == 0 {
+// delveOrigin is like gdbOrigin, for delve.
+func delveOrigin(origin crash.Origin, write WriteFunc) ([]string, error) {
+	if origin.Thread == 0 {
 		return nil, nil
 	}
 	script, err := write("origin.star", delveScript+"select("+places(origin)+")\n")

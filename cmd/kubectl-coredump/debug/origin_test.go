@@ -6,6 +6,7 @@ package debug
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
+	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/test/kerneltest"
 	"example.io/coredump/test/required"
 )
@@ -35,6 +37,9 @@ func typing(t *testing.T, core, commands string) *clustertest.Cluster {
 	d := c.Dump("checkout", time.Hour, clustertest.Read(t, core))
 	d.Spec.Process.Executable = report.Crash.Executable
 	d.Status.Summary = crash.Summary(report.Crash, report)
+	stacks, err := json.Marshal(report)
+	required.NoError(t, err)
+	c.AddContext(d, contextarchive.File{Name: contextarchive.StacksFile, Data: stacks})
 	c.Exec = func(ctx context.Context, p cli.Program) error {
 		p.In = strings.NewReader(commands + "\n")
 		return cli.New().Exec(ctx, p)
@@ -164,6 +169,8 @@ int main(void) { return reserve(sum, 0) + 1; }`), 0o600))
 			c := typing(t, core, "bt\nprint items")
 			open(c, []string{" in reserve (", " in main (", "$1 = " + test.items})
 			open(c, []string{" in reserve (", " in main ("}, "--dir="+c.Dir, "--", "-batch", "-ex", "bt")
+			c.Dumps[0].Status.Context = nil // release 18891cf0 stored no hints
+			open(c, []string{" in reserve (", " in main (", "$1 = " + test.items})
 		})
 	}
 }

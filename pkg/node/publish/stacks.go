@@ -15,11 +15,12 @@ import (
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/storage/contextarchive"
 )
 
 // Files in the crash context with all stack traces.
 const (
-	jsonFile = spool.ContextDir + "/stacks.json"
+	jsonFile = spool.ContextDir + "/" + contextarchive.StacksFile
 	textFile = spool.ContextDir + "/stacks.txt"
 )
 

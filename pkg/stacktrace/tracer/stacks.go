@@ -20,6 +20,8 @@ const (
 	maxReportFrames = 8192
 	// maxReportBytes limits their size as JSON. With the modules, a report must fit into 4 MiB.
 	maxReportBytes = 3 << 20
+	// maxHintBytes is the part of it that a hint can need.
+	maxHintBytes = 256
 	// maxIDs is the maximum length of stacktrace.Stack.IDs.
 	maxIDs = 16
 )

@@ -14,6 +14,7 @@ type location struct {
 // code describes the code at a location.
 type code struct {
 	row        *Row // nil if there is no unwind information
+	lacksTable bool // see Unwinder.row
 	executable bool
 	called     uint64 // see Frame
 	noReturn   bool   // see Frame
@@ -27,7 +28,7 @@ func (u *Unwinder) code(at location, r *stacktrace.Registers) code {
 	u.steps -= rowSteps
 	c := code{executable: u.process.Executable(at.pc)}
 	if c.executable {
-		c.row = u.row(at, r)
+		c.row, c.lacksTable = u.row(at, r)
 		c.noReturn = u.cannotReturn(at, c.row)
 		if at.call {
 			c.called, _ = u.calledFunction(at.pc)
@@ -40,28 +41,30 @@ func (u *Unwinder) code(at location, r *stacktrace.Registers) code {
 	return c
 }
 
-// row returns the unwind information for a location, or nil if there is none.
-func (u *Unwinder) row(at location, r *stacktrace.Registers) *Row {
+// row returns the unwind information for a location, or nil if there is none. lacksTable is true if
+// a debugger can need a hint for the location.
+func (u *Unwinder) row(at location, r *stacktrace.Registers) (_ *Row, lacksTable bool) {
 	if u.afterHandler(at.pc) {
-		return u.machine.signal
+		return u.machine.signal, false
 	}
 	m := u.process.Module(at.pc)
 	address := Frame{PC: at.pc, Call: at.call}.LookupAddress()
 	if row := u.ehFrames.row(m, address); row != nil {
-		return row
+		return row, false
 	}
 	for _, t := range u.extra {
 		if row, err := t.Row(address); err == nil {
-			return row
+			return row, true
 		}
 	}
 	if row := u.debugFrames.row(m, address); row != nil {
-		return row
+		return row, false
 	}
 	if m == nil || m.File == nil {
-		return nil // generated code has frame pointers
+		// Generated code has frame pointers. A debugger can have the file that is missing here.
+		return nil, m == nil || m.BuildID == ""
 	}
-	return u.analyze(r, at)
+	return u.analyze(r, at), true
 }
 
 // afterHandler reports whether the code at an address runs after a signal handler.

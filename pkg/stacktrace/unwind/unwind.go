@@ -69,6 +69,7 @@ type Unwinder struct {
 	machine *machine
 	codes   map[location]code
 	extra   []Table
+	hints   hints
 	// ehFrames and debugFrames contain the unwind information in files.
 	ehFrames, debugFrames files
 	// memory reads the stack, and text the instructions.
@@ -81,7 +82,7 @@ type Unwinder struct {
 func New(p *stacktrace.Process, extra ...Table) *Unwinder {
 	return &Unwinder{
 		process: p, machine: machines[p.Machine], extra: extra, memory: pages{from: p.Memory}, text: pages{from: p.Memory},
-		steps: maxSteps, codes: map[location]code{},
+		steps: maxSteps, codes: map[location]code{}, hints: hints{index: map[[2]uint64]int{}},
 		ehFrames:    files{ehFrame, map[*stacktrace.Module]Table{}},
 		debugFrames: files{debugFrame, map[*stacktrace.Module]Table{}},
 	}
@@ -111,6 +112,9 @@ func (u *Unwinder) Frames(registers stacktrace.Registers) iter.Seq[Frame] {
 			next, cfa, err := u.caller(row, &r)
 			if err != nil && err != errOutermost && u.process.Machine == elf.EM_AARCH64 {
 				next, cfa, err = u.caller(unknownFrameSize(row), &r)
+			}
+			if c.lacksTable {
+				u.addHint(row, &r, &next, err == nil)
 			}
 			f := Frame{
 				PC: r[m.pc], SP: r[m.sp], FP: r[m.fp], CFA: cfa, Call: call && !row.Signal, Signal: row.Signal, Context: row == m.signal,

@@ -20,6 +20,8 @@ const (
 	PodFile       = "pod.json"
 	ContainerFile = "container.json"
 	LogFile       = "log.txt"
+	// StacksFile contains a stacktrace.Report in JSON.
+	StacksFile = "stacks.json"
 	// ThreadsFile contains the ID and the quoted name of each thread, one in each line.
 	ThreadsFile = "proc/threads"
 	// DigestsFile contains a list of Digest in JSON, which can be empty. It exists if the node has

@@ -53,6 +53,7 @@ func (m *machine) row(size int64) *unwind.Row {
 // useFramePointer finds the frame with the frame pointer, which is the address where the function
 // has saved that of its caller.
 func (m *machine) useFramePointer(row *unwind.Row, size int64) {
+	row.Switches = true
 	row.CFA = unwind.Rule{Kind: unwind.InRegister, Register: m.fp, Offset: 16}
 	if m.link != 0 {
 		row.CFA.Offset = size + 8
@@ -86,6 +87,7 @@ const (
 func (m *machine) leaveC(row *unwind.Row) {
 	const end = 8 // runtime.g.stack.hi
 	sp := breg0 + byte(m.sp)
+	row.Switches = true
 	row.CFA = unwind.Rule{Kind: unwind.ValueExpression, Expression: binary.AppendUvarint([]byte{
 		sp, m.savedG, deref, plus, end, deref, sp, m.savedDepth, deref, minus, plus,
 	}, uint64(row.CFA.Offset))}
@@ -98,6 +100,7 @@ func (m *machine) restoreGoroutine(row *unwind.Row, l *layout) {
 		e := binary.AppendUvarint([]byte{breg0 + byte(m.goroutine), thread, deref, plus}, l.current)
 		return binary.AppendUvarint(append(e, deref, plus), sched+offset)
 	}
+	row.Switches = true
 	row.CFA = unwind.Rule{Kind: unwind.ValueExpression, Expression: append(saved(schedSP), deref)}
 	row.Registers[m.pc] = unwind.Rule{Kind: unwind.AtExpression, Expression: saved(schedPC)}
 	row.Registers[m.fp] = unwind.Rule{Kind: unwind.AtExpression, Expression: saved(l.bp)}
