@@ -18,6 +18,9 @@
 // micromamba, npm and g++, and keeps an image of 1.6 GiB in the cache. CI runs only the small
 // scenarios, in "make e2e".
 //
+// "make corpus" also opens one core of each scenario with "kubectl coredump debug", after its pod
+// is deleted. gdb must print the native frames of info; see CompareBacktrace.
+//
 // To add a program, add its package to hack/external/corpus, a script to scenarios, and its causes
 // to expected.yaml, and run "E2E_UPDATE=1 make corpus". Redis, Valkey, ripgrep and the programs in
 // Go do not always crash at the same place. CORPUS_RUNS=6 repeats each cause, and

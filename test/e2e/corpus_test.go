@@ -63,6 +63,9 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 	}
 	f.loadCorpus(t)
 	ns := f.namespace(t, "corpus")
+	if all {
+		f.admin(t, "label", "namespace", ns, "coredump.example.io/store-modules=enabled")
+	}
 	user := f.user(t, ns)
 	var pods []*corev1.Pod
 	for _, s := range expected.Scenarios {
@@ -109,6 +112,9 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 			t.Errorf("%v has %d crashes, want no further one for the end of its container", pod.Labels, len(crashes))
 		}
 	}
+	if all {
+		f.checkBacktraces(t, user, results)
+	}
 	table := expected.Grade(results)
 	fmt.Print(table)
 	results = slices.DeleteFunc(results, corpus.Result.Missing)
@@ -121,6 +127,36 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 	if corpus.Updating() && all && pattern == "" && !t.Failed() {
 		cores := slices.DeleteFunc(results, func(r corpus.Result) bool { return r.Crash.Spec.Process.Exit != nil })
 		required.NoError(t, corpus.WriteStacks(filepath.Join(testdata, "latest.jsonl"), cores))
+	}
+}
+
+// checkBacktraces opens one core of each scenario without flags, and compares its stack with that of
+// info. The outputs of gdb are in _output/backtraces.
+func (f *fixture) checkBacktraces(t *testing.T, config string, results []corpus.Result) {
+	t.Helper()
+	dir := filepath.Join(f.repo, "_output", "backtraces")
+	required.NoError(t, os.MkdirAll(dir, 0o755))
+	opened := map[string]bool{}
+	for _, r := range results {
+		c := &r.Crash
+		scenario := c.Labels[corpus.ScenarioLabel]
+		if c.Status.Core.State != v1alpha1.CoreStored || opened[scenario] {
+			continue
+		}
+		opened[scenario] = true
+		t.Run("debug "+scenario, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
+			defer cancel()
+			cmd := f.pluginCommand(ctx, config, "debug", c.Name, "-n", c.Namespace)
+			cmd.Env = append(cmd.Env, "DEBUGINFOD_URLS=")
+			cmd.Stdin = strings.NewReader(corpus.BacktraceCommands + "\n")
+			out, err := cmd.CombinedOutput()
+			file := filepath.Join(dir, scenario+".txt")
+			required.NoError(t, os.WriteFile(file, out, 0o644))
+			if err := errors.Join(err, corpus.CompareBacktrace(c.Status.Summary, string(out))); err != nil {
+				t.Errorf("debug %s: %v; see %s", c.Name, err, file)
+			}
+		})
 	}
 }
 
