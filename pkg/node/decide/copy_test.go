@@ -68,6 +68,27 @@ func TestOnlyCompleteDumpsAreCopied(t *testing.T) {
 	}
 }
 
+func TestOptOutThatIsConfirmedLatePreventsTheCopy(t *testing.T) {
+	required.Root(t, "using the credentials of a process needs root")
+	for want, labels := range map[bool]map[string]string{true: {}, false: disabled} {
+		f := newOutage(t)
+		f.identity.labels = labels
+		f.identity.result.Annotations = map[string]string{podcopy.Annotation: "/data/core"}
+		root := onDisk(t)
+		must(t, os.Mkdir(filepath.Join(root, "data"), 0o700))
+		w, crash := f.begin(t)
+		dir, err := os.OpenFile(root, unix.O_PATH|unix.O_DIRECTORY, 0)
+		must(t, err)
+		t.Cleanup(func() { dir.Close() })
+		crash.Root = dir
+		f.Decide(t.Context(), crash)
+		f.end(t, w, crash, spool.Outcome{Answered: true})
+		if _, err := os.Stat(filepath.Join(root, "data/core")); (err == nil) != want {
+			t.Errorf("with the labels %v, Stat of the copy = %v; want a copy: %t", labels, err, want)
+		}
+	}
+}
+
 func TestFailedCopyIsRecorded(t *testing.T) {
 	f := newFixture(t)
 	f.identity.result.Annotations = map[string]string{podcopy.Annotation: "/data/core"}

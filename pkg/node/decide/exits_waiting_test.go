@@ -95,3 +95,18 @@ func TestLogIsReadWhileThePodCannotBeIdentified(t *testing.T) {
 		}
 	})
 }
+
+func TestLogOfAnOptedOutPodIsNotSavedDuringAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newOutage(t)
+		f.identity.result.NamespaceLabels = disabled
+		r := &fakeRuntime{log: "FATAL: wrong password hunter2"}
+		f.recordExits(t, r, "")
+		f.opts.Exits.KeepsText = true
+		r.end("shop", "app", 1, "Error")
+		f.watch(t, time.Minute)
+		if saved := f.waitingFiles(t); strings.Contains(saved, "hunter2") {
+			t.Errorf("the disk has %q, want nothing of the log", saved)
+		}
+	})
+}

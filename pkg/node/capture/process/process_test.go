@@ -197,6 +197,13 @@ func TestStartTimeIgnoresTheNameOfTheProcess(t *testing.T) {
 	}
 }
 
+func TestP11_WholeValueOfAVariableIsRedacted(t *testing.T) {
+	const environ = "KEY=aHVudGVyMg==\x00DSN=password=hunter2\nuser=app\x00hunter2\x00"
+	if got, want := string(redact([]byte(environ))), "KEY=<redacted>\x00DSN=<redacted>\x00"; got != want {
+		t.Errorf("redact(%q) = %q, want %q", environ, got, want)
+	}
+}
+
 func TestP11_OnlyConfiguredFilesAreWritten(t *testing.T) {
 	p := start(t, sleep("SECRET=hunter2", "PATH=/bin"))
 	for _, values := range []bool{false, true} {

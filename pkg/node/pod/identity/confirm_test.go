@@ -200,3 +200,22 @@ func TestSavedOptOutAppliesIfPodAndNamespaceAreGone(t *testing.T) {
 	must(t, err)
 	checkLabel(t, "Confirm", w, "disabled", false)
 }
+
+func TestFileOfAVolumeWaitsForTheSettingsOfItsNamespace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLateCluster(t)
+		r := &VolumeRequest{Pod: c.PodsWithAnnotation(AnnotationPrefix + "snapshot")[0]}
+		r.Writers = []string{"app"}
+		c.label(t, "disabled")
+		written := time.Now()
+		c.down.Store(true)
+		if _, err := c.sources(nil).VolumeWriter(t.Context(), r, RunStart{}, written); !errors.Is(err, ErrUnavailable) {
+			t.Errorf("VolumeWriter during an outage = %v, want ErrUnavailable", err)
+		}
+		c.down.Store(false)
+		time.Sleep(outageInterval)
+		w, err := c.sources(nil).VolumeWriter(t.Context(), r, RunStart{}, written)
+		must(t, err)
+		checkLabel(t, "file after the outage", w, "disabled", false)
+	})
+}

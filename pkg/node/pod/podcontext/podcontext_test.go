@@ -131,6 +131,10 @@ func TestP11_EnvironmentValuesAreRedactedByDefault(t *testing.T) {
 		t.Errorf("pod = %s, %v; want each variable 3 times without its value, and no annotation of kubectl",
 			got[contextarchive.PodFile], err)
 	}
+	got, _ = gather(t, Options{API: client, Cmdline: true}, crashed)
+	if strings.Contains(got[contextarchive.PodFile], secret) {
+		t.Errorf("pod with Cmdline = %s, want no value of a variable", got[contextarchive.PodFile])
+	}
 	got, _ = gather(t, Options{API: client, EnvValues: true}, crashed)
 	if strings.Count(got[contextarchive.PodFile], secret) != 3 || strings.Contains(got[contextarchive.PodFile], corev1.LastAppliedConfigAnnotation) {
 		t.Errorf("pod with EnvValues = %s, want the value 3 times, and no last applied configuration",
@@ -268,7 +272,9 @@ func TestCommandsAreRedactedByDefault(t *testing.T) {
 			list[i].Command = words()
 			list[i].Args = words()
 			list[i].LivenessProbe = probe
-			list[i].Lifecycle = &corev1.Lifecycle{PreStop: hook}
+			list[i].ReadinessProbe = probe
+			list[i].StartupProbe = probe
+			list[i].Lifecycle = &corev1.Lifecycle{PostStart: hook, PreStop: hook}
 		}
 	}
 	p.Spec.EphemeralContainers[0].Args = words()
@@ -276,6 +282,9 @@ func TestCommandsAreRedactedByDefault(t *testing.T) {
 	if got, _ := gather(t, Options{API: client}, crashed); strings.Contains(got[contextarchive.PodFile], secret) ||
 		!strings.Contains(got[contextarchive.PodFile], "Authorization") {
 		t.Errorf("pod = %s, want the name of the header Authorization, but no secret", got[contextarchive.PodFile])
+	}
+	if got, _ := gather(t, Options{API: client, EnvValues: true}, crashed); strings.Contains(got[contextarchive.PodFile], secret) {
+		t.Errorf("pod with EnvValues = %s, want no secret of a command", got[contextarchive.PodFile])
 	}
 	if got, _ := gather(t, Options{API: client, Cmdline: true}, crashed); !strings.Contains(got[contextarchive.PodFile], secret) {
 		t.Errorf("pod with Cmdline = %s, want the commands with the secret", got[contextarchive.PodFile])
