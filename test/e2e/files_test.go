@@ -7,6 +7,7 @@ package e2e
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -15,9 +16,11 @@ import (
 	"strings"
 	"testing"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -48,7 +51,7 @@ func TestFilesAreCollectedWhereThePodWritesThem(t *testing.T) {
 		return shop("-XX:+HeapDumpOnOutOfMemoryError", "-XX:+ExitOnOutOfMemoryError", "-XX:HeapDumpPath="+dir)
 	}
 	tests := map[string]func(*testing.T, mode){
-		"misplaced": f.checkMisplacedAnnotation, "many-files": f.checkManyFiles,
+		"misplaced": f.checkMisplacedAnnotation, "many-files": f.checkManyFiles, "failed-job": f.checkFailedJob,
 		"host-path": func(t *testing.T, _ mode) { f.checkHostPath(t, heapDumpIn(watched)) },
 	}
 	for name, w := range map[string]writtenFile{
@@ -180,6 +183,36 @@ setTimeout(() => require("v8").writeHeapSnapshot("/dumps/a.heapsnapshot"), 1500)
 		image: languagesImage, command: []string{"node", "-e", script}, mount: "/dumps", dir: "/dumps", patterns: "report*",
 	})
 	f.downloadHeap(t, user, f.awaitCollected(t, user, pod, v1alpha1.FormatHeapSnapshot), ".heapsnapshot")
+}
+
+// checkFailedJob writes more files than the node keeps open, just before the kubelet removes their
+// volume.
+func (f *fixture) checkFailedJob(t *testing.T, _ mode) {
+	t.Helper()
+	const script = `for (let i = 0; i < 8; i++) require("fs").writeFileSync("/dumps/rank" + i, "text of rank" + i); process.exit(1);`
+	ns := f.restrictedNamespace(t, "failed-job")
+	user := f.user(t, ns)
+	pod := withCollectedVolume(crashing(ns, "train", "node", "-e", script), "/dumps", corev1.StorageMediumDefault)
+	pod.Annotations[coredump.CollectFilesAnnotation] = "rank*"
+	pod.Spec.Containers[0].Image = languagesImage
+	_, err := f.client(t).BatchV1().Jobs(ns).Create(t.Context(), &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{Name: pod.Name},
+		Spec:       batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}},
+	}, metav1.CreateOptions{})
+	required.NoError(t, err)
+	await(t, func(ctx context.Context) error {
+		dumps, err := f.dumps(ctx, user, ns, f.admin(t, "get", "pods", "-n", ns, "--output=jsonpath={.items[*].metadata.name}"))
+		whole := map[string]bool{}
+		for _, d := range dumps {
+			if name := d.Spec.Capture.File; d.Status.SHA256 == fmt.Sprintf("%x", sha256.Sum256([]byte("text of "+name))) {
+				whole[name] = true
+			}
+		}
+		if err == nil && len(whole) != 8 {
+			err = fmt.Errorf("the whole files are %v, want all eight", whole)
+		}
+		return err
+	})
 }
 
 func (f *fixture) checkMisplacedAnnotation(t *testing.T, _ mode) {
