@@ -7,8 +7,8 @@ import gdb.unwinder
 CALLER = ('rip', 'rsp', 'rbp')
 PRESERVED = ('rbx', 'r12', 'r13', 'r14', 'r15')
 WORD = 2**64 - 1
-# gdb stops at a caller with a lower address, so all frames after a switch of stacks get this one.
-# No process has memory there, so gdb cannot read wrong values of variables from it.
+# gdb stops at a caller with a lower address, so all frames after such a switch of stacks get this
+# one. No process has memory there, so gdb cannot read wrong values of variables from it.
 NOWHERE = 2**63
 
 FrameId = collections.namedtuple('FrameId', 'sp pc special')
@@ -29,12 +29,12 @@ class Hinted(gdb.unwinder.Unwinder):
     def __init__(self, hints):
         super().__init__('coredump')
         self.callers = {(h['pc'], h.get('sp', 0)): h.get('caller', ()) for h in hints}
-        self.switched = set()  # the frames after a switch of stacks
+        self.lower = set()  # the frames after a switch to a stack with lower addresses
 
     def __call__(self, frame):
         pc, sp = frame.read_register('rip'), frame.read_register('rsp')
         here = (int(pc), int(sp))
-        switched = here in self.callers or here in self.switched
+        switched = self.callers.get(here) or here in self.lower
         operands = self.callers.get(here, self.callers.get((int(pc), 0)))
         # With debug information, gdb has tables that the node lacked.
         if operands is None or not switched and gdb.find_pc_line(int(pc)).symtab:
@@ -44,9 +44,10 @@ class Hinted(gdb.unwinder.Unwinder):
             caller = tuple(evaluate(operand, frame) for operand in operands) or here
         except gdb.error:  # the core is truncated, or the frame is not one that the node has seen
             return None
-        if switched:
-            self.switched.add(caller[:2])
-        address = gdb.Value(NOWHERE).cast(sp.type) if switched else sp + 8
+        address = sp + 8
+        if here in self.lower or caller[1] < int(sp):
+            self.lower.add(caller[:2])
+            address = gdb.Value(NOWHERE).cast(sp.type)
         info = frame.create_unwind_info(FrameId(address, pc, sp))
         for name, value in zip(CALLER, caller):
             info.add_saved_register(name, gdb.Value(value).cast(sp.type))

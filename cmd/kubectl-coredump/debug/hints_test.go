@@ -66,8 +66,10 @@ func TestGDBFollowsGoToAnotherStack(t *testing.T) {
 	t.Setenv("GOFLAGS", "")
 	t.Setenv("CGO_ENABLED", "1")
 	program := build(t, "cgo.go", "go", "build")
-	core := kerneltest.Core(t, []string{"GOTRACEBACK=crash"}, program)
-	checkBacktrace(typing(t, core, corpus.BacktraceCommands), " in main.main (")
+	for _, command := range [][]string{{program}, {program, "callback"}} {
+		core := kerneltest.Core(t, []string{"GOTRACEBACK=crash"}, command...)
+		checkBacktrace(typing(t, core, corpus.BacktraceCommands), " in main.main (")
+	}
 }
 
 func TestGDBOpensAtAFaultInJNI(t *testing.T) {
