@@ -37,7 +37,7 @@
 //	health   reports the state of the node handler to the kubelet, and restarts failed parts
 //	metrics  declares metrics
 //
-// cmd/nodehandler/app/run.go connects the packages.
+// In cmd/nodehandler/app, crashes.go connects the parts that need the spool, and run.go the others.
 //
 // Tenants share the simultaneous captures. A node copies only a few cores at a time, and one
 // namespace can use half of that number. Only the node handler knows the namespaces, so corepipe
@@ -65,6 +65,8 @@
 // Where to begin a change:
 //
 //	a file of /proc in the crash context      capture/process/files.go
+//	state that survives a restart             spool/statekinds.go
+//	when a file in an emptyDir is finished    dumpdir/volumefile.go, pod/identity/runstate.go
 //	sockets of container runtimes             pod/identity/cri.go
 //	evidence about an exit                    decide/exits.go
 //	which exits are OOM kills                 pod/memoryusage/kills.go

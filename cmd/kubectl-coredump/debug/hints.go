@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
-// hintsScript defines the function register.
+// hintsScript defines the Python function "register", which makes gdb apply each stacktrace.Hint.
 //
 //go:embed hints.py
 var hintsScript string
@@ -26,7 +26,7 @@ var hintsScript string
 // hintsTimeout is the time after which gdb starts without the hints.
 const hintsTimeout = 15 * time.Second
 
-// unwindOptions returns the options with which gdb passes the frames without unwind tables.
+// unwindOptions returns the options with which gdb finds the callers of code without unwind tables.
 func unwindOptions(ctx context.Context, s *cluster.Session, dump *v1alpha1.CoreDump, write WriteFunc) ([]string, error) {
 	hints, err := readHints(ctx, s, dump)
 	if err != nil {

@@ -23,7 +23,7 @@ type missingFile struct {
 	err error
 }
 
-// Reasons that need more than a flag as advice.
+// These results of whyMissing get additional text from Warn or withAdvice.
 const (
 	notStored   = "The node stored no programs for this crash"
 	notHashed   = "The node stored no files without a build ID for this crash"

@@ -45,8 +45,8 @@ type ProgramFiles struct {
 	warned     string        // the last warnings
 	// known contains the paths that Collect has found, by build ID or digest.
 	known map[string]string
-	// searchAgain is true if Collect has found an Executable without a build ID. The records of two
-	// dumps do not show whether they have the same one.
+	// searchAgain is true if Collect has found an Executable without a build ID. The next call
+	// must not reuse it, because another dump can come from another program.
 	searchAgain bool
 }
 

@@ -5,6 +5,7 @@
 // packages of pkg/node:
 //
 //	run.go                     puts the node handler together; start reading there
+//	crashes.go                 builds the parts that need the spool, and then runs them
 //	options.go, validation.go  the flags, which set the options of the packages
 //	pods.go, spool.go          create the clients that identify pods, and open the spool
 //	process.go                 prepares the process

@@ -47,8 +47,8 @@ func (h *history) retriesLast(dumps []*dumpdir.VolumeFile) []*dumpdir.VolumeFile
 	return append(first, retries...)
 }
 
-// planRetries follows an attempt for a dump. If an hourly limit has refused it, the older dumps at
-// that limit also wait until its retry, so that none of them takes its place in the next hour.
+// planRetries updates the retries after an attempt to collect d. If an hourly limit has refused d,
+// the older dumps at that limit also wait until retry, so that d is tried first in the next hour.
 func (w *watch) planRetries(h *history, d pastDump, retry time.Time) {
 	if h.lastTry.version == d.Version {
 		h.lastTry.version = ""

@@ -21,7 +21,7 @@ import (
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
-// matchedFiles describes the files that the tracer has matched to their mappings at a time; see
+// matchedFiles describes the files that the tracer has matched to their mappings, and when; see
 // stacktrace.Report. It is zero if there is no report.
 type matchedFiles struct {
 	at        time.Time

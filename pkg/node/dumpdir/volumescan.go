@@ -14,10 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// closedFile is a file that is not selected, was refused, or waits for a place.
+// closedFile is a file that is not selected, was refused, or waits for a place; see maxHeld.
 type closedFile struct {
 	state state
-	// unselected is true if another Selection can make the file a dump.
+	// unselected is true if the file is not a dump under the current Selection. Both unselected and
+	// selected are false until the file has been examined.
 	unselected bool
 	// selected is true if the file is known to be a dump, and isFile if that is of KindFile.
 	selected, isFile bool

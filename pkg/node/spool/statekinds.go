@@ -10,9 +10,9 @@ import "strings"
 var (
 	Pods         = kind("pods.json", large, synced)         // present and deleted pods (identity)
 	DumpCounts   = kind("judge.json", large, synced)        // dumps in this hour (admission)
-	FileCounts   = kind("file-counts.json", large, synced)  // named files in this hour (admission)
+	FileCounts   = kind("file-counts.json", large, synced)  // the same for KindFile (admission)
 	ExitLedger   = kind("exits.json", large, synced)        // exits that are recorded (exits)
-	WaitingExits = kind("exits/", large, unsynced)          // exits that wait, with joins (exits)
+	WaitingExits = kind("exits/", large, unsynced)          // exits not yet recorded (exits)
 	Records      = kind("records/", large, synced)          // records to upload (crashrecord)
 	Volumes      = kind("volumes/", large, unsynced)        // last dumps of each emptyDir (collect)
 	Copies       = kind("copies.json", small, unsynced)     // pods that request copies (podcopy)

@@ -48,8 +48,8 @@ func (u *Unwinder) addHint(row *Row, r, next *stacktrace.Registers, found bool) 
 	}
 }
 
-// operand converts the rule for a register. The rules of a row that switches stacks have no such
-// form, so distance replaces them: their result minus the stack pointer.
+// operand converts the rule for a register. An Operand cannot express the rules of a row that
+// switches stacks. It then holds distance, which is the rule's result minus the stack pointer.
 func operand(row *Row, register int, distance uint64) stacktrace.Operand {
 	rule := &row.Registers[register]
 	switch {

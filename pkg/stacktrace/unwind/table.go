@@ -32,8 +32,8 @@ type Row struct {
 	// Signal is true for the code that runs after a signal handler. Its caller was interrupted, and
 	// did not call a function.
 	Signal bool
-	// Switches is true if the caller can be on another stack. Only such rows of the extra tables of
-	// an Unwinder can have expressions.
+	// Switches is true if the caller can be on another stack. An extra table (see New) must set it
+	// in each row with an expression, because a stacktrace.Hint cannot contain one.
 	Switches bool
 	// kept is zero unless the function keeps its stack frame forever.
 	kept keptFrame

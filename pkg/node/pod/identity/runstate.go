@@ -17,9 +17,9 @@ const runStateTimeout = time.Second
 type RunState int
 
 const (
-	// RunUnknown means that no known run fits the time of the file, or that its end is unknown.
+	// RunUnknown means that no known run includes the time of the file, or that its end is unknown.
 	RunUnknown RunState = iota
-	// RunContinues means that all runs that fit the time of the file continue.
+	// RunContinues means that all runs that include the time of the file are still running.
 	RunContinues
 	// RunEnded means that one of them has ended, but a container with another name can still use
 	// the file: it can write there, and runs or has yet to start.

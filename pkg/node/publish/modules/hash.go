@@ -77,8 +77,8 @@ func hashFile(ctx context.Context, f Content, matched time.Time) string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// unmodified reports whether a file was not written since a time. A time in the future comes from
-// the machine that built the image.
+// unmodified reports whether a file was not written since a time. It accepts a modification time in
+// the future, which comes from the machine that built the image.
 func unmodified(f Content, since time.Time) bool {
 	st, err := f.Stat()
 	if err != nil {

@@ -166,7 +166,7 @@ func (r *Reporter) emitIn(class eventClass, object *corev1.ObjectReference, rela
 }
 
 // eventClass separates the limits of Events with the same reason. Rotated logs then cannot hide a
-// crash report, and no named file can hide a core or a heap dump.
+// crash report, and no file named in collect-files can hide a core or a heap dump.
 type eventClass int
 
 const (
