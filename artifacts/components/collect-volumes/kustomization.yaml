@@ -1,6 +1,6 @@
-# Collects heap dumps and cores from the emptyDir that a pod names. The node handler then mounts the
-# volumes of all pods, including their Secrets. If the kubelet has another --root-dir, patch the
-# path of the volume pod-volumes.
+# Stores and removes the heap dumps and cores in the emptyDir that a pod names. The node handler
+# then mounts the volumes of all pods, including their Secrets. If the kubelet has another
+# --root-dir, patch the path of the volume pod-volumes.
 #
 # The search in heap dumps needs SETGID and SETUID, which capture-file removes from the base. In
 # other modes, the list has them twice, which has no effect.

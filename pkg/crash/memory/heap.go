@@ -160,7 +160,7 @@ func (e *Explanation) describeHeap(h heap, when string) {
 				"It can be in many small variables, in garbage, or in a library written in C.")
 		}
 	case h.language == stacktrace.Python && len(h.Threads) == 0: // with threads, the version is supported
-		e.add("The node cannot read this version of Python, or the process ended during the reading.")
+		e.add("The node cannot read this version of Python, or the process ended before the node had read it.")
 	}
 }
 

@@ -296,7 +296,7 @@ type StoredContext struct {
 	// names, labels, the image and "tooLarge". container.json is the container as the runtime
 	// reports it. log.txt is the end of the log; of a long stack trace, it also has the beginning,
 	// before "(lines omitted)". stacks.txt and stacks.json contain the complete stacks of all
-	// threads.
+	// threads. digests.json has the SHA-256 of each program and library that lacks a build ID.
 	//
 	// The directory proc contains limits, status, maps, mountinfo and fd from /proc/<pid>, and
 	// threads with the ID and name of each thread. It has cmdline and environ only if the flags

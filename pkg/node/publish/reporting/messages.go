@@ -82,7 +82,7 @@ func fileRefused(c *publish.Crash, replaceable bool) string {
 		next = "The node tries again later, but can remove the file if it also refuses the dump of a later run. " +
 			"Rename the file to prevent that."
 	case c.Meta.Collected.Spare && c.Suppressed().IsHourly():
-		next = "The node tries again later. Retries and the files of a running container get only half of that limit."
+		next = "The node tries again later. Retries get only half of that limit, as does collect-files while the container runs."
 	case c.Suppressed().RetryAfter() > 0:
 		next = "The node tries again later."
 	}
