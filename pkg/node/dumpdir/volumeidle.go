@@ -11,7 +11,7 @@ import (
 
 const (
 	// listInterval is the time after which a scan reads all names of an idle directory again. Only
-	// a dump that overwrites an unrelated file in place waits for that.
+	// a dump that was an unchanging, unrelated file before waits for that.
 	listInterval = 5 * time.Second
 	// timeResolution exceeds the time within which two changes can get the same timestamp. That is
 	// a second on ext4 with small inodes.
@@ -36,15 +36,16 @@ func newListing(root *Root) listing {
 }
 
 // isIdle reports whether a scan has nothing to do: the directory has the same names, and no file is
-// open, has changed or is due. It skips unrelated files unless they are empty, because a stat of
-// each would be most of the work of an idle node.
+// open, has changed or is due. It skips unrelated files, because a stat of each would be most of
+// the work of an idle node. Empty and growing ones can become dumps: gcore writes the header last.
 func (v *Volume) isIdle(root *Root, current listing) bool {
 	sameNames := current.dir != state{} && current.dir == v.listed.dir
 	if !sameNames || len(v.held) > 0 || current.time.Sub(v.listed.time) >= listInterval {
 		return false
 	}
 	for name, c := range v.closed {
-		if c.unselected && c.state.size > 0 {
+		growing := v.listed.time.Sub(c.state.changed()) <= timeResolution
+		if c.unselected && c.state.size > 0 && !growing {
 			continue
 		}
 		var stat unix.Stat_t

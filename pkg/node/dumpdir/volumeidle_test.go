@@ -38,3 +38,22 @@ func TestIdleVolumeDelaysOnlyADumpThatOverwritesAnUnrelatedFile(t *testing.T) {
 		})
 	}
 }
+
+// gcore writes the header of a core last, so its file looks unrelated until it is finished.
+func TestIdleVolumeFindsADumpThatGetsItsHeaderLast(t *testing.T) {
+	v := &Volume{Path: t.TempDir()}
+	file := filepath.Join(v.Path, "core.1")
+	write(t, file, nil)
+	waitForClock(t, t.TempDir())
+	must(t, os.WriteFile(file, make([]byte, 1000), 0o600))
+	dir, err := os.Stat(v.Path)
+	must(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		<-time.After(time.Until(dir.ModTime().Add(timeResolution + time.Nanosecond)))
+		scanAndLeave(t, v)
+		must(t, os.WriteFile(file, core(2000), 0o600))
+		if scanAndLeave(t, v) == "" {
+			t.Error("the next scan finds nothing, want the dump")
+		}
+	})
+}
