@@ -418,3 +418,18 @@ func TestClosedFilesOfAnEndedRunAreCollectedWithoutAPause(t *testing.T) {
 		n.expectNames(t, "1.log 2.log 3.log 4.log 5.log 6.log 7.log cut.hprof", "open.log")
 	})
 }
+
+func TestOversizedFilesDoNotDelayTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.annotate(coredump.CollectFilesAnnotation, "*.log")
+		const oversized = "1.log 2.log 3.log 4.log 5.log 6.log 7.log"
+		n.play(t, "run report.log "+oversized)
+		for name := range strings.FieldsSeq(oversized) {
+			must(t, os.Truncate(filepath.Join(n.dir, name), 2*limits.MaxSize))
+		}
+		n.startRun(t)
+		n.runFor(t, 3*scanPause)
+		n.expectNames(t, "report.log", oversized)
+	})
+}
