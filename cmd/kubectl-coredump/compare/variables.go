@@ -45,7 +45,7 @@ func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.Cor
 	for i := range dumps {
 		files.Dump = &dumps[i]
 		origin := crash.OriginOf(dumps[i].Status.Summary)
-		selection, err := debug.ScriptOptions(ctx, s, files.Dump, "gdb", origin, debug.WriteIn(files.Dir))
+		selection, err := debug.ScriptOptions(ctx, files.Downloader, files.Dump, "gdb", origin, debug.WriteIn(files.Dir))
 		if err != nil {
 			return nil, err
 		}

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
+	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -27,16 +27,16 @@ var hintsScript string
 const hintsTimeout = 15 * time.Second
 
 // unwindOptions returns the options with which gdb finds the callers of code without unwind tables.
-func unwindOptions(ctx context.Context, s *cluster.Session, dump *v1alpha1.CoreDump, write WriteFunc) ([]string, error) {
-	hints, err := readHints(ctx, s, dump)
+func unwindOptions(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump, write WriteFunc) ([]string, error) {
+	hints, err := readHints(ctx, d, dump)
 	if err != nil {
-		fmt.Fprintln(s.App.ErrOut, "warning: gdb can lack frames of info, because the crash context cannot be read: "+cli.Message(err))
+		fmt.Fprintln(d.App.ErrOut, "warning: gdb may show fewer frames than kubectl coredump info, because the crash context cannot be read: "+cli.Message(err))
 	}
 	switch len(hints) {
 	case 0:
 		return muslOptions(dump.Status.Summary), nil
 	case stacktrace.MaxHints:
-		fmt.Fprintln(s.App.ErrOut, "warning: gdb can lack frames of the newest threads, because too many have no unwind tables.")
+		fmt.Fprintln(d.App.ErrOut, "warning: gdb can lack frames of the newest threads, because too many have no unwind tables.")
 	}
 	content, _ := json.Marshal(hints) // never fails
 	file, err := write("hints.json", string(content))
@@ -44,17 +44,14 @@ func unwindOptions(ctx context.Context, s *cluster.Session, dump *v1alpha1.CoreD
 }
 
 // readHints returns the hints in the crash context of a dump, if it has any.
-func readHints(ctx context.Context, s *cluster.Session, dump *v1alpha1.CoreDump) ([]stacktrace.Hint, error) {
-	if dump.Status.Context == nil {
-		return nil, nil
-	}
+func readHints(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump) ([]stacktrace.Hint, error) {
 	ctx, cancel := context.WithTimeout(ctx, hintsTimeout)
 	defer cancel()
-	files, err := s.CrashContext(ctx, s.Namespace, dump.Name)
+	report, err := d.ContextFile(ctx, dump, contextarchive.StacksFile)
 	if err != nil {
 		return nil, err
 	}
-	return parseHints(contextarchive.Find(files, contextarchive.StacksFile))
+	return parseHints(report)
 }
 
 // parseHints returns at most stacktrace.MaxHints hints of a report in JSON, which can be empty.

@@ -36,8 +36,10 @@ class Hinted(gdb.unwinder.Unwinder):
         here = (int(pc), int(sp))
         switched = self.callers.get(here) or here in self.lower
         operands = self.callers.get(here, self.callers.get((int(pc), 0)))
+        if operands is None:
+            return None
         # With debug information, gdb has tables that the node lacked.
-        if operands is None or not switched and gdb.find_pc_line(int(pc)).symtab:
+        if not switched and gdb.find_pc_line(int(pc)).symtab:
             return None
         try:
             # gdb stops at a frame that is its own caller. Otherwise, it would invent callers.

@@ -56,7 +56,7 @@ func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.Cor
 	}
 	files.Executable = o.executable
 	files.Sysroot = o.sysroot
-	selection, err := ScriptOptions(ctx, d.Session, dump, o.debugger, o.origin, WriteIn(files.Dir))
+	selection, err := ScriptOptions(ctx, d, dump, o.debugger, o.origin, WriteIn(files.Dir))
 	if err != nil {
 		return err
 	}

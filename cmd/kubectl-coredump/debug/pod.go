@@ -72,7 +72,7 @@ func openInPod(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreD
 	if err := copyCore(ctx, d, dump, pod.Name); err != nil {
 		return fmt.Errorf("copy core to the debug pod: %w", err)
 	}
-	selection, err := ScriptOptions(ctx, d.Session, dump, o.debugger, o.origin, func(name, content string) (string, error) {
+	selection, err := ScriptOptions(ctx, d, dump, o.debugger, o.origin, func(name, content string) (string, error) {
 		file := path.Join(coreDir, name)
 		return file, writeInPod(ctx, d, pod.Name, file, strings.NewReader(content))
 	})

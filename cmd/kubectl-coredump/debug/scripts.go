@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/plugin/cluster"
 )
 
 // WriteFunc creates a file that the debugger can read, and returns its path.
@@ -29,11 +29,11 @@ func WriteIn(dir string) WriteFunc {
 // ScriptOptions returns the options with which a debugger finds the frames of a dump, and opens at
 // an origin. lldb gets no options: it would need Python, which its packages often lack.
 func ScriptOptions(
-	ctx context.Context, s *cluster.Session, dump *v1alpha1.CoreDump, debugger string, origin crash.Origin, write WriteFunc,
+	ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump, debugger string, origin crash.Origin, write WriteFunc,
 ) ([]string, error) {
 	switch debugger {
 	case "gdb":
-		options, err := unwindOptions(ctx, s, dump, write)
+		options, err := unwindOptions(ctx, d, dump, write)
 		return append(options, gdbOrigin(origin)...), err
 	case "delve":
 		return delveOrigin(origin, write)

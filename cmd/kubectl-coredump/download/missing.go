@@ -66,7 +66,7 @@ func (p *ProgramFiles) Warn(out io.Writer) {
 func (p *ProgramFiles) whyMissing(m missingFile) string {
 	code := cli.HTTPStatus(m.err)
 	unlisted := errors.Is(m.err, errNotListed)
-	storing := p.ContextFileSize(contextarchive.DigestsFile) > 0
+	storing := contextFileSize(p.Dump, contextarchive.DigestsFile) > 0
 	downloaded := slices.ContainsFunc(p.Opened, func(f *os.File) bool { return strings.HasPrefix(f.Name(), p.Dir) })
 	switch {
 	case errors.Is(m.err, errNotHashed):

@@ -61,26 +61,14 @@ func (p *ProgramFiles) identify(ctx context.Context, info corefile.CrashInfo) []
 
 // readDigests returns the digests in the crash context. An empty list needs no request.
 func (p *ProgramFiles) readDigests(ctx context.Context) ([]contextarchive.Digest, error) {
-	if p.ContextFileSize(contextarchive.DigestsFile) <= int64(len("[]")) {
+	if contextFileSize(p.Dump, contextarchive.DigestsFile) <= int64(len("[]")) {
 		return nil, nil
 	}
-	files, err := p.CrashContext(ctx, p.Namespace, p.Dump.Name)
+	data, err := p.ContextFile(ctx, p.Dump, contextarchive.DigestsFile)
 	if err != nil {
 		return nil, err
 	}
-	return contextarchive.DecodeDigests(contextarchive.Find(files, contextarchive.DigestsFile))
-}
-
-// ContextFileSize returns the size of a file in the crash context of Dump, or 0 if it is missing.
-func (p *ProgramFiles) ContextFileSize(name string) int64 {
-	if stored := p.Dump.Status.Context; stored != nil {
-		for _, f := range stored.Files {
-			if f.Name == name {
-				return f.Size
-			}
-		}
-	}
-	return 0
+	return contextarchive.DecodeDigests(data)
 }
 
 // BuildID returns the GNU build ID of an executable in hex, or "" if it has none.
