@@ -28,7 +28,7 @@ var (
 	// gdbFrame matches a line of bt, except that of a signal: address, function and source file.
 	gdbFrame = regexp.MustCompile(`(?m)#\d+ +0x0*([0-9a-f]+) in (\S+).*?( at \S+:\d+)?$`)
 	// notOpened matches the warnings that debug lacks the program, or has opened at another frame.
-	notOpened = regexp.MustCompile(`the program is missing|gdb has not found the function.*|Python Exception.*|gdb\.error.*`)
+	notOpened = regexp.MustCompile(`specify the program|gdb has not found the function.*|Python Exception.*|gdb\.error.*`)
 )
 
 // CompareBacktrace returns an error unless gdb has the native frames of info in their order, with

@@ -26,7 +26,7 @@ func TestBacktraceMustHaveTheFramesOfInfo(t *testing.T) {
 		serve + parse:                           "bt lacks frame 2",
 		parse + "#1  0x0000 in ?? ()\n" + serve: "info lacks the frame #1",
 		parse + "#1  0x1031 in ?? ()\n":         "lacks the name of frame 2",
-		parse + serve + "warning: the program is missing.": "program is missing",
+		parse + serve + "specify the program with a flag": "specify the program",
 	} {
 		if err := CompareBacktrace(&v1alpha1.CrashSummary{Frames: stack}, "\nbacktrace:\n"+bt); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("CompareBacktrace(%q) = %v, want %q", bt, err, want)
