@@ -130,8 +130,8 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 	}
 }
 
-// checkBacktraces opens one core of each scenario without flags, and compares its stack with that of
-// info. The outputs of gdb are in _output/backtraces.
+// checkBacktraces opens one core of each scenario without flags, and compares its stack with that
+// of info. The outputs of gdb are in _output/backtraces.
 func (f *fixture) checkBacktraces(t *testing.T, config string, results []corpus.Result) {
 	t.Helper()
 	dir := filepath.Join(f.repo, "_output", "backtraces")

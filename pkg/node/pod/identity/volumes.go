@@ -15,7 +15,8 @@ type VolumeRequest struct {
 	Pod Container
 	// Running is true if a container of the pod runs, so that its volumes exist.
 	Running bool
-	// Finished is true if the pod has succeeded or failed, so that its volumes are not set up again.
+	// Finished is true if the pod has succeeded or failed, so that its volumes are not set up
+	// again.
 	Finished bool
 	collectedVolume
 }
