@@ -105,9 +105,13 @@ func TestCorpusOfPackagedProgramsIsExplained(t *testing.T) {
 	}
 	required.NoError(t, runs.Wait())
 
-	for _, pod := range pods {
+	for i, pod := range pods {
 		crashes, err := f.crashes(t.Context(), user, ns, pod.Name)
 		required.NoError(t, err)
+		if pod.Spec.RestartPolicy == corev1.RestartPolicyAlways { // each run can have a record
+			run := results[i].Crash.Spec.ContainerID
+			crashes = slices.DeleteFunc(crashes, func(c v1alpha1.PodCrash) bool { return c.Spec.ContainerID != run })
+		}
 		if len(crashes) > 1 && slices.ContainsFunc(crashes, func(c v1alpha1.PodCrash) bool { return c.Spec.Process.Exit != nil }) {
 			t.Errorf("%v has %d crashes, want no further one for the end of its container", pod.Labels, len(crashes))
 		}
