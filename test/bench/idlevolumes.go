@@ -49,10 +49,11 @@ func (p idlePods) measure(ctx context.Context, b *bench) (percent float64, err e
 		return 0, err
 	}
 	pods := filepath.Join(c.Dir, "pods")
-	if err := errors.Join(os.Mkdir(pods, 0o755), p.create(ctx, c, pods)); err != nil {
+	watched := filepath.Join(c.Dir, "watched")
+	if err := errors.Join(os.Mkdir(pods, 0o755), os.Mkdir(watched, 0o755), p.create(ctx, c, pods)); err != nil {
 		return 0, err
 	}
-	n, err := c.system.StartNodeHandler(ctx, filepath.Join(c.Dir, "watched"), "--collect-volumes-from="+pods, "--min-free=1Gi")
+	n, err := c.system.StartNodeHandler(ctx, watched, "--collect-volumes-from="+pods, "--min-free=1Gi")
 	if err != nil {
 		return 0, err
 	}
