@@ -3008,6 +3008,20 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 							Format:      "",
 						},
 					},
+					"podStopping": {
+						SchemaProps: spec.SchemaProps{
+							Description: "podStopping is true if the process crashed with a signal after the deletion of its pod had begun. With repeats, it is true only if that holds for all of them. Unlike exit.duringStop, it changes neither the group of the crash nor how it counts.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
+					"dumpMilliseconds": {
+						SchemaProps: spec.SchemaProps{
+							Description: "dumpMilliseconds is the time for which the kernel held the crashed process for its dump, even if the core was not kept. Its parent learns of the crash only then. With repeats, it is the longest such time. It is 0 if it is unknown, as in older records.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
 					"exit": {
 						SchemaProps: spec.SchemaProps{
 							Description: "exit is set if the container ended without a core dump. The signal is then empty, and executable is the name of the container. Nodes record such exits only with capture.exits.",

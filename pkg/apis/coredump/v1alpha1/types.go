@@ -147,6 +147,16 @@ type Process struct {
 	// it does not belong to the workload. It is false where the node cannot be sure of that.
 	// +optional
 	Manual bool `json:"manual,omitempty"`
+	// podStopping is true if the process crashed with a signal after the deletion of its pod had
+	// begun. With repeats, it is true only if that holds for all of them. Unlike exit.duringStop,
+	// it changes neither the group of the crash nor how it counts.
+	// +optional
+	PodStopping bool `json:"podStopping,omitempty"`
+	// dumpMilliseconds is the time for which the kernel held the crashed process for its dump, even
+	// if the core was not kept. Its parent learns of the crash only then. With repeats, it is the
+	// longest such time. It is 0 if it is unknown, as in older records.
+	// +optional
+	DumpMilliseconds int64 `json:"dumpMilliseconds,omitempty"`
 	// exit is set if the container ended without a core dump. The signal is then empty, and
 	// executable is the name of the container. Nodes record such exits only with capture.exits.
 	// +optional
