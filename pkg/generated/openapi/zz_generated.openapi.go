@@ -1831,6 +1831,13 @@ func schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref common.ReferenceCallback
 							Format:      "",
 						},
 					},
+					"instructionSet": {
+						SchemaProps: spec.SchemaProps{
+							Description: "instructionSet is the set of an instruction that the processor lacks, such as AVX-512. It is empty if it is uncertain. Older records lack it.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"frames": {
 						VendorExtensible: spec.VendorExtensible{
 							Extensions: spec.Extensions{

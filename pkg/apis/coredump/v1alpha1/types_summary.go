@@ -105,6 +105,10 @@ type CrashSummary struct {
 	// mappedFile is the path of the file that was mapped at the address of a SIGBUS.
 	// +optional
 	MappedFile string `json:"mappedFile,omitempty"`
+	// instructionSet is the set of an instruction that the processor lacks, such as AVX-512. It is
+	// empty if it is uncertain. Older records lack it.
+	// +optional
+	InstructionSet string `json:"instructionSet,omitempty"`
 	// frames contains the stack of the crashing thread, beginning with the crash location. Of a
 	// deep stack, it contains the outermost 16 frames, and those around the function that caused
 	// the crash. An exit without a stack has one frame with its error, such as <out of memory>.
