@@ -122,6 +122,10 @@ var deaths = map[string]death{
 		c.Dumps[0].Spec.WorkloadName = "migrate"
 		return "job/migrate-hrsj7"
 	}, "null pointer in parse", "debug migrate-hrsj7-0.app."},
+	"tomcat":         {tomcatWithFullHeap, "liveness probe failed", "coredump download pay-0.app."},
+	"dotnet":         {dotNetWithFullHeap, ".NET heap is full", "coredump download pay-0.app."},
+	"java-holders":   {javaWithHolders, "Java heap is full", "coredump download pay-0.app."},
+	"collected-file": {exitWithFile, "exit code 1: damaged data", "coredump download pay-0.app."},
 }
 
 // segfault returns the summary of a crash with a long stack and a second thread.
@@ -242,7 +246,11 @@ func TestWholeOutputOfEachFormat(t *testing.T) {
 
 func TestEachFormatHasTheTitleAndTheNextStep(t *testing.T) {
 	for name, d := range deaths {
+		onlyInLog := strings.HasSuffix(d.title, "heap is full")
 		for _, command := range formats {
+			if onlyInLog && strings.HasPrefix(command, "report") {
+				command += " --with-log"
+			}
 			_, out, _ := d.answer(t, command)
 			if !strings.Contains(out, d.title) || !strings.Contains(out, d.next) {
 				t.Errorf("%s: %s must print the title %q and the next step %q:\n%s", name, command, d.title, d.next, out)
