@@ -736,6 +736,20 @@ func schema_pkg_apis_coredump_v1alpha1_CoreDumpSpec(ref common.ReferenceCallback
 							Format:      "",
 						},
 					},
+					"javaHeapLimit": {
+						SchemaProps: spec.SchemaProps{
+							Description: "javaHeapLimit is the value of -Xmx in the spec of the container in bytes, or 0 if it is unknown. It is from the arguments of java, or from a variable that Java itself reads, such as JAVA_TOOL_OPTIONS. Older records lack it.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"javaHeapLimitUncertain": {
+						SchemaProps: spec.SchemaProps{
+							Description: "javaHeapLimitUncertain is true if options that the spec does not show can override javaHeapLimit, such as those of a script, a ConfigMap or the entrypoint of the image.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
 					"process": {
 						SchemaProps: spec.SchemaProps{
 							Description: "process describes the crashed process.",
@@ -3044,7 +3058,7 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 					},
 					"memory": {
 						SchemaProps: spec.SchemaProps{
-							Description: "memory is set if a full heap of Java or JavaScript has ended the process with a signal. It is absent without samples.",
+							Description: "memory is set if a full heap of Java or JavaScript has ended the process with a signal. It is absent without samples. A heap dump of Java can have it with only the limit.",
 							Ref:         ref(v1alpha1.CrashMemory{}.OpenAPIModelName()),
 						},
 					},

@@ -77,6 +77,15 @@ type CoreDumpSpec struct {
 	// another name in each run. For example, it is nightly for Jobs with the generateName nightly-.
 	// +optional
 	WorkloadName string `json:"workloadName,omitempty"`
+	// javaHeapLimit is the value of -Xmx in the spec of the container in bytes, or 0 if it is
+	// unknown. It is from the arguments of java, or from a variable that Java itself reads, such as
+	// JAVA_TOOL_OPTIONS. Older records lack it.
+	// +optional
+	JavaHeapLimit int64 `json:"javaHeapLimit,omitempty"`
+	// javaHeapLimitUncertain is true if options that the spec does not show can override
+	// javaHeapLimit, such as those of a script, a ConfigMap or the entrypoint of the image.
+	// +optional
+	JavaHeapLimitUncertain bool `json:"javaHeapLimitUncertain,omitempty"`
 
 	// process describes the crashed process.
 	// +optional
@@ -165,7 +174,7 @@ type Process struct {
 	// The summary of the crash repeats its hang. +optional
 	LastSnapshot string `json:"lastSnapshot,omitempty"`
 	// memory is set if a full heap of Java or JavaScript has ended the process with a signal. It is
-	// absent without samples.
+	// absent without samples. A heap dump of Java can have it with only the limit.
 	// +optional
 	Memory *CrashMemory `json:"memory,omitempty"`
 }
