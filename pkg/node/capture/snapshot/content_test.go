@@ -20,6 +20,7 @@ import (
 
 	"example.io/coredump/pkg/node/capture/snapshot"
 	"example.io/coredump/pkg/node/capture/snapshot/snapshottest"
+	"example.io/coredump/pkg/node/linux/osthread"
 	"example.io/coredump/test/kerneltest"
 )
 
@@ -148,6 +149,25 @@ func TestCoreOfEndedProcessLacksMemoryThatItExcludedLast(t *testing.T) {
 		if got := p.take(t, o).marks(t); strings.Contains(got, "LATER") {
 			t.Errorf("%s: the core contains %q, which includes the excluded memory", change, got)
 		}
+	}
+}
+
+// A debugger prevents the second stop here. On a busy node, its time limit can do the same.
+func TestCoreKeepsItsMemoryIfTheSecondStopFails(t *testing.T) {
+	p := start(t, compile(t, "kinds.c"), t.TempDir())
+	attach := func() {
+		p.order(t, "exclude")
+		attached := make(chan error)
+		go osthread.Run(func() {
+			attached <- unix.PtraceSeize(p.Process.Pid)
+			<-t.Context().Done()
+		})
+		must(t, <-attached)
+	}
+	s := p.take(t, snapshottest.Options{AfterBegin: attach})
+	const want = "CHANGED DONTFORK INACCESSIBLE PRIVATE SHARED"
+	if got := s.marks(t); got != want || !s.Inexact {
+		t.Errorf("the core contains %q and is inexact: %t; want %q in an inexact one", got, s.Inexact, want)
 	}
 }
 

@@ -70,8 +70,8 @@ func (c *copier) copyUnread(ctx context.Context, m *moment) error {
 	return c.checkAlive()
 }
 
-// confirm updates c.confirmed. If the process ends before the second stop, it is unknown whether it
-// has excluded the memory that was copied since then.
+// confirm updates c.confirmed. Without a second stop, it is unknown whether the process has
+// excluded the memory that was copied since then.
 func (c *copier) confirm() {
 	now := &moment{threads: c.first.threads, notes: c.first.notes}
 	if cmp.Or(c.readMappings(now), now.omitProtected(), c.checkDumpable(), c.checkAlive()) != nil || !c.hasMemory() {

@@ -33,6 +33,9 @@ func (c *copier) stopAgain(ctx context.Context, r *Result) (*moment, error) {
 	}
 	m, pause, err := c.observe(ctx, limit, c.correct)
 	r.SecondStop = pause
+	if errors.Is(err, ErrBusy) {
+		c.confirm()
+	}
 	switch {
 	case err == nil:
 		r.AfterStacks = m.time.Sub(c.first.time)
