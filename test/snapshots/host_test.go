@@ -12,7 +12,7 @@ import (
 	"example.io/coredump/pkg/stacktrace/stacktest"
 )
 
-// unit scales the memory of the programs and their limit.
+// unit scales the memory, the threads and the limit of the programs.
 const unit = mib
 
 // corestack compiles the program, and returns its path.

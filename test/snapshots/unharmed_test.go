@@ -37,7 +37,7 @@ func TestProgramContinuesUnharmed(t *testing.T) {
 		"rewritten memory, exact": {source: "storm.c", size: 416 * unit, used: 416 * unit, threads: 33, rounds: true, exact: true},
 		"pinned memory":           {source: "pinned.c", size: 300 * unit, used: 300 * unit, threads: 1},
 		"unused shared memory":    {source: "sparse_shared.c", size: 1024 * unit, used: unit, threads: 1},
-		"many threads":            {source: "many_threads.c", size: unit, used: unit, threads: 601},
+		"many threads":            {source: "many_threads.c", size: unit, used: unit, threads: 1 + 600*unit/mib},
 		"closed connections":      {source: "epoll_close.c", size: 100 * unit, used: 100 * unit, threads: 1},
 	} {
 		t.Run(name, func(t *testing.T) { s.test(t, stacks) })

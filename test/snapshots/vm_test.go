@@ -11,7 +11,7 @@ import (
 	"example.io/coredump/test/kerneltest"
 )
 
-// unit scales the memory of the programs and their limit. The emulated processor is slow.
+// unit scales the memory, the threads and the limit of the programs. Emulation is slow.
 const unit = mib / 8
 
 // corestack returns "", because the virtual machine cannot compile the program.

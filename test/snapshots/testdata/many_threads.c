@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Has 600 waiting threads, and starts a short one again and again.
+// Has 600 waiting threads for each MiB of UNIT, and starts a short one again and again.
 #include "program.h"
 
 static void *idle(void *unused)
@@ -22,7 +22,7 @@ static void start_one(void)
 
 int main(void)
 {
-	for (int i = 0; i < 600; i++)
+	for (size_t i = 0; i < 600 * UNIT / (1 << 20); i++)
 		spawn(idle, NULL);
 	return serve(map(UNIT, UNIT, MAP_PRIVATE), start_one);
 }
