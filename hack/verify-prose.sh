@@ -18,7 +18,7 @@ git ls-files --cached --others --exclude-standard '*.go' '*.sh' '*.yaml' '*.md' 
 # The directories in test/released are named after these commits.
 commits=$(git ls-files test/released | cut -d/ -f3 | grep -oE '^[0-9a-f]{7}' | sort -u)
 if git --no-pager grep --untracked -InF -e "$commits" -- README.md CHANGELOG.md SECURITY.md docs \
-  ':!docs/upgrade.md' ':!docs/compatibility.md' ':!docs/reference/earlier-releases.md'; then
+  ':!docs/reference/earlier-releases.md'; then
   echo "These lines name the commit of a release. Move what concerns it to docs/reference/earlier-releases.md." >&2
   exit 1
 fi
