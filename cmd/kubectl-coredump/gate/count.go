@@ -193,6 +193,10 @@ func (c *check) errorsDuringStops(since time.Time) (count int) {
 
 // repeatsWait reports whether repeats of a crash since --since can wait on the node. The status of
 // the pod refutes that if each repeat ends the container, and the container has left its loop.
+//
+// Repeats wait for 4 minutes after the last crash in a record. If the crash has repeated for over
+// an hour, they wait until the next record is due: up to 31 minutes, or 16 if the status shows no
+// further crash.
 func (c *check) repeatsWait(pc *v1alpha1.PodCrash) bool {
 	p := &pc.Spec.Process
 	endsContainer := p.Exit != nil || p.PID == 1

@@ -13,7 +13,9 @@ import (
 // maxEvents is the number of events of a namespace within the window that get their own alerts.
 const maxEvents = 10
 
-// usage says for which limit an event counts, and from when.
+// usage says for which limit an event counts, and from when. Each combination of period, plain and
+// badVersion has a separate limit of maxEvents. So plain exits, which few people receive, cannot
+// use up the alerts of other crashes, and an outage cannot hide a bad version.
 type usage struct {
 	period            period
 	plain, badVersion bool
@@ -22,6 +24,9 @@ type usage struct {
 
 func (e event) usage() usage { return usage{e.period, e.plain, e.isBadVersion(), e.start} }
 
+// isNear reports whether two events reach the same people at about the same time. It ignores
+// badVersion, because the alert about a bad version also replaces an uncertain one about its
+// workload. Only the count in limit compares that field.
 func (u usage) isNear(o usage) bool {
 	return u.period == o.period && u.plain == o.plain && u.start.Sub(o.start).Abs() < window
 }
@@ -41,8 +46,7 @@ func unmatched(sent map[string]alert, events []event) (all []usage) {
 
 // limit divides the events of a namespace into those with their own alerts, and those for a
 // summary. It drops an uncertain event that follows another one of its workload within the window,
-// unless it reports a loop. Plain exits have limits of their own, because few people receive them.
-// So do bad versions, which an outage must not hide.
+// unless it reports a loop.
 //
 // Events that were sent come first, so that a late record cannot exceed the limits.
 func limit(events []event, sent map[string]alert) (single, summarized []event) {
