@@ -44,6 +44,11 @@
 // asks it first, and limits the captures itself only if it gets no answer. Otherwise a burst of
 // crashes in one pod would cost other tenants their cores.
 //
+// In mode pipe, the node handler has no access to other processes. Each snapshot and each reading
+// of a heap therefore begins with a test crash: the node handler crashes a process of its own, and
+// the kernel starts corepipe as root. The decision about that crash contains the request; see
+// setup/snapshots.go.
+//
 // A dump is a repeat only if the whole stack is equal. Different bugs often crash in the same
 // instruction, for example in strlen. The first dumps in an hour are kept, because later ones add
 // little.
