@@ -39,8 +39,8 @@ func TestFullHeapOfASimilarKillIsAdviceButNotTheCause(t *testing.T) {
 	e := OfCrash(c)
 	e.SetLog(crashlog.Log{Text: []byte("2026-01-02T03:04:05Z stderr java.lang.OutOfMemoryError: Java heap space\n"), Similar: true}, "", "")
 	e.AdviseDump(Pod{Get: func() *corev1.Pod { return nil }, Events: func() []corev1.Event { return nil }})
-	if e.Log.FullHeap.Text != "" || len(e.Advice) != 3 || !strings.Contains(e.Advice[1], java.dumpSetting) {
-		t.Errorf("the cause is %q, and the advice %q; want no cause, a snapshot, and then a heap dump", e.Log.FullHeap, e.Advice)
+	if e.FullHeap() != nil || e.Log.FullHeap.Label != "full heap" || len(e.Advice) != 3 || !strings.Contains(e.Advice[1], java.dumpSetting) {
+		t.Errorf("the line is %q, and the advice %q; want no time and no cause, a snapshot, and then a heap dump", e.Log.FullHeap, e.Advice)
 	}
 }
 
