@@ -19,6 +19,7 @@
 // Where to begin a change:
 //
 //	which log is shown                       cluster/logs.go
+//	which heap dump or file is offered       explain/offer.go
 //	the settings for the dump of a runtime   explain/runtimes.go
 //	an exit without a record                 inquiry/runs.go
 //	when a container has recovered           podstate/health.go

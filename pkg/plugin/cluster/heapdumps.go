@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
@@ -23,7 +24,7 @@ const (
 
 // recentDumps returns the dumps and files among the newest records of the pod of a crash, newest
 // first, even before their upload.
-func (s *Session) recentDumps(ctx context.Context, c *v1alpha1.PodCrash) (dumps []v1alpha1.PodCrash, err error) {
+func (s *Session) recentDumps(ctx context.Context, c *v1alpha1.PodCrash) (dumps []Record, err error) {
 	t := Target{Pod: c.Spec.PodName}
 	var files, others int
 	err = eachPage(ctx, t.Options(), recentRecords, s.crashPages(c.Namespace), func(page *v1alpha1.PodCrashList) (more bool) {
@@ -34,7 +35,7 @@ func (s *Session) recentDumps(ctx context.Context, c *v1alpha1.PodCrash) (dumps 
 				others++
 			}
 			if d.Status.Core.State != v1alpha1.CoreMissing {
-				dumps = append(dumps, d)
+				dumps = append(dumps, Record{PodCrash: &d})
 			}
 		}
 		return others < recentRecords && files < maxSkippedFiles
@@ -42,40 +43,29 @@ func (s *Session) recentDumps(ctx context.Context, c *v1alpha1.PodCrash) (dumps 
 	return dumps, err
 }
 
-// RecentHeapDump returns the last heap dump of the run of a crash, even before its upload. It
-// returns nil if the newest records of the pod have none. full is a result of explain.FullHeap.
-func (s *Session) RecentHeapDump(ctx context.Context, c *v1alpha1.PodCrash, full *explain.Runtime) (*v1alpha1.PodCrash, error) {
-	dumps, err := s.recentDumps(ctx, c)
-	if d := explain.HeapDumpOf(dumps, c, full); d != nil {
-		return d, nil
-	}
-	return nil, err
-}
-
-// RecentFiles returns the collected files of the run of a crash, like RecentHeapDump.
-func (s *Session) RecentFiles(ctx context.Context, c *v1alpha1.PodCrash) ([]v1alpha1.PodCrash, error) {
-	dumps, err := s.recentDumps(ctx, c)
-	return explain.FilesOf(dumps, c), err
-}
-
-// StoredHeapDump returns the last stored heap dump of the run of a crash, or else the newest heap
-// dump of its workload, or nil. full is a result of explain.FullHeap.
-func (s *Session) StoredHeapDump(ctx context.Context, c *v1alpha1.PodCrash, full *explain.Runtime) (*v1alpha1.PodCrash, error) {
+// DumpsAround returns the dumps of all kinds that can help to explain a crash, newest first and
+// without stacks: the stored ones of its workload, and the recent ones of its pod even before their
+// upload. After an error, it also returns those that it has found.
+func (s *Session) DumpsAround(ctx context.Context, c *v1alpha1.PodCrash) (dumps []v1alpha1.PodCrash, err error) {
+	small := s.WithoutStacks()
 	t := Target{Workload: c.Workload()}
 	if c.Spec.WorkloadName == crash.SharedWorkload { // its pods are unrelated
 		t = Target{Pod: c.Spec.PodName}
 	}
-	dumps, err := s.ListDumps(ctx, c.Namespace, t.Options())
-	dumps = slices.DeleteFunc(dumps, func(r Record) bool { return r.Spec.DumpKind() != v1alpha1.KindHeapDump })
-	if err != nil || len(dumps) == 0 {
-		return nil, err
+	var stored []Record
+	var list sync.WaitGroup
+	list.Go(func() { stored, err = small.ListDumps(ctx, c.Namespace, t.Options()) })
+	recent, recentErr := small.recentDumps(ctx, c)
+	list.Wait()
+	if !LacksResource(recentErr) {
+		err = cmp.Or(recentErr, err)
 	}
-	SortRecords(dumps, "time")
-	var newest []v1alpha1.PodCrash
-	for _, d := range slices.Backward(dumps) {
-		newest = append(newest, *d.PodCrash)
+	all := withCrashes(stored, recent)
+	SortRecords(all, "time")
+	for _, d := range slices.Backward(all) {
+		dumps = append(dumps, *d.PodCrash)
 	}
-	return cmp.Or(explain.HeapDumpOf(newest, c, full), &newest[0]), nil
+	return dumps, err
 }
 
 func isCore(r Record) bool { return r.Spec.DumpKind() == v1alpha1.KindCore }
@@ -87,25 +77,28 @@ func (s *Session) notCoreError(d *v1alpha1.PodCrash) error {
 		download := explain.DownloadFiles([]v1alpha1.PodCrash{*d}).Sentence(s.App.Scope(s.Namespace))
 		return cli.NotFoundf("%s is the %s, not a core%s", d.Name, label, cli.Enclose("\n", download, ""))
 	}
-	return cli.NotFoundf("%s is a %s, not a core%s", d.Name, label, s.heapDumpLines(d))
+	return cli.NotFoundf("%s is a %s, not a core%s", d.Name, label, s.heapDumpLines(d, explain.DownloadHeapDump(d)))
 }
 
-// heapDumpHint returns heapDumpLines for the run of an exit, or "" if it finds no heap dump.
-func (s *Session) heapDumpHint(ctx context.Context, c *v1alpha1.PodCrash) string {
-	if c.Spec.Process.Exit == nil {
+// HeapDumpHint returns lines that say how to get the heap dump of a crash, or "" if it finds none.
+// Each line begins with a line break.
+func (s *Session) HeapDumpHint(ctx context.Context, c *v1alpha1.PodCrash) string {
+	e := explain.OfCrash(c)
+	if c.Spec.Process.Exit == nil && !e.CanHaveHeapDump() { // only the log shows the full heap of some exits
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
 	defer cancel()
-	d, _ := s.RecentHeapDump(ctx, c, explain.FullHeap(c, nil)) // the error of the caller is useful without the hint
+	dumps, _ := s.DumpsAround(ctx, c) // the output of the caller is useful without the hint
+	d := e.SetHeapDump(dumps, s.Now())
 	if d == nil {
 		return ""
 	}
-	return s.heapDumpLines(d)
+	return s.heapDumpLines(d, e.HeapDump)
 }
 
-// heapDumpLines returns further lines of an error, which say how to open a heap dump.
-func (s *Session) heapDumpLines(d *v1alpha1.PodCrash) string {
-	download := explain.DownloadHeapDump(d).Sentence(s.App.Scope(s.Namespace))
-	return cli.Enclose("\n", explain.HeapTools(d.Spec.Capture), "") + cli.Enclose("\n", download, "")
+// heapDumpLines returns further lines of a message, which say how to download and open a heap dump.
+func (s *Session) heapDumpLines(d *v1alpha1.PodCrash, download explain.Command) string {
+	sentence := download.Sentence(s.App.Scope(s.Namespace))
+	return cli.Enclose("\n", explain.HeapTools(d.Spec.Capture), "") + cli.Enclose("\n", sentence, "")
 }

@@ -70,7 +70,7 @@ func kindOf(c *publish.Crash) string {
 }
 
 // fileRefused returns the note of the Event CoreDumpFileRefused. The plugin reads the kind of the
-// dump at its beginning.
+// dump at its beginning, and the words "reached its hourly limit".
 func fileRefused(c *publish.Crash, replaceable bool) string {
 	stays := "It stays there."
 	if c.Meta.Collected.Format == string(v1alpha1.FormatHPROF) {
