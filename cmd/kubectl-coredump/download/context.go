@@ -7,6 +7,7 @@ import (
 	"context"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
@@ -19,7 +20,7 @@ type crashContext struct {
 // ContextFile returns a file in the crash context of a dump, or nil if there is none. Further files
 // of the same dump need no request. It is safe for concurrent use.
 func (d *Downloader) ContextFile(ctx context.Context, dump *v1alpha1.CoreDump, name string) ([]byte, error) {
-	if contextFileSize(dump, name) == 0 {
+	if cluster.ContextFileSize(dump, name) == 0 {
 		return nil, nil
 	}
 	last := d.lastContext.Load()
@@ -32,16 +33,4 @@ func (d *Downloader) ContextFile(ctx context.Context, dump *v1alpha1.CoreDump, n
 		d.lastContext.Store(last)
 	}
 	return contextarchive.Find(last.files, name), nil
-}
-
-// contextFileSize returns the size of a file in the crash context of a dump, or 0 if it is missing.
-func contextFileSize(dump *v1alpha1.CoreDump, name string) int64 {
-	if stored := dump.Status.Context; stored != nil {
-		for _, f := range stored.Files {
-			if f.Name == name {
-				return f.Size
-			}
-		}
-	}
-	return 0
 }

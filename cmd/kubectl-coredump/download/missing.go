@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
@@ -66,7 +67,7 @@ func (p *ProgramFiles) Warn(out io.Writer) {
 func (p *ProgramFiles) whyMissing(m missingFile) string {
 	code := cli.HTTPStatus(m.err)
 	unlisted := errors.Is(m.err, errNotListed)
-	storing := contextFileSize(p.Dump, contextarchive.DigestsFile) > 0
+	storing := cluster.ContextFileSize(p.Dump, contextarchive.DigestsFile) > 0
 	downloaded := slices.ContainsFunc(p.Opened, func(f *os.File) bool { return strings.HasPrefix(f.Name(), p.Dir) })
 	switch {
 	case errors.Is(m.err, errNotHashed):

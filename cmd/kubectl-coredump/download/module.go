@@ -15,6 +15,7 @@ import (
 	"slices"
 
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/stacktrace/symbols"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -61,7 +62,7 @@ func (p *ProgramFiles) identify(ctx context.Context, info corefile.CrashInfo) []
 
 // readDigests returns the digests in the crash context. An empty list needs no request.
 func (p *ProgramFiles) readDigests(ctx context.Context) ([]contextarchive.Digest, error) {
-	if contextFileSize(p.Dump, contextarchive.DigestsFile) <= int64(len("[]")) {
+	if cluster.ContextFileSize(p.Dump, contextarchive.DigestsFile) <= int64(len("[]")) {
 		return nil, nil
 	}
 	data, err := p.ContextFile(ctx, p.Dump, contextarchive.DigestsFile)
