@@ -40,6 +40,24 @@ func TestHealthyWorkloadGetsOneLine(t *testing.T) {
 	lacks(t, s.Cluster, "no crash is recorded")
 }
 
+func TestHealthyPodWithAFileSaysThatItRuns(t *testing.T) {
+	const runs = "It is running, and no crash is recorded."
+	s := newScene(t)
+	p := s.ready("pay")
+	s.log(p, "current", time.Minute, "listening")
+	file := s.File(p.Name, "run.jfr", time.Minute, []byte("recording\n")).Name
+	s.Expect(0, []string{runs, "file: 10 bytes\n", "download " + file}, "info", p.Name)
+	s.log(p, "current", time.Minute, "child 9 exited on signal 11 (SIGSEGV)")
+	s.Expect(0, nil, "info", p.Name)
+	lacks(t, s.Cluster, runs)
+	s.Expect(0, []string{s.File("deleted", "run.jfr", time.Minute, nil).Name}, "info", "deleted")
+	lacks(t, s.Cluster, runs)
+	s.log(p, "current", time.Minute, "listening")
+	failRequests(s.Cluster, "/podcrashes", notInstalled)
+	s.Expect(0, nil, "info", p.Name)
+	lacks(t, s.Cluster, runs)
+}
+
 func TestHealthyWorkloadKeepsThePointerToItsGroups(t *testing.T) {
 	s := newScene(t)
 	s.log(s.ready("pay"), "current", time.Minute, "listening")

@@ -122,7 +122,7 @@ func RecordOf(d *v1alpha1.CoreDump) Record {
 	if d.Status.Workload == "" {
 		crashgroup.Assign(d)
 	}
-	return Record{d.PodCrash(), d}
+	return Record{PodCrash: d.PodCrash(), Dump: d}
 }
 
 // RecordOfCrash is like RecordOf.
