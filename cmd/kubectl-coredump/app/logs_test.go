@@ -68,8 +68,9 @@ func TestCommandsSayWhyALogIsMissing(t *testing.T) {
 func TestPodWithoutARecordMayHaveBeenThinnedOut(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Exit("import-1", time.Hour, "FATAL")
-	c.Expect(4, []string{"has no recorded crashes", "thinned out"}, "logs", "import-30")
 	c.Expect(4, []string{"stored crash is named import-30", "its crash groups can remain"}, "info", "import-30")
+	c.Pod("import-30", time.Hour, true)
+	c.Expect(4, []string{"has no recorded crashes", "thinned out"}, "logs", "import-30")
 }
 
 func TestLogOfADumpNeedsThePermissionToDownload(t *testing.T) {

@@ -82,7 +82,7 @@ func findGroup(ctx context.Context, s *cluster.Session, filter cluster.Filter, a
 	t.Fields = "status.group!=" // not a snapshot
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
-		return t, err
+		return t, s.OrUnknownName(ctx, t, err)
 	}
 	if r.Status.Group == "" {
 		return t, cli.Usagef("%s has no crash group, because it is a snapshot, a heap dump, an echo or a stop", r.Name)

@@ -27,7 +27,7 @@ func (l *lister) listCrashes(ctx context.Context) error {
 		if l.onlyDumps {
 			objects = "core dumps"
 		}
-		l.printNone(objects)
+		l.printNone(ctx, objects)
 		return nil
 	}
 	if cut {

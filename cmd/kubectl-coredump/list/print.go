@@ -61,7 +61,7 @@ func (l *lister) printGroups(ctx context.Context, groups []v1alpha1.CrashGroup) 
 	case l.output.Objects():
 		return l.marshal(&v1alpha1.CrashGroupList{Items: append([]v1alpha1.CrashGroup{}, groups...)}, "CrashGroupList")
 	case len(groups) == 0 && !l.watch:
-		l.printNone("crashes")
+		l.printNone(ctx, "crashes")
 		return nil
 	}
 	var names []string
@@ -72,7 +72,7 @@ func (l *lister) printGroups(ctx context.Context, groups []v1alpha1.CrashGroup) 
 }
 
 // printNone says that there is nothing to list, if that is known.
-func (l *lister) printNone(objects string) {
+func (l *lister) printNone(ctx context.Context, objects string) {
 	if len(l.gaps.Skipped) > 0 {
 		return
 	}
@@ -85,7 +85,11 @@ func (l *lister) printNone(objects string) {
 		matching = "matching "
 	}
 	fmt.Fprintf(l.App.ErrOut, "No %s%s %s%s.\n", matching, objects, cli.Enclose("of ", l.target.Name(), " "), where)
-	if l.target.Name() != "" && l.namespace != "" { // the name or its kind can be wrong
+	switch {
+	case l.target.Name() == "", l.namespace == "":
+	case l.IsUnknown(ctx, l.target):
+		fmt.Fprintln(l.App.ErrOut, "warning:", l.UnknownNameError(l.target))
+	default: // the name or its kind can still be wrong
 		fmt.Fprintf(l.App.ErrOut, "To see what has crashed, run kubectl coredump list --group %s\n", l.App.Scope(l.namespace))
 	}
 }

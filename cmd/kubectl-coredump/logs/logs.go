@@ -94,7 +94,7 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 		}
 	}
 	if err != nil {
-		return log, err
+		return log, s.OrUnknownName(ctx, t, err)
 	}
 	if log, err = s.ReadLog(ctx, r, timeout); err != nil {
 		return log, fmt.Errorf("the log of %s is missing: %w", r.Name, err)

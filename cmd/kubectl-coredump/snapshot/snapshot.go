@@ -108,11 +108,11 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	pod, err := o.selectPod(ctx, s, t)
 	if err != nil {
-		return err
+		return s.OrUnknownName(ctx, t, err)
 	}
 	r, err := newRequest(ctx, s, pod, o)
 	if err != nil {
-		return err
+		return s.OrUnknownName(ctx, t, err)
 	}
 	c, err := r.wait(ctx, o.timeout)
 	r.end(ctx)

@@ -91,7 +91,7 @@ func TestSnapshotExplainsFailures(t *testing.T) {
 	c.Expect(1, []string{"error: No snapshot of a running process was taken: not enough free memory\n"}, "snapshot", "checkout")
 	c.Expect(2, []string{"specify a pod in lowercase letters"}, "snapshot", "Checkout")
 	c.Expect(2, []string{"specify a pod"}, "snapshot")
-	c.Expect(4, []string{`pods "other" not found`}, "snapshot", "other")
+	c.Expect(4, []string{"no pod, workload or stored crash is named other"}, "snapshot", "other")
 	c.Expect(4, []string{`pod checkout has no container "web", only app`}, "snapshot", "checkout", "-c", "web")
 	pod.Status.ContainerStatuses[0].Ready = false
 	c.Expect(1, []string{"container app of pod checkout is not ready; to take a snapshot now, omit --when-unready"}, "snapshot", "checkout", "--when-unready")
@@ -181,7 +181,8 @@ func TestSnapshotOfAWorkloadSelectsAPodThatIsNotReady(t *testing.T) {
 			t.Errorf("%s: want the newest snapshot as JSON, got %v:\n%s", name, err, &c.Out)
 		}
 	}
-	c.Expect(4, []string{"no running pod in namespace shop matches statefulset/quotes"}, "snapshot", "sts/quotes")
+	c.Expect(4, []string{"no running pod in namespace shop matches rollout/quotes"}, "snapshot", "rollout/quotes")
+	c.Expect(4, []string{"no pod, workload or stored crash is named sts/quotes"}, "snapshot", "sts/quotes")
 	c.Expect(4, []string{"is the name of a crash"}, "snapshot", c.Crashes[0].Name)
 	c.Expect(2, []string{"not a crash"}, "snapshot", "coredump/"+c.Crashes[0].Name)
 }

@@ -103,7 +103,7 @@ func pagePath(ctx context.Context, s *cluster.Session, t cluster.Target) (string
 	t.Latest = 1
 	r, err := s.FindRecord(ctx, t)
 	if err != nil {
-		return "", err
+		return "", s.OrUnknownName(ctx, t, err)
 	}
 	return pages.CrashPath(r.Namespace, r.Name), nil
 }

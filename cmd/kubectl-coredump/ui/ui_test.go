@@ -74,7 +74,7 @@ func TestUIOpensACrash(t *testing.T) {
 		}
 	}
 	c.Expect(4, []string{"cart-1"}, "ui", "group/cart-1")
-	c.Expect(4, []string{"pod cart"}, "ui", "cart")
+	c.Expect(4, []string{"is named cart"}, "ui", "cart")
 }
 
 // Servers of releases have no crash groups.
