@@ -128,6 +128,22 @@ func TestFailedPodsWithoutAnOwnerShareOneLine(t *testing.T) {
 	expectOutput(s.Cluster, "info", `\A2 of 2`, `^Failed pods without an owner: task-0 \(exit code 3\), task-1 \(exit code 3\)$`)
 }
 
+func TestOverviewReadsTheCauseOnlyOfTheFailedPodsThatItNames(t *testing.T) {
+	c := clustertest.New(t, Command)
+	for i := range 9 {
+		p := c.Pod(fmt.Sprint("task-", i), time.Hour, false)
+		p.Spec.RestartPolicy = corev1.RestartPolicyNever
+		p.Status.Phase = corev1.PodFailed
+		s := c.End(p, 139, time.Minute, "working")
+		*s = corev1.ContainerStatus{Name: s.Name, ContainerID: s.LastTerminationState.Terminated.ContainerID, State: s.LastTerminationState}
+		c.Crash(p.Name, time.Minute, clustertest.Limited).Spec.ContainerID = s.ContainerID
+	}
+	expectOutput(c, "info", `^Failed pods without an owner: (task-\d \(SIGSEGV in parse \(http.c:212\)\), ){6}and 3 more$`)
+	if n := requests(c, "task-6"); n > 0 {
+		t.Errorf("info sends %d requests about task-6, want none for a pod that it does not name", n)
+	}
+}
+
 func TestReadyWorkloadFailsIfItsWorkersKeepCrashing(t *testing.T) {
 	s := newScene(t)
 	p := s.ready("pay")
