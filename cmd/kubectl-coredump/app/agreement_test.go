@@ -270,3 +270,33 @@ func TestEachFormatPrintsTheFrameThatFaulted(t *testing.T) {
 		c.Expect(0, []string{"<summary>SIGSEGV in " + frame}, "report", name)
 	}
 }
+
+func TestAnswerNamesTheErrorOfAnotherActiveGroup(t *testing.T) {
+	const counted = cart + " has 1 other crash group; list --group shows all."
+	for name, test := range map[string]struct {
+		age            time.Duration
+		revision, want string
+	}{
+		"active":               {5 * time.Minute, "new", cart + " also crashed 5 minutes ago: KeyError in render (mail.py:18); list --group shows its 2 groups."},
+		"quiet":                {18 * time.Minute, "new", counted},
+		"version without pods": {5 * time.Minute, "old", counted},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := clustertest.New(t, Command)
+			r := c.Deploy("cart", time.Hour)
+			r.Begin("old", "1.0.0", time.Hour)
+			r.Begin("new", "1.1.0", 20*time.Minute)
+			r.Complete(4 * time.Minute)
+			add := func(revision string, age time.Duration) *v1alpha1.PodCrash {
+				record := c.Crash("cart-"+revision, age, clustertest.Limited)
+				record.Labels["pod-template-hash"] = revision
+				record.Spec.Owner = &v1alpha1.OwnerReference{Kind: "ReplicaSet", Name: "cart-" + revision}
+				return record
+			}
+			clustertest.KeyError.Record(add(test.revision, test.age))
+			for _, target := range []string{cart, "group/" + crashgroup.Name(add("new", time.Minute))} {
+				c.Expect(0, []string{test.want}, "info", target)
+			}
+		})
+	}
+}
