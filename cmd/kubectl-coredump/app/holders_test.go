@@ -45,7 +45,7 @@ func newFullQueue(t *testing.T, death clustertest.Death, log string) fullQueue {
 func TestHoldersFollowTheirHeapDumpInAllFormats(t *testing.T) {
 	q := newFullQueue(t, fullJavaHeap, heapSpace)
 	for _, command := range []string{"info", "info --all", "info --facts", "report -o markdown", "report"} {
-		for _, name := range []string{"orders", q.dump.Name} {
+		for _, name := range []string{"orders", q.dump.Name, "group/" + crashgroup.Name(q.crash)} {
 			q.Expect(0, nil, append(strings.Fields(command), name)...)
 			_, below, _ := strings.Cut(q.Out.String(), "download "+q.dump.Name)
 			for _, want := range []string{"about 61 MiB", "not necessarily a leak", "53 MiB", queue, "Shop.CATALOG (ArrayList)"} {
@@ -148,14 +148,6 @@ func TestHeapDumpOfAnotherContainerMustFitTheFullHeap(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestGroupNamesNoHolder(t *testing.T) {
-	q := newFullQueue(t, fullJavaHeap, heapSpace)
-	group := crashgroup.Name(q.crash)
-	if q.Expect(0, []string{"download " + q.dump.Name}, "info", "group/"+group); strings.Contains(q.Out.String(), "Shop.") {
-		t.Errorf("info prints this for the group, want no holder:\n%s", &q.Out)
 	}
 }
 

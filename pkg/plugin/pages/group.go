@@ -38,18 +38,15 @@ func (v View) Group(e explain.Explanation, g *v1alpha1.CrashGroup, crashes []v1a
 	versions := versions(g, groups)
 
 	var trace, source, threads, debug node
-	if explain.HasStack(g.Status.Frames) {
-		trace = stack(explain.Stack{Frames: g.Status.Frames})
+	if len(e.Stacks) > 0 {
+		trace = stack(e.Stacks[0])
 	}
 	if crash.GroupExitKind(g) == "" {
 		debug = v.commands(g.Namespace, e.Dump, "No dump can be downloaded.")
 	}
-	if typical != nil {
+	if trace != nil && typical != nil { // a group stores only the first frames of one thread
 		summary := typical.Status.Summary
-		example := explain.OfCrash(typical)
-		e.Heading = example.Heading
-		e.Location = example.Location
-		if len(example.Stacks) > 0 {
+		if example := explain.OfCrash(typical); len(example.Stacks) > 0 {
 			trace = stack(example.Stacks[0])
 		}
 		source = el("p", nil, copyStacks(summary), text(" from "), v.link(CrashPath(typical.Namespace, typical.Name), typical.Spec.PodName))
