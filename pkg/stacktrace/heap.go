@@ -88,10 +88,11 @@ type JavaDump struct {
 // HeapVariable is a variable of Python, or a field of Java. It contains no keys or values.
 type HeapVariable struct {
 	// Name is a path from a module or a running function, such as app.CACHE or main().rows. Each
-	// key or index in it is "[...]". For Java, it is like Shop.TENANTS[].queue.
+	// key or index in it is "[...]". For Java, it is like Shop.TENANTS[] > Tenant.queue.
 	Name string `json:"name"`
 	Type string `json:"type"`
 	// Entries is the length of a collection, and EntryType the type of most of its values, or "".
+	// Java has only EntryType: the class whose objects keep most of Bytes.
 	Entries   int64  `json:"entries,omitempty"`
 	EntryType string `json:"entryType,omitempty"`
 	// Bytes is an estimate of the memory that the variable holds.

@@ -35,7 +35,8 @@ func newFullQueue(t *testing.T, death clustertest.Death, log string) fullQueue {
 		Samples: []v1alpha1.MemorySample{{Anonymous: 110 << 20}}, Heap: &v1alpha1.HeapProfile{Language: "java", Limit: 64 << 20},
 	})
 	q.found = &v1alpha1.JavaDump{ObjectBytes: 61 << 20, OutOfMemory: true, Variables: []v1alpha1.HeapVariable{
-		{Name: "Shop.SERVICE.mailer.workQueue", Type: "LinkedBlockingQueue", Bytes: 53 << 20}, {Name: "Shop.CATALOG", Type: "ArrayList", Bytes: 7 << 20},
+		{Name: "Shop.SERVICE.mailer.workQueue", Type: "LinkedBlockingQueue", Bytes: 53 << 20},
+		{Name: "Shop.CATALOG", Type: "ArrayList", EntryType: "Item", Bytes: 7 << 20},
 	}}
 	q.dump = q.HeapDump("orders", time.Hour+time.Second, nil)
 	q.dump.Status.Summary = &v1alpha1.CrashSummary{Heap: &v1alpha1.HeapProfile{Language: "java", JavaDump: q.found}}
@@ -48,7 +49,7 @@ func TestHoldersFollowTheirHeapDumpInAllFormats(t *testing.T) {
 		for _, name := range []string{"orders", q.dump.Name, "group/" + crashgroup.Name(q.crash)} {
 			q.Expect(0, nil, append(strings.Fields(command), name)...)
 			_, below, _ := strings.Cut(q.Out.String(), "download "+q.dump.Name)
-			for _, want := range []string{"about 61 MiB", "not necessarily a leak", "53 MiB", queue, "Shop.CATALOG (ArrayList)"} {
+			for _, want := range []string{"about 61 MiB", "not necessarily a leak", "53 MiB", queue, "Shop.CATALOG (ArrayList, mostly Item)"} {
 				if !strings.Contains(below, want) {
 					t.Errorf("%s %s lacks %q below the download:\n%s", command, name, want, &q.Out)
 				}

@@ -2313,7 +2313,7 @@ func schema_pkg_apis_coredump_v1alpha1_HeapVariable(ref common.ReferenceCallback
 				Properties: map[string]spec.Schema{
 					"name": {
 						SchemaProps: spec.SchemaProps{
-							Description: "name is the path from a module or a running function to the variable, such as app.Cache.items. In Java, it begins at a static field or another root, as in Shop.ORDERS.queue.",
+							Description: "name is the path from a module or a running function to the variable, such as app.Cache.items. In Java, it begins at a static field, another root or a class, as in Shop.ORDERS.queue.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",

@@ -11,7 +11,20 @@ import (
 // maxSteps limits the length of a path. Only a linked list reaches it.
 const maxSteps = 200
 
-// holder is a path from a root to an object that holds many samples.
+// holder is a path from a root to an object that holds many samples. Each line of this example
+// is a step:
+//
+//	Shop.LAST ─▶ Item
+//	    cart  ─▶ Cart          climbs: all items link back to their cart
+//	    rules ─▶ HashMap
+//	    table ─▶ Node[]        inside
+//	    []    ─▶ Node          inside
+//	    next  ─▶ Node          inside
+//	    value ─▶ Rule          element
+//	    first ─▶ Term          linked: the path ends here, because the next step repeats the class
+//	    next  ─▶ Term
+//
+// Its label is Shop.LAST.cart.rules[] > Rule.first.
 type holder struct {
 	root *root
 	// steps begins with the object of the root.
@@ -22,6 +35,9 @@ type holder struct {
 	// climbs is true if the root reaches the samples through a back link.
 	climbs bool
 }
+
+// end returns the last step.
+func (h holder) end() step { return h.steps[len(h.steps)-1] }
 
 // isDoubtful reports whether the root may only visit a structure. From there,
 // the links of that structure can lead to all of it.
@@ -101,9 +117,7 @@ func (f *forest) descend(r *root, path []step) {
 	end := path[len(path)-1]
 	var children []int32
 	for _, i := range end.nodes {
-		for c := f.branches[i].child; c != none; c = f.branches[c].sibling {
-			children = append(children, c)
-		}
+		children = f.appendChildren(children, i)
 	}
 	type name struct {
 		field   uint64
@@ -129,7 +143,7 @@ func (f *forest) descend(r *root, path []step) {
 }
 
 // newHolder returns the holder for a path, without the last steps if they are details of a
-// collection or a linked structure.
+// collection or a linked structure. The comment of holder has an example.
 func newHolder(r *root, path []step) holder {
 	markInsides(path)
 	linked := false

@@ -15,17 +15,17 @@ import (
 
 func TestDumpsOfRealJVMs(t *testing.T) {
 	holders := map[string]string{
-		"sessions": "Leaks.SERVICE.sessions (ConcurrentHashMap)",
-		"recent":   "Leaks.SERVICE.recent (LinkedHashMap)",
-		"sorted":   "Leaks.SERVICE.sorted (TreeMap)",
-		"index":    "Leaks.SERVICE.index (ConcurrentSkipListMap)",
-		"seen":     "Leaks.SERVICE.seen (Collections$SynchronizedSet)",
-		"history":  "Leaks.SERVICE.history (LinkedList)",
+		"sessions": "Leaks.SERVICE.sessions (ConcurrentHashMap of Leaks$Order)",
+		"recent":   "Leaks.SERVICE.recent (LinkedHashMap of Leaks$Order)",
+		"sorted":   "Leaks.SERVICE.sorted (TreeMap of Leaks$Order)",
+		"index":    "Leaks.SERVICE.index (ConcurrentSkipListMap of Leaks$Order)",
+		"seen":     "Leaks.SERVICE.seen (Collections$SynchronizedSet of Leaks$Order)",
+		"history":  "Leaks.SERVICE.history (LinkedList of Leaks$Order)",
 		"export":   "Leaks.SERVICE.export (ByteArrayOutputStream)",
-		"shutdown": "Leaks.SERVICE.shutdown (CompletableFuture)",
-		"mailer":   "Leaks.SERVICE.mailer.workQueue (LinkedBlockingQueue)",
-		"context":  "the thread-local Leaks.CONTEXT (ArrayList)",
-		"full":     "a variable of Leaks.report (ArrayList)",
+		"shutdown": "Leaks.SERVICE.shutdown (CompletableFuture of Leaks$Order)",
+		"mailer":   "Leaks.SERVICE.mailer.workQueue (LinkedBlockingQueue of Leaks$Order)",
+		"context":  "the thread-local Leaks.CONTEXT (ArrayList of Leaks$Order)",
+		"full":     "a variable of Leaks.report (ArrayList of Leaks$Order)",
 	}
 	for version, jdk := range stacktest.JDKs(t) {
 		t.Run(version, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestDumpsOfRealJVMs(t *testing.T) {
 					t.Fatalf("Search(%s) = %+v, %v; want %s", name, r, err, want)
 				}
 				v := r.Variables[0]
-				if v.Name+" ("+v.Type+")" != want || v.Bytes < 7<<20 || r.Incomplete || r.OutOfMemory != (name == "full") {
+				if holderText(v) != want || v.Bytes < 7<<20 || r.Incomplete || r.OutOfMemory != (name == "full") {
 					t.Errorf("Search(%s) = %+v, want 7 MiB or more in %s, and OutOfMemory only for the last dump", name, r, want)
 				}
 			}

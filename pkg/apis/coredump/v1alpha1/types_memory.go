@@ -190,7 +190,7 @@ type JavaDump struct {
 // HeapVariable is a variable of a Python program, or a field of a Java program.
 type HeapVariable struct {
 	// name is the path from a module or a running function to the variable, such as
-	// app.Cache.items. In Java, it begins at a static field or another root, as in
+	// app.Cache.items. In Java, it begins at a static field, another root or a class, as in
 	// Shop.ORDERS.queue.
 	Name string `json:"name"`
 	// type is the type of its value, such as dict.
