@@ -126,6 +126,9 @@ func (g *graph) rootOf(object uint64) *root {
 // add adds a node for an object, and returns its index.
 func (g *graph) add(object uint64, n node) int32 {
 	n.root = g.rootOf(object)
+	if n.class.stackSizeAt != 0 {
+		n.root = &root{kind: virtualStack}
+	}
 	n.fresh = g.pass
 	i := int32(len(g.nodes))
 	g.nodes = append(g.nodes, n)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"example.io/coredump/pkg/stacktrace/stacktest"
@@ -32,9 +33,7 @@ func TestDumpsOfRealJVMs(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			stacktest.Run(t, filepath.Join(jdk, "javac"), "-d", dir, "testdata/Leaks.java")
-			out, _ := exec.Command(filepath.Join(jdk, "java"), "-Xmx32m", "-XX:+HeapDumpOnOutOfMemoryError", "-XX:+ExitOnOutOfMemoryError",
-				"-XX:HeapDumpPath="+dir+"/full.hprof", "-cp", dir, "Leaks", dir).CombinedOutput() // it fails at its end
-			t.Logf("%s", out)
+			fillHeap(t, jdk, dir+"/full.hprof", "Leaks", dir)
 			for name, want := range holders {
 				file, err := os.ReadFile(filepath.Join(dir, name+".hprof"))
 				required.NoError(t, err)
@@ -49,4 +48,42 @@ func TestDumpsOfRealJVMs(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFullHeapsWithFillersAndVirtualThreads(t *testing.T) {
+	for version, jdk := range stacktest.JDKs(t) {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			holders := map[string]string{"arrays": `^\d+% Full.FILES `}
+			if version != "17" {
+				holders["stacks"] = `^[5-8]0% the stacks of virtual threads `
+				holders["variables"] = `^[5-8]0% a variable of Full.handle `
+			}
+			if version == "21" { // its dumps lack the variables of virtual threads
+				holders["variables"] += "|^$"
+			}
+			dir := t.TempDir()
+			stacktest.Run(t, filepath.Join(jdk, "javac"), "-d", dir, "testdata/Full.java")
+			for name, want := range holders {
+				dump := filepath.Join(dir, name+".hprof")
+				fillHeap(t, jdk, dump, "-XX:+UseG1GC", "-Xint", "Full", name)
+				file, err := os.ReadFile(dump)
+				required.NoError(t, err)
+				r, err := search(t.Context(), file)
+				if err != nil || r.Incomplete || !regexp.MustCompile(want).MatchString(summary(r)) {
+					t.Errorf("Search(%s) = %+v, %v; want a complete result that matches %q", name, r, err, want)
+				}
+			}
+		})
+	}
+}
+
+// fillHeap runs a JVM until its heap is full. Its classes are in the directory of the dump.
+func fillHeap(t *testing.T, jdk, dump string, args ...string) {
+	t.Helper()
+	options := []string{
+		"-Xmx32m", "-XX:+HeapDumpOnOutOfMemoryError", "-XX:+ExitOnOutOfMemoryError", "-XX:HeapDumpPath=" + dump, "-cp", filepath.Dir(dump),
+	}
+	out, _ := exec.Command(filepath.Join(jdk, "java"), append(options, args...)...).CombinedOutput() // it fails at its end
+	t.Logf("%s", out)
 }

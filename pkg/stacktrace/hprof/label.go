@@ -121,6 +121,8 @@ func (r *root) text(names map[uint64]string, first section) string {
 		}
 	case variable, variableOfJDK:
 		start = "a variable of " + member
+	case virtualStack:
+		return "the stacks of virtual threads"
 	case thread:
 		start = "a thread"
 	case classLoader:

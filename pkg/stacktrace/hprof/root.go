@@ -13,7 +13,8 @@ import (
 type rootKind uint8
 
 const (
-	staticField rootKind = iota + 1
+	virtualStack rootKind = iota + 1 // the frames of a virtual thread, wherever it waits
+	staticField
 	threadLocal
 	finalizerQueue
 	variable
@@ -57,13 +58,13 @@ func (r *root) compare(other *root) int {
 func (r *root) isFinal() bool { return r != nil && r.rank() < variable }
 
 // root returns the root that an item describes.
-func (s stacks) root(item []byte) root {
+func (s *stacks) root(item []byte) root {
 	r := root{object: id(item[1:]), kind: otherRoot}
 	switch item[0] {
 	case tagThread:
 		r.kind = thread
 	case tagLocal: // tag, object, thread, index of the frame
-		stack := s.threads[u4(item[9:])]
+		stack := s.distinct[s.byThread[uint32(u4(item[9:]))]]
 		if i := u4(item[13:]); i < int64(len(stack)) && stack[i].class != nil {
 			r = root{object: r.object, class: stack[i].class, name: stack[i].name, depth: int32(len(stack) - 1 - int(i)), kind: variable}
 			if r.class.inJDK() {

@@ -21,6 +21,9 @@ type Dump struct {
 	strings          map[string]ID
 	serials          map[ID]uint32
 	threads          uint32
+	// running contains the classes of frames by their name.
+	running    map[string]ID
+	stackChunk ID
 }
 
 func encode(values ...any) (b []byte) {
@@ -97,6 +100,22 @@ func (d *Dump) Bytes(content []byte) ID {
 	return id
 }
 
+// IntsAt adds an array of n integers. Its ID is its address.
+func (d *Dump) IntsAt(id ID, n int) {
+	d.objects = append(d.objects, encode(byte(0x23), id, uint32(0), uint32(n), byte(10), make([]byte, 4*n)))
+}
+
+// VirtualStack adds the stack of a virtual thread, with frames of size bytes.
+func (d *Dump) VirtualStack(size int) ID {
+	if d.stackChunk == 0 {
+		d.stackChunk = d.Class("jdk/internal/vm/StackChunk", 0, "parent", "size")
+		d.classes[len(d.classes)-1] = 10 // the last field is an integer
+	}
+	id := d.NewID()
+	d.objects = append(d.objects, encode(byte(0x21), id, uint32(0), d.stackChunk, uint32(12), ID(0), uint32(size/8)))
+	return id
+}
+
 // Frame is a running method, with the value of one variable.
 type Frame struct {
 	Class, Method string
@@ -105,11 +124,16 @@ type Frame struct {
 
 // Thread adds a thread with a stack, the innermost frame first.
 func (d *Dump) Thread(stack ...Frame) {
-	d.threads++
+	if d.threads++; d.running == nil {
+		d.running = map[string]ID{}
+	}
 	var frames []ID
 	for i, f := range stack {
+		if d.running[f.Class] == 0 {
+			d.running[f.Class] = d.Class(f.Class, 0)
+		}
 		id := d.NewID()
-		frame := record(4, encode(id, d.name(f.Method), [2]ID{}, d.serials[d.Class(f.Class, 0)], uint32(0)))
+		frame := record(4, encode(id, d.name(f.Method), ID(0), ID(0), d.serials[d.running[f.Class]], uint32(0)))
 		d.records = append(d.records, frame...)
 		d.objects = append(d.objects, encode(byte(3), f.Variable, d.threads, uint32(i)))
 		frames = append(frames, id)
