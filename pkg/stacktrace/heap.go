@@ -92,7 +92,7 @@ type HeapVariable struct {
 	Name string `json:"name"`
 	Type string `json:"type"`
 	// Entries is the length of a collection, and EntryType the type of most of its values, or "".
-	// Java has only EntryType: the class whose objects keep most of Bytes.
+	// Java has only EntryType: the class that keeps most of Bytes.
 	Entries   int64  `json:"entries,omitempty"`
 	EntryType string `json:"entryType,omitempty"`
 	// Bytes is an estimate of the memory that the variable holds.

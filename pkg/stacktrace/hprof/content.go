@@ -12,7 +12,7 @@ type content struct {
 	open int
 }
 
-// entryType returns the class whose objects keep more than two thirds of a sum, or "". Libraries
+// entryType returns the class that keeps more than two thirds of a sum, or "". Libraries
 // wrap the objects of an application, so it returns the innermost one, which keeps the least.
 func (f *forest) entryType(s sum) string {
 	name := ""

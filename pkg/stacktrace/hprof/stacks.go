@@ -86,7 +86,7 @@ func (d *dump) readStack() {
 	}
 }
 
-// frameBytes returns the size of the frames in the instance at the offset of the reader, whose item
+// frameBytes returns the size of the frames in the instance at the offset of the reader. Its item
 // has size bytes. Only the stack of a virtual thread has frames, and the file omits them.
 func (d *dump) frameBytes(c *class, size int64) int64 {
 	const wordSize, maxStack = 8, 16 << 20
@@ -96,7 +96,7 @@ func (d *dump) frameBytes(c *class, size int64) int64 {
 	return min(wordSize*u4(d.peek(size)[c.stackSizeAt:]), maxStack)
 }
 
-// addStackRoot gives a node the root of a thread or a variable that the table of roots may lack,
+// addStackRoot sets the root of a node to a thread or a variable that the table of roots may lack,
 // unless the node has a better one.
 func (g *graph) addStackRoot(item []byte) {
 	s := g.dump.stacks
