@@ -25,6 +25,9 @@ var endings = map[v1alpha1.Ending]string{
 	v1alpha1.EndingWorkerKilled:  "worker out of memory",
 }
 
+// WhileStopping marks a crash after the deletion of its pod has begun.
+const WhileStopping = "while its pod was being stopped"
+
 // Exit returns the title and the text for the summary of an exit. The title is "" if the code says
 // the same. The text still begins with the code, from which released programs know the kind.
 func Exit(c *v1alpha1.PodCrash) (title, stored string) {
@@ -40,7 +43,7 @@ func Exit(c *v1alpha1.PodCrash) (title, stored string) {
 		remarks = join(", ", remarks, "logged")
 	}
 	if e.DuringStop {
-		remarks = join(", ", remarks, "while its pod was being stopped")
+		remarks = join(", ", remarks, WhileStopping)
 	}
 	title = s.Code
 	stored = s.Text

@@ -40,6 +40,23 @@ func TestOnlyTheStopSignalOfATerminatingPodIsAStop(t *testing.T) {
 	}
 }
 
+func TestOnlyACrashInADeletedPodSaysThatThePodWasStopping(t *testing.T) {
+	for name, test := range map[string]struct {
+		meta           spool.Meta
+		deleting, want bool
+	}{
+		"deletion":    {spool.Meta{Signal: 11}, true, true},
+		"new image":   {spool.Meta{Signal: 11}, false, false},
+		"stop signal": {spool.Meta{Signal: 3}, true, false},
+		"snapshot":    {spool.Meta{Snapshot: true}, true, false},
+	} {
+		c := Crash{Meta: &test.meta, Container: identity.Container{StopSignal: "SIGQUIT", Terminating: true, PodDeleting: test.deleting}}
+		if p := c.PodCrash().Spec.Process; p.PodStopping != test.want || p.DuringStop() {
+			t.Errorf("%s: podStopping is %t and duringStop %t, want %t and false", name, p.PodStopping, p.DuringStop(), test.want)
+		}
+	}
+}
+
 func TestOnlyProcessesOfUsersAreManual(t *testing.T) {
 	for _, test := range []struct {
 		use               identity.ExecUse

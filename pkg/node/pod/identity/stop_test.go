@@ -59,5 +59,8 @@ func TestLookupFindsTheStopSignalOfATerminatingPod(t *testing.T) {
 		if err != nil || c.Terminating != tc.terminating || c.StopSignal != tc.want {
 			t.Errorf("%s: terminating %t with %q, %v; want %t with %q", name, c.Terminating, c.StopSignal, err, tc.terminating, tc.want)
 		}
+		if c.PodDeleting != tc.terminating {
+			t.Errorf("%s: the pod is being deleted: %t, want %t", name, c.PodDeleting, tc.terminating)
+		}
 	}
 }

@@ -108,7 +108,11 @@ func (f *file) add(repeat *file) {
 	if status.Repeats == nil {
 		status.Repeats = &v1alpha1.CrashRepeats{}
 	}
-	at := repeat.Crash.Spec.Process.Time
+	first := &f.Crash.Spec.Process
+	next := &repeat.Crash.Spec.Process
+	first.PodStopping = first.PodStopping && next.PodStopping
+	first.DumpMilliseconds = max(first.DumpMilliseconds, next.DumpMilliseconds)
+	at := next.Time
 	all := status.Repeats
 	all.Count++
 	if all.LastTime.Before(&at) {
