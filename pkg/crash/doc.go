@@ -34,6 +34,7 @@
 //	record a termination with exit code 0   two short runs
 //	count a crash as a repeat               another crash within 16 minutes
 //	explain an exit by its newest record    same pod, container and code, while repeats can wait
+//	explain another exit code by a core     ten seconds after its dump, or while repeats can wait
 //	show a ready container as failing       two restarts, and no recovery yet
 //	stop a rollout                          three failures and not ready, or three kills by a probe
 //	send a message                          three failures in five minutes, or six in a row
@@ -47,6 +48,7 @@
 //	the level or meaning of a log line       pkg/stacktrace/logline; its roles determine groups
 //	when a logged trace is the cause         pkg/stacktrace/logtrace/logged.go
 //	evidence about an exit                   podexit/evidence.go
+//	which exit a core explains               join.go, podexit/core.go
 //	the cause of an OOM kill, and advice     memory/kill.go, memory/blame.go, memory/next.go
 //	the Python variable that holds memory    pkg/stacktrace/language/python/heap.go
 //	the Java field that holds memory         pkg/stacktrace/hprof

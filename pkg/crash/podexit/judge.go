@@ -111,12 +111,19 @@ func Judge(e *Evidence, now time.Time) Verdict {
 		return Verdict{Why: Unseen}
 	case e.Finished.Before(e.RecordedSince):
 		return Verdict{Why: Earlier}
-	case e.Dumped:
-		return Verdict{Why: HasCore}
 	case e.OptedOut:
 		return Verdict{Why: OptedOut}
 	case e.Unidentified:
 		return Verdict{Why: Unidentified}
+	case e.Dumped:
+		return e.judgeAfterCore(now)
+	}
+	return e.judgeAlone(now)
+}
+
+// judgeAlone returns the verdict about an end as if no core had preceded it.
+func (e *Evidence) judgeAlone(now time.Time) Verdict {
+	switch {
 	case e.Status == nil:
 		return Verdict{Needs: NeedsStatus}
 	case e.Status.Role.Ephemeral:
@@ -124,7 +131,7 @@ func Judge(e *Evidence, now time.Time) Verdict {
 	}
 	age := max(now.Sub(e.Finished), now.Sub(e.Found)) // the clock can be set back
 	stop := e.judgeStop(age)
-	mayBeKilled := e.Events.Probe != "" || e.canBeProbeKill() || e.canBeHookKill() || e.canFailWithPod()
+	mayBeKilled := e.mayBeKilled()
 	switch {
 	case stop.Why == Stopped && e.hasStopCode() && !e.outOfMemory():
 		return stop
@@ -158,6 +165,11 @@ func Judge(e *Evidence, now time.Time) Verdict {
 		return Verdict{Needs: NeedsTime}
 	}
 	return Verdict{Why: e.whyHarmless()}
+}
+
+// mayBeKilled reports whether the kubelet can have ended the run for a probe, a hook or a limit.
+func (e *Evidence) mayBeKilled() bool {
+	return e.Events.Probe != "" || e.canBeProbeKill() || e.canBeHookKill() || e.canFailWithPod()
 }
 
 // whyHarmless returns the reason why an end that the program has chosen is no crash, or "".

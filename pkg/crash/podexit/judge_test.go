@@ -69,6 +69,7 @@ func TestJudge(t *testing.T) {
 
 		stopped    = func(e *Evidence) { e.Others.SandboxStopped = true }
 		oom        = func(e *Evidence) { e.Reason = "OOMKilled" }
+		dumped     = func(e *Evidence) { e.Dumped = true }
 		survived   = func(e *Evidence) { e.SurvivedKills = true }
 		short      = func(e *Evidence) { e.Started = e.Finished.Add(-time.Second) }
 		class      = func(e *Evidence) { e.Log.Words = lastwords.Words{Class: "ConnectionRefused"} }
@@ -91,6 +92,7 @@ func TestJudge(t *testing.T) {
 
 		crashed  = Verdict{}
 		stop     = Verdict{Why: Stopped}
+		hasCore  = Verdict{Why: HasCore}
 		waits    = Verdict{Needs: NeedsTime}
 		liveness = Verdict{Ending: v1alpha1.EndingLivenessProbe, Message: refused}
 		probable = Verdict{Ending: v1alpha1.EndingKubelet, Inferred: true}
@@ -115,6 +117,17 @@ func TestJudge(t *testing.T) {
 		"no log yet":          {1, []fact{func(e *Evidence) { e.Log = nil }}, 0, Verdict{Needs: NeedsLog}},
 		"stop needs no log":   {143, []fact{probed, deleted, func(e *Evidence) { e.Log = nil }}, 0, stop},
 		"kubectl debug":       {1, []fact{role(Role{Helper: true, Ephemeral: true}), keyError}, 0, Verdict{Why: Ephemeral}},
+
+		"script after a core":        {1, []fact{service, dumped, keyError}, 0, hasCore},
+		"probed agent after a core":  {0, []fact{probed, seen, dumped, unready, forbidden}, time.Hour, hasCore},
+		"hook after a core":          {0, []fact{hooked, seen, dumped, status(func(s *Status) { s.Ending = hook.Ending })}, 0, hasCore},
+		"stop after a core":          {143, []fact{probed, deleted, dumped}, 0, hasCore},
+		"core by the stop signal":    {131, []fact{probed, seen, dumped, events(unhealthy, killing)}, 0, hasCore},
+		"core after an OOM kill":     {139, []fact{service, seen, dumped, oom}, 0, hasCore},
+		"OOM kill after a core":      {137, []fact{service, seen, dumped, oom}, 0, crashed},
+		"probe kill after a core":    {0, []fact{probed, seen, dumped, events(unhealthy, killing)}, 0, liveness},
+		"unread Events after a core": {137, []fact{probed, seen, dumped}, 0, Verdict{Needs: NeedsEvents}},
+		"opt-out after a core":       {1, []fact{dumped, func(e *Evidence) { e.OptedOut = true }}, 0, Verdict{Why: OptedOut}},
 
 		"success":                 {0, []fact{job}, 0, Verdict{Why: Succeeded}},
 		"loop with code 0":        {0, []fact{service, seen, short, after(0, time.Second, "")}, 0, crashed},

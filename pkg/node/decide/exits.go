@@ -108,10 +108,10 @@ func (h *Handler) observe(ctx context.Context, j *job) (err error) {
 	if e.OptedOut || e.Unidentified {
 		return nil
 	}
-	if err == nil {
+	if err == nil && !e.Dumped {
 		e.Dumped, err = h.hasDumped(e)
 	}
-	if err == nil && !e.Dumped {
+	if err == nil {
 		err = h.opts.Exits.Observe(ctx, e)
 	}
 	if err != nil && e.Log == nil && h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) {
@@ -144,10 +144,6 @@ func released(c *publish.Crash) (id cgroup.ID, at time.Time, ok bool) {
 	return id, at, err == nil && !c.Meta.Snapshot
 }
 
-// exitAfterDump is the time from the end of a dump within which the exit of its container belongs
-// to the same crash. A launcher or a shell can need that long to pass the failure on.
-const exitAfterDump = 10 * time.Second
-
 // hasDumped reports whether the kernel has reported a crash in the container just before its end.
 // That crash has the record, which is hidden if the process was privileged. A process of kubectl
 // exec does not count.
@@ -155,7 +151,7 @@ func (h *Handler) hasDumped(exit *exits.Exit) (dumped bool, err error) {
 	if exit.Ending == v1alpha1.EndingWorkerKilled {
 		return false, nil
 	}
-	recent := func(at time.Time) bool { return exit.Finished.Sub(at) < exitAfterDump }
+	recent := func(at time.Time) bool { return crash.SoonAfterDump(at, exit.Finished) }
 	// In this order, an entry cannot be missed: noteCrash precedes its removal.
 	names, err := h.opts.Spool.EntriesOf(exit.PodUID)
 	if err != nil {

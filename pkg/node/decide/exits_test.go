@@ -176,6 +176,19 @@ func TestDeathWithACoreHasNoSecondRecord(t *testing.T) {
 	}
 }
 
+func TestOOMKillAfterACoreHasItsOwnRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		r := &fakeRuntime{}
+		f.recordExits(t, r, "")
+		f.entryOf(t, newMeta(), spool.Outcome{Answered: true, Suppressed: spool.ReasonRateLimit})
+		r.end("shop", "app", 137, crash.OOMKilled)
+		if got := f.watch(t, promised); !slices.Equal(got, []string{crash.OutOfMemory}) {
+			t.Errorf("the reported exits are %q, want the OOM kill", got)
+		}
+	})
+}
+
 func TestLongLogsOfATenantDelayNoOtherOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
