@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/crash/emptydir"
+	"example.io/coredump/pkg/crash/podexit"
 )
 
 // setup is what the spec and the log show about the settings of a container.
@@ -47,6 +48,9 @@ func newSetup(pod *corev1.Pod, container string, log []byte) *setup {
 
 // isKnown reports whether the spec of the container is known.
 func (s *setup) isKnown() bool { return s.container.Name != "" }
+
+// memoryLimit returns the limit of the container or of its pod in bytes, or 0.
+func (s *setup) memoryLimit() int64 { return podexit.MemoryLimit(s.pod, &s.container) }
 
 // has reports whether a setting is shown. Any number above 0 counts for a setting that ends in =1.
 func (s *setup) has(setting string) bool {
@@ -144,7 +148,7 @@ func (s *setup) proposedDirectory(current string) string {
 // twice the heap.
 func (s *setup) hasRoom(dir string) bool {
 	d, _ := emptydir.Of(s.pod, s.container, dir)
-	memory := s.container.Resources.Limits.Memory().Value()
+	memory := s.memoryLimit()
 	return s.inEmptyDir(dir) && slices.ContainsFunc(s.pod.Spec.Volumes, func(v corev1.Volume) bool {
 		if v.Name != d.Volume || v.EmptyDir.Medium != corev1.StorageMediumDefault {
 			return false

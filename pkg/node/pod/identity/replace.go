@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/crash/podexit"
 )
 
 // definition contains settings of a container. If they change, the kubelet stops its run and
@@ -34,10 +36,7 @@ func definitionOf(p *corev1.Pod, c *corev1.Container) definition {
 			continue
 		}
 		request := c.Resources.Requests[policy.ResourceName]
-		limit := c.Resources.Limits[policy.ResourceName]
-		if limit.IsZero() && p.Spec.Resources != nil {
-			limit = p.Spec.Resources.Limits[policy.ResourceName]
-		}
+		limit := podexit.Limit(p, c, policy.ResourceName)
 		d.Resources += fmt.Sprintf("%s=%d/%d;", policy.ResourceName, request.MilliValue(), limit.MilliValue())
 	}
 	return d
