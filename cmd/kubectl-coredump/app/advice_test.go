@@ -146,6 +146,9 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 			[]string{warning + ". For that run, raise the memory limit to 1216Mi, and keep the heap at its size with --max-old-space-size=48." + nodeFlags, mount}},
 		"Node.js with a heap limit": {abort, nodeFull, small + ", args: [--max-old-space-size=100]",
 			[]string{warning + ". For that run, raise the memory limit to 2256Mi." + nodeFlags, mount}},
+		"Node.js with a percentage": {abort, nodeFull, small + ", args: [--max-old-space-size-percentage=20, --max-old-space-size=100]",
+			[]string{warning + ". For that run, raise the memory limit to 1216Mi, and keep the heap at its size with --max-old-space-size=48. " +
+				"Remove --max-old-space-size-percentage, because it overrides --max-old-space-size." + nodeFlags, mount}},
 		"Node.js with enough": {abort, nodeFull, "resources: {limits: {memory: 2Gi}}", []string{warning + ", here 1216 MiB in all." + nodeFlags, mount}},
 		"OOM kill":            {clustertest.OOMKill, "", small, nil},
 		"OOM kill with the flag": {clustertest.OOMKill, "", snapshotOn, []string{"The heap snapshot of --heapsnapshot-near-heap-limit can be the cause of this kill. " +
