@@ -13,6 +13,9 @@ import (
 	"example.io/coredump/pkg/util/safetext"
 )
 
+// maxInstructionSet limits the name of an instruction set in bytes.
+const maxInstructionSet = 16
+
 // addFirstError adds the kind, the code and the address of the first error to a summary. stack is
 // the whole stack of the crashing thread, and first is nil if the process was not traced.
 func addFirstError(s *v1alpha1.CrashSummary, info corefile.CrashInfo, first *stacktrace.FirstError, stack frames.Stack) {
@@ -22,6 +25,7 @@ func addFirstError(s *v1alpha1.CrashSummary, info corefile.CrashInfo, first *sta
 	if first != nil {
 		info = info.With(first.Siginfo)
 		s.MappedFile = safetext.Tail(first.MappedFile, frames.MaxPath)
+		s.InstructionSet = safetext.Line(first.InstructionSet, maxInstructionSet)
 	}
 	_, stack = cause.FirstSignal("", stack)
 	if info.Fault && (cause.FaultInAbort(stack) || first != nil && first.Instruction == stacktrace.Halt && info.PID == 1) {

@@ -15,6 +15,8 @@ type FirstError struct {
 	MappedFile string `json:"mappedFile,omitempty"`
 	// Instruction is the kind of the instruction that failed, or "" if it is none of them.
 	Instruction Instruction `json:"instruction,omitempty"`
+	// InstructionSet is the set of a Missing instruction, such as AVX-512, if that is certain.
+	InstructionSet string `json:"instructionSet,omitempty"`
 }
 
 // Instruction is a kind of instruction that always fails.

@@ -41,6 +41,9 @@ func faultReason(signal string, c cause.Crash) string {
 	return fmt.Sprintf("%s, field at offset %d", cause.NullPointer, offset)
 }
 
+// FullSharedMemory begins the reason of a fault in a file in /dev/shm.
+const FullSharedMemory = "/dev/shm is full"
+
 // missingPage describes why the kernel had no page for a mapped file, whose path can be unknown.
 // The signal is the same for both reasons; see mmap(2). The kernel names anonymous mappings of huge
 // pages like a file.
@@ -49,7 +52,7 @@ func missingPage(file string) string {
 	case file == "/anon_hugepage":
 		return "no huge page is available"
 	case strings.HasPrefix(file, "/dev/shm/"):
-		return withDetail("/dev/shm is full, or a mapped file was truncated", file)
+		return withDetail(FullSharedMemory+", or a mapped file was truncated", file)
 	}
 	return withDetail("mapped file was truncated, or its file system is full", file)
 }

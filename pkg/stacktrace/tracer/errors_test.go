@@ -89,6 +89,9 @@ func TestSummaryBeginsWithFirstError(t *testing.T) {
 			if got := s.Text + " | " + s.Code + " | " + s.Address; !regexp.MustCompile("^" + c.want).MatchString(got) {
 				t.Errorf("got %q, want a match of %q", got, c.want)
 			}
+			if (s.InstructionSet == "AVX-512") != (c.command[1] == "missing") {
+				t.Errorf("the instruction set is %q, want AVX-512 exactly for the missing instruction", s.InstructionSet)
+			}
 		})
 	}
 }

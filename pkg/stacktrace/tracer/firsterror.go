@@ -4,9 +4,7 @@
 package tracer
 
 import (
-	"bytes"
 	"debug/elf"
-	"encoding/binary"
 
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/stacktrace"
@@ -46,7 +44,13 @@ func (t *tracer) firstError(s nativeStack, calls []language.Call) *stacktrace.Fi
 	case signal.Signal == corefile.SIGBUS && info.HasAddress:
 		first.MappedFile = t.core.MappedFile(info.Address)
 	case signal.Signal == corefile.SIGILL, signal.Signal == corefile.SIGSEGV && !info.HasAddress:
-		first.Instruction = t.instruction(frames[0].PC, signal)
+		var code [8]byte
+		if t.process.Memory.ReadMemory(code[:], frames[0].PC) == nil {
+			first.Instruction = instructionKind(t.process.Machine, code, signal)
+		}
+		if first.Instruction == stacktrace.Missing {
+			first.InstructionSet = instructionSet(t.process.Machine, code)
+		}
 	}
 	first.StackOverflow = signal.Signal == corefile.SIGSEGV && first.Instruction == "" && t.overflows(info, frames, s.omitted)
 	return first
@@ -70,41 +74,4 @@ func (t *tracer) overflows(info corefile.CrashInfo, frames []unwind.Frame, omitt
 		ahead = 256 << 10
 	}
 	return info.Address != f.PC && info.Address >= f.SP-min(ahead, f.SP) && info.Address < f.CFA
-}
-
-// instruction returns the kind of the instruction that has raised a signal, or "" if it is none of
-// the known kinds.
-func (t *tracer) instruction(pc uint64, s corefile.Siginfo) stacktrace.Instruction {
-	var b [8]byte
-	switch {
-	case t.process.Memory.ReadMemory(b[:], pc) != nil:
-		return ""
-	case t.process.Machine == elf.EM_X86_64:
-		return amd64Instruction(b[:], s.Signal == corefile.SIGILL)
-	case s.Signal != corefile.SIGILL || s.Code != 1: // ILL_ILLOPC
-		return ""
-	case binary.LittleEndian.Uint32(b[:])>>16 == 0: // udf
-		return stacktrace.Trap
-	}
-	return stacktrace.Missing
-}
-
-// amd64Instruction is like instruction; see the opcode map in "Intel 64 and IA-32 Architectures
-// Software Developer's Manual", volume 2, appendix A. All extensions begin with one of a few bytes.
-func amd64Instruction(b []byte, illegal bool) stacktrace.Instruction {
-	const prefixes, rex = "\x26\x2e\x36\x3e\x64\x65\x66\x67\xf2\xf3", 0x40
-	for len(b) > 2 && (bytes.IndexByte([]byte(prefixes), b[0]) >= 0 || b[0]&0xf0 == rex) {
-		b = b[1:]
-	}
-	switch {
-	case b[0] == 0xf4:
-		return stacktrace.Halt
-	case !illegal:
-		return ""
-	case b[0] == 0x0f && (b[1] == 0x0b || b[1] == 0xb9 || b[1] == 0xff): // ud2, ud1, ud0
-		return stacktrace.Trap
-	case b[0] == 0x0f, b[0] == 0xc4, b[0] == 0xc5, b[0] == 0x62, b[0] == 0x8f, b[0] == 0xd5: // VEX, EVEX, XOP, REX2
-		return stacktrace.Missing
-	}
-	return ""
 }

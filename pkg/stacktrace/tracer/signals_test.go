@@ -57,7 +57,9 @@ func FuzzSignalFramesAndInstructions(f *testing.F) {
 			if s, ok := tr.handledSignal(unwind.Frame{}); ok && !s.Valid() {
 				t.Errorf("%v: found %+v, which no kernel raises", machine, s)
 			}
-			if got := tr.instruction(0, corefile.Siginfo{Signal: corefile.SIGSEGV}); got != "" && got != stacktrace.Halt {
+			var code [8]byte
+			copy(code[:], memory)
+			if got := instructionKind(machine, code, corefile.Siginfo{Signal: corefile.SIGSEGV}); got != "" && got != stacktrace.Halt {
 				t.Errorf("%v: %q cannot raise SIGSEGV", machine, got)
 			}
 		}
