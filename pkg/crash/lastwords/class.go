@@ -119,7 +119,7 @@ var rejected = regexp.MustCompile(`(?i)(?:^| )connect(?:ion|ing)?[ :(].*(?:opera
 // Retitle replaces the wording of the class in a title if it misdescribes the best line. The class
 // itself stays, because it determines the group.
 func (w Words) Retitle(title string) string {
-	if len(w.Lines) > 0 && rejected.MatchString(w.Lines[0]) {
+	if len(w.Lines) > 0 && rejected.MatchString(logline.FirstLine(w.Lines[0])) {
 		return strings.Replace(title, permissionDenied.Text(), "connection rejected", 1)
 	}
 	return title
@@ -129,6 +129,9 @@ func (w Words) Retitle(title string) string {
 func ClassOf(message string) Class {
 	return classOf(logline.Plain(logline.Shorten(message, logline.MaxMessage)))
 }
+
+// ClassOfLine returns the class of one of Lines. Further lines of its message do not count.
+func (w Words) ClassOfLine(i int) Class { return ClassOf(logline.FirstLine(w.Lines[i])) }
 
 func classOf(m *logline.Message) Class {
 	var found Class

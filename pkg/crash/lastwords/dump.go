@@ -37,7 +37,7 @@ func Find(log []byte, crash time.Time) (w Words) {
 	}
 	seen := map[string]bool{}
 	found = slices.DeleteFunc(found, func(i int) bool {
-		message := digits.ReplaceAllString(logline.Read(lines[i]).Short(), "")
+		message := digits.ReplaceAllString(logline.Read(lines[i]).First(), "")
 		repeated := seen[message]
 		seen[message] = true
 		return repeated

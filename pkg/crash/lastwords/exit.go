@@ -178,7 +178,7 @@ func choose(end time.Time, class Class, best *message, others ...[]*message) Wor
 	w := Words{Class: class}
 	var seen []string
 	for _, m := range slices.Insert(slices.Concat(others...), 0, best) {
-		text := m.Short()
+		text := m.First()
 		key := digits.ReplaceAllString(text, "")
 		if text == "" || slices.ContainsFunc(seen, func(s string) bool { return strings.Contains(s, key) }) {
 			continue
@@ -187,7 +187,7 @@ func choose(end time.Time, class Class, best *message, others ...[]*message) Wor
 			w.Before = max(end.Sub(m.Time).Truncate(time.Second), 0)
 		}
 		seen = append(seen, key)
-		if w.Lines = append(w.Lines, text); len(w.Lines) == maxLines {
+		if w.Lines = append(w.Lines, m.Short()); len(w.Lines) == maxLines {
 			break
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/test/required"
 )
 
@@ -70,6 +71,7 @@ func TestBriefHasOnlyTheMessageAndTheError(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"level":"error","msg":"no watcher","kind":"Voucher","error":"no kind"}`: "no watcher: no kind",
 		`ts=1 level=error msg="no watcher" kind=Voucher err="no \"kind\""`:        `no watcher: no "kind"`,
+		`ts=1 level=error msg="no watcher" err="exit 1\nno kind"`:                 `no watcher: exit 1 \n no kind`,
 		`{"level":"error","user":"ann"}`:                                          "",
 		"Error:\n  no table":                                                      "Error: no table",
 		"ERROR a=1 b=2 is wrong":                                                  "ERROR a=1 b=2 is wrong",
@@ -130,5 +132,33 @@ func TestTracesHaveTheirPlace(t *testing.T) {
 		"    at load (/app/a.js:1:2)\n\nNode.js v22.13.0"
 	if trace := Trace([]byte(stderr(parsed)), crashed); trace == nil || len(trace.Frames) != 2 {
 		t.Errorf("invalid JSON has the trace %+v, want only its two calls", trace)
+	}
+}
+
+func TestFurtherLinesOfAnErrorAreShownButHaveNoClass(t *testing.T) {
+	const first, reason = "migration failed: exit status 1", "psql: connection refused"
+	log := []byte(stderr(`{"level":"error","msg":"migration failed","error":"exit status 1\n` + reason + `"}`))
+	w := OfExit(log, 1, crashed)
+	if w.Class != "" || w.ClassOfLine(0) != "" {
+		t.Errorf("the classes are %q and %q, want none, so that the group stays", w.Class, w.ClassOfLine(0))
+	}
+	for name, lines := range map[string][]string{
+		"OfExit": w.Lines, "Find": Find(log, crashed).Lines, "Why": w.Why(log), "Brief": {w.Brief()}, "Tail": Tail(log),
+		"Why for an older node": Words{Lines: []string{first}}.Why(log),
+	} {
+		if len(lines) != 1 || !strings.HasSuffix(lines[0], first+` \n `+reason) {
+			t.Errorf("%s returns %q, want both lines of the error", name, lines)
+		}
+	}
+}
+
+func TestLongErrorOfSeveralLinesKeepsItsEndsAndMarksTheCut(t *testing.T) {
+	for _, size := range []int{0, 250, 390, 5000} {
+		message := "first" + strings.Repeat("a", size) + `\nsecond\n` + strings.Repeat("b", 5000) + `\nlast`
+		got := OfExit([]byte(stderr(`{"level":"error","msg":"`+message+`"}`)), 1, crashed).Lines[0]
+		lacks := func(part string) bool { return !strings.Contains(got, part) }
+		if len(got) > logline.MaxLine+len("...") || slices.ContainsFunc([]string{"first", "second", "b...b", "last"}, lacks) {
+			t.Errorf("the line is %q (%d bytes), want the ends and a mark within the limit", got, len(got))
+		}
 	}
 }

@@ -65,7 +65,7 @@ func addressOfEnd(title string, log crashlog.Log) address {
 		return address{}
 	}
 	// A script can survive a network error, and then fail for another reason.
-	if class := lastwords.ClassOf(own[0]); class != "" && class != log.Words.Class {
+	if class := log.Words.ClassOfLine(0); class != "" && class != log.Words.Class {
 		return address{}
 	}
 	var a address
@@ -77,7 +77,7 @@ func addressOfEnd(title string, log crashlog.Log) address {
 		if !canBeOutage(e.text) {
 			break
 		}
-		if e.message().Short() == own[0] && !e.harmless() {
+		if e.message().IsQuotedAs(own[0]) && !e.harmless() {
 			a.mentions = mentionsIn([]entry{e})
 			break
 		}

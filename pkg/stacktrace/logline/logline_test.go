@@ -22,6 +22,10 @@ var formats = []struct {
 	{`{"level":"debug","msg":"a","user":{"name":"Ann B"},"tags":["x"],"caller":"a.go:1"}`, Info, `DEBUG a tags=["x"] user.name="Ann B"`},
 	{`{"msg":"a","err":{"message":"b","code":7,"stack":"c"}}`, NoLevel, "a: b err.code=7"},
 	{`{"msg":"a","err":{"message":"","errors":[{"message":"b"},{"message":"c"}]}}`, NoLevel, "a: b"},
+	{`{"msg":"a","error":"exit status 1\r\n\nFATAL b\n"}`, NoLevel, `a: exit status 1 \n FATAL b`},
+	{`{"msg":"a\nb","err":{"message":"a\nb\n\tat A.b(A.java:1)\nc"}}`, NoLevel, `a \n b \n ...`},
+	{`{"msg":"a","child":{"error":"a\nb"}}`, NoLevel, `a child.error="a\nb"`},
+	{`{"msg":"a","exc_info":"Traceback (most\n  File \"a.py\"\n    f()\nOSError: b\nc"}`, NoLevel, `a: c \n OSError: b`},
 	{`{"level":"error","cart":7}`, Error, `{"level":"error","cart":7}`},
 }
 

@@ -74,13 +74,15 @@ var (
 // Message is a line without the format of its logger. It is not safe for concurrent use.
 type Message struct {
 	Line
-	// Text keeps its indent. Of a line of JSON, it is the message and the errors, if any.
+	// Text keeps its indent. Of a line of JSON, it has one line of the message and of each error.
+	// It alone determines the level, the roles and the class.
 	Text  string
 	Level Level
-	// json is the object of a line of JSON.
-	json  []byte
-	lower string
-	words []string
+	// json is the object of a line of JSON, and values are its message and its errors.
+	json   []byte
+	values []string
+	lower  string
+	words  []string
 }
 
 // Plain returns the message of a text without a time and a level, to ask for its roles.
@@ -97,7 +99,8 @@ func Read(l Line) *Message {
 		for _, key := range levelKeys {
 			m.Level = cmp.Or(m.Level, LevelOf(fmt.Sprint(fields[key])))
 		}
-		m.Text = cmp.Or(strings.Join(appendTexts(nil, fields, maxDepth), ": "), m.Text)
+		m.values = appendTexts(nil, fields, maxDepth)
+		m.Text = cmp.Or(mainLines(m.values), m.Text)
 	}
 	m.Text = WithoutColors(Shorten(m.Text, MaxMessage))
 	if m.Is(Frame) {
@@ -122,17 +125,14 @@ func Messages(lines []Line) (all []*Message) {
 	return all
 }
 
-// appendTexts appends the message and the errors in a line of JSON, without their stacks.
+// appendTexts appends the message and the errors in a line of JSON.
 func appendTexts(texts []string, fields map[string]any, depth int) []string {
 	for _, key := range textKeys {
 		if inner, ok := fields[key].(map[string]any); ok && depth > 0 {
 			texts = appendTexts(texts, described(inner), depth-1)
 		}
 		text, _ := fields[key].(string)
-		if text = strings.TrimSpace(text); strings.HasPrefix(text, "Traceback ") { // Python names the error last
-			text = text[strings.LastIndexByte(text, '\n')+1:]
-		}
-		if text, _, _ = strings.Cut(text, "\n"); text != "" && !slices.Contains(texts, text) {
+		if text = strings.TrimSpace(text); text != "" {
 			texts = append(texts, text)
 		}
 	}
@@ -154,8 +154,15 @@ func described(err map[string]any) map[string]any {
 	return err
 }
 
-// Short returns Text for users: without its indent, and within MaxLine.
-func (m *Message) Short() string { return Shorten(strings.TrimSpace(m.Text), MaxLine) }
+// First returns Text without its indent, and within MaxLine.
+func (m *Message) First() string { return Shorten(strings.TrimSpace(m.Text), MaxLine) }
+
+// Short returns the message for users, on one line and within MaxLine. Of a line of JSON, the
+// further lines of the message and the errors follow First, up to their first frame.
+func (m *Message) Short() string { return withOtherLines(m.First(), m.values) }
+
+// IsQuotedAs reports whether a stored text stands for this message. Older nodes store only First.
+func (m *Message) IsQuotedAs(text string) bool { return text == m.First() || text == m.Short() }
 
 // Full returns the line for users, with its indent. Of a line of JSON, it returns the level, Short,
 // and the other fields as key=value, except for those in noiseKeys.
@@ -163,7 +170,7 @@ func (m *Message) Full() string {
 	var fields map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(m.json))
 	decoder.UseNumber() // a float would round an ID
-	if decoder.Decode(&fields) != nil || len(appendTexts(nil, fields, maxDepth)) == 0 {
+	if decoder.Decode(&fields) != nil || len(m.values) == 0 {
 		return Shorten(m.Text, MaxLine)
 	}
 	var parts []string
@@ -184,7 +191,7 @@ func (m *Message) Full() string {
 	return strings.Join(parts, " ")
 }
 
-// appendFields appends the fields that are neither noise nor a part of Text.
+// appendFields appends the fields that are neither noise nor a part of Short.
 func (m *Message) appendFields(all []string, prefix string, fields map[string]any, depth int) []string {
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		value := fields[key]
@@ -196,7 +203,6 @@ func (m *Message) appendFields(all []string, prefix string, fields map[string]an
 		name := Shorten(prefix+strings.ReplaceAll(key, "\n", " "), maxHeader)
 		inner, nested := value.(map[string]any)
 		text, isText := value.(string)
-		first, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 		switch {
 		case slices.Contains(noiseKeys, strings.ToLower(key)), value == nil, isText && text == "":
 		case nested && depth > 0:
@@ -204,7 +210,7 @@ func (m *Message) appendFields(all []string, prefix string, fields map[string]an
 		case !isText:
 			encoded, _ := json.Marshal(value) // it has just been decoded
 			all = append(all, name+"="+string(encoded))
-		case slices.Contains(textKeys, key) && (len(first) > MaxMessage/2 || strings.Contains(m.Text, first)):
+		case slices.Contains(textKeys, key) && m.shows(strings.TrimSpace(text)):
 		case strings.ContainsAny(text, " \"\n"):
 			all = append(all, name+"="+strconv.Quote(text))
 		default:
@@ -212,6 +218,12 @@ func (m *Message) appendFields(all []string, prefix string, fields map[string]an
 		}
 	}
 	return all
+}
+
+// shows reports whether Short contains a value, or marks what it omits of it.
+func (m *Message) shows(value string) bool {
+	isOwn := slices.Contains(m.values, value) && !isTraceback(value)
+	return isOwn || strings.Contains(m.Text, value)
 }
 
 // Brief returns only the message and the error of a structured text, which can be a result of Short
@@ -223,7 +235,7 @@ func Brief(text string) string {
 			return ""
 		}
 	}
-	if !logfmt.MatchString(text) {
+	if !logfmt.MatchString(FirstLine(text)) {
 		return text
 	}
 	var parts []string
@@ -232,10 +244,9 @@ func Brief(text string) string {
 		if err != nil {
 			value = strings.TrimPrefix(field[1], `"`)
 		}
-		value, _, _ = strings.Cut(value, "\n")
-		parts = append(parts, value)
+		parts = append(parts, strings.TrimSpace(value))
 	}
-	return strings.Join(parts, ": ")
+	return withOtherLines(mainLines(parts), parts)
 }
 
 // Header returns the beginning of Text, where loggers write the time and the level.
