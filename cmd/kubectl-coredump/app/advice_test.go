@@ -72,6 +72,9 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		leave      = "set shareProcessNamespace: true in the pod, or start it with an init such as tini."
 		javaFirst  = "Java dumps no core as PID 1, so " + leave
 		goFirst    = "Go dumps no core as PID 1. If it is PID 1, " + leave
+		anyFirst   = "A program that catches its fault may dump no core as PID 1. If it is PID 1, " + leave
+		mysqlLog   = "2026-01-02T03:04:05Z UTC - mysqld got signal 11 ;"
+		coreFile   = "For a core, run the server with --core-file."
 		traceback  = "For a core, set the environment variable GOTRACEBACK=crash."
 		manual     = `, see "Crash reports" in docs/languages.md of the manual.`
 		nodeFull   = "[1:0x1] 641 ms: Mark-Compact 54.6 (73.1) -> 48.3 (85.2) MB\nFATAL ERROR: Reached heap limit - JavaScript heap out of memory"
@@ -86,6 +89,7 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 	wrote := func(path string) string { return "Dumping heap to " + path + " ..." }
 	jni := traced(127, stacktrace.Java, "fatal error of Java: SIGSEGV")
 	cgo := traced(2, stacktrace.Go, "SIGSEGV")
+	caught := clustertest.Death{Code: 2, Signal: "SIGSEGV"}
 	abort := clustertest.Death{Code: 134, Reason: "Error"}
 	for name, test := range map[string]struct {
 		death     clustertest.Death
@@ -103,6 +107,14 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		"panic":              {traced(2, stacktrace.Go, "Go panic: nil pointer"), "[signal SIGSEGV: segmentation violation]", plain, nil},
 		"signal from a user": {traced(2, stacktrace.Go, "SIGABRT sent by kill"), "SIGABRT: abort", plain, nil},
 		"Erlang":             {clustertest.ExitCode, "Crash dump is being written to: erl_crash.dump...done", plain, []string{"To keep the file erl_crash.dump" + manual}},
+
+		"MySQL":                 {caught, mysqlLog, plain, []string{coreFile + " " + anyFirst}},
+		"MySQL with the option": {caught, mysqlLog, "args: [--core-file]", []string{anyFirst}},
+		"MySQL with a PID":      {caught, mysqlLog, "shareProcessNamespace: true", []string{coreFile}},
+		"MySQL without a log":   {caught, "", "", []string{anyFirst}},
+		"MySQL as a child":      {clustertest.ExitCode, mysqlLog, plain, nil},
+		"raised again":          {clustertest.Death{Code: 139, Signal: "SIGSEGV"}, "", plain, nil},
+		"Ruby":                  {traced(127, stacktrace.Ruby, "invalid memory access"), "", plain, []string{anyFirst}},
 
 		"Java": {fullJavaHeap, "", plain, []string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/dumps.", mount}},
 		"Java that crashes": {fullJavaHeap, "Aborting due to java.lang.OutOfMemoryError: Java heap space\n# An error report file with more information is saved as:",
@@ -229,6 +241,8 @@ func TestRolloutThatFollowsTheAdviceIsNotBlamed(t *testing.T) {
 		"Unsafe":                           {before: jni, program: "java", stack: []v1alpha1.CrashFrame{method}, uncertain: true},
 		"cgo":                              {before: traced(2, stacktrace.Go, "SIGSEGV"), program: "shop", stack: []v1alpha1.CrashFrame{{Function: "scale", File: "a.c"}, goFunction}},
 		"panic":                            {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{goFunction}},
+		"caught signal":                    {before: clustertest.Death{Code: 2, Signal: "SIGSEGV"}, program: "mysqld", stack: []v1alpha1.CrashFrame{native}, uncertain: true},
+		"another signal":                   {before: clustertest.Death{Code: 2, Signal: "SIGBUS"}, program: "mysqld", stack: []v1alpha1.CrashFrame{native}, blamed: true},
 		"another panic":                    {before: panicked, program: "shop", stack: []v1alpha1.CrashFrame{otherGoFunction, goFunction}, blamed: true},
 		"another caller":                   {before: panickedInCall, program: "shop", stack: []v1alpha1.CrashFrame{goFunction, otherGoFunction}, uncertain: true},
 		"same function in another program": {before: jni, program: "proxy", stack: []v1alpha1.CrashFrame{native}, blamed: true},

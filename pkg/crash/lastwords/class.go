@@ -116,9 +116,12 @@ func (c Class) Text() string {
 // rejected matches EPERM from connect(2). Cilium returns it for a Service without endpoints.
 var rejected = regexp.MustCompile(`(?i)(?:^| )connect(?:ion|ing)?[ :(].*(?:operation not permitted|\beperm\b)`)
 
-// Retitle replaces the wording of the class in a title if it misdescribes the best line. The class
-// itself stays, because it determines the group.
+// Retitle adds Signal to the exit code in a title, and replaces the wording of the class if it
+// misdescribes the best line. The code and the class stay, because they determine the group.
 func (w Words) Retitle(title string) string {
+	if w.Signal != "" {
+		title = plainExit.ReplaceAllString(title, "$0 after "+w.Signal)
+	}
 	if len(w.Lines) > 0 && rejected.MatchString(logline.FirstLine(w.Lines[0])) {
 		return strings.Replace(title, permissionDenied.Text(), "connection rejected", 1)
 	}

@@ -61,12 +61,18 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 	for _, m := range logline.Messages(lines) {
 		all = append(all, &message{Message: m, class: classOf(m)})
 	}
+	w := bestWords(all, traceIn(lines, end), end)
+	w.Signal = ownSignal(all, code, end)
+	return w
+}
+
+// bestWords returns the lines and the class of an exit. The trace can be nil.
+func bestWords(all []*message, trace *logtrace.Trace, end time.Time) Words {
 	b := lastBurst(all, end)
 	// The first of equals is the best, because later errors are its consequences.
 	errors := slices.SortedStableFunc(slices.Values(b.errors), func(x, y *message) int { return y.weight - x.weight })
 	remarks := lastRemarks(all, end)
 	var class Class
-	trace := traceIn(lines, end)
 	best := messageOf(trace, all)
 	byJVM := trace != nil && strings.HasPrefix(trace.Error, logtrace.JavaSignal) // its report can contain any words
 	if len(errors) > 0 && !byJVM {

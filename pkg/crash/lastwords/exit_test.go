@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/stacktrace/logline"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/test/required"
 )
 
@@ -159,6 +160,8 @@ func FuzzOfExit(f *testing.F) {
 	for _, c := range exits {
 		f.Add(c[0], c[1])
 	}
+	f.Add("", "mysqld got signal 11 ;")
+	f.Add("", `{"level":"error","msg":"a\nb\n\tat c"}`)
 	f.Fuzz(func(t *testing.T, log, text string) {
 		w := OfExit([]byte(log+stderr(text)), 1, crashed)
 		invalid := func(l string) bool {
@@ -169,6 +172,9 @@ func FuzzOfExit(f *testing.F) {
 		}
 		if w.Class != "" && w.Class.Text() == "" {
 			t.Errorf("the class is %q, want one of the list", w.Class)
+		}
+		if signal := OfExit([]byte(stderr(text)), afterReport, crashed).Signal; signal != "" && !logtrace.IsSignal(signal) {
+			t.Errorf("the signal is %q, want one that bugs raise", signal)
 		}
 		End(FromAPI([]byte(log)))
 		if all := []byte(log + stderr(text)); len(Tail(all)) > tailLines || len(w.Why(all)) > 2 {

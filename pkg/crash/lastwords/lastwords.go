@@ -48,6 +48,9 @@ type Words struct {
 	Before time.Duration
 	// Class is the kind of the error. It is empty for a dump, and if it is uncertain.
 	Class Class
+	// Signal is the name of a fatal signal that the program has reported before its exit.
+	// Like Class, it comes from a fixed list.
+	Signal string `json:",omitempty"`
 }
 
 // FromEarlierRun follows the output of a probe in Lines, if the kubelet has omitted later output.

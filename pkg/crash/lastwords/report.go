@@ -22,6 +22,10 @@ var (
 	abortSignal = regexp.MustCompile(`^SIGABRT|signal:? 6\b`)
 )
 
+func (m *message) reportsSignal() bool {
+	return reportSignal.MatchString(m.Text) || goSignal.MatchString(m.Text)
+}
+
 // erlangDump begins the last line of Erlang. The line before it is the reason.
 const erlangDump = "Crash dump is being written to: "
 
@@ -48,7 +52,7 @@ func reportedReason(all []*message, end time.Time) *message {
 			return nil
 		case strings.HasPrefix(m.Text, erlangDump) && i > 0:
 			return all[i-1]
-		case reportSignal.MatchString(m.Text), goSignal.MatchString(m.Text):
+		case m.reportsSignal():
 			explains := func(before *message) bool { return m.Time.Sub(before.Time) < pause && before.Is(logline.Abort) }
 			if first := slices.IndexFunc(all[:i], explains); first >= 0 && abortSignal.MatchString(m.Text) {
 				return all[first]

@@ -96,3 +96,16 @@ func TestAssertionOutranksTheSignalOfItsAbort(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheOwnFatalSignalOfAProgramIsNamed(t *testing.T) {
+	wanted := map[string]string{
+		"own-mysql": "SIGSEGV", "own-mysql-abort": "SIGABRT", "own-ruby": "SIGILL",
+		"own-valkey": "", "own-mongodb": "", // they continued as PID 1, and were killed
+		"own-python": "", "own-gdb": "", // their reports are unknown, and they end with the signal
+	}
+	for _, s := range slices.Concat(readSamples(t, "signals"), readSamples(t, "other")) {
+		if got := OfExit(s.log, s.Exit, s.End).Signal; got != wanted[s.Failure] {
+			t.Errorf("%s: the signal is %q, want %q", s.Failure, got, wanted[s.Failure])
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 )
@@ -20,6 +21,8 @@ type Death struct {
 	Reason     string
 	Trace      *logtrace.Trace
 	DuringStop bool
+	// Signal is the fatal signal that the program has reported without a trace.
+	Signal string
 }
 
 // Deaths of each kind.
@@ -39,5 +42,8 @@ func (d Death) Record(c *v1alpha1.PodCrash) *v1alpha1.PodCrash {
 		DuringStop: d.DuringStop,
 	}}
 	crash.SetExit(c, d.Trace)
+	if d.Signal != "" {
+		c.Status.Summary.Title = lastwords.Words{Signal: d.Signal}.Retitle(crash.Reason(c))
+	}
 	return c
 }

@@ -1,0 +1,67 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package lastwords
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+	"time"
+
+	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/stacktrace/logtrace"
+)
+
+const (
+	// failedAbort is the exit code of abort(3) if no signal ends the process, as for PID 1. The
+	// codes of signals are higher.
+	failedAbort = 127
+	// afterReport is the exit code of Go and MySQL after their report.
+	afterReport = 2
+)
+
+var (
+	// signalInReport matches the name, the number or the words of the signal in a reportSignal.
+	signalInReport = regexp.MustCompile(`^(?:#  )?(SIG[A-Z]+)|signal:? (\d+)|\[BUG\] (\w+)`)
+	rubySignals    = map[string]string{"Segmentation": "SIGSEGV", "Bus": "SIGBUS", "Illegal": "SIGILL"}
+	// plainExit matches the error of an exit without a trace, and caughtExit its new title.
+	plainExit  = regexp.MustCompile(`\bexit code \d+`)
+	caughtExit = regexp.MustCompile(plainExit.String() + ` after (SIG[A-Z]+)`)
+)
+
+// ownSignal returns the name of the fatal signal that a program has reported just before its exit,
+// or "". A child prints the same report, so the exit code must be one that follows a report. The
+// first signal counts, because the handler can cause another one.
+func ownSignal(all []*message, code int32, end time.Time) string {
+	if code != afterReport && code < failedAbort {
+		return ""
+	}
+	for _, m := range all {
+		if end.Sub(m.Time) <= reportTime && m.reportsSignal() {
+			return fatalSignalIn(m.Text)
+		}
+	}
+	return ""
+}
+
+// fatalSignalIn returns the name of the signal in a line of a report, or "" unless bugs raise it.
+func fatalSignalIn(line string) string {
+	parts := signalInReport.FindStringSubmatch(line)
+	if parts == nil {
+		return ""
+	}
+	number, _ := strconv.Atoi(parts[2]) // 0 has no name
+	if name := cmp.Or(parts[1], corefile.SignalName(number), rubySignals[parts[3]]); logtrace.IsSignal(name) {
+		return name
+	}
+	return ""
+}
+
+// SignalInTitle returns the signal that Words.Retitle has added to a title, or "".
+func SignalInTitle(title string) string {
+	if parts := caughtExit.FindStringSubmatch(title); parts != nil {
+		return parts[1]
+	}
+	return ""
+}
