@@ -19,7 +19,8 @@
 // columns of lists, and memory explains the memory usage before an OOM kill. Package lastwords
 // chooses the lines of a log that say why, and the class of their error. Package podexit explains
 // an exit from what Kubernetes knows about it, and optout reads whether a pod may be recorded.
-// Package emptydir finds the directory from which its dumps are collected.
+// Package emptydir finds the directory from which its dumps are collected, and javaoptions reads
+// the heap limit of Java in its spec.
 //
 // Growth alone proves no leak. Memory grows in the same way while a program loads data, or has not
 // yet collected its garbage. The explanation names all causes that the evidence allows, and the

@@ -9,6 +9,9 @@ import (
 	"reflect"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/test/required"
 )
@@ -36,6 +39,22 @@ func TestFillCopiesTheIdentity(t *testing.T) {
 	w.Verified = false
 	if w.Fill(&d); d.Spec.Capture.Identity != v1alpha1.IdentityClaimed {
 		t.Errorf("Capture of an unverified container = %+v, want IdentityClaimed", d.Spec.Capture)
+	}
+}
+
+func TestHeapDumpHasTheLimitsOfItsContainer(t *testing.T) {
+	p := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{
+		{Name: "agent", Command: []string{"java", "-Xmx16m", "Agent"}},
+		{Name: "app", Env: []corev1.EnvVar{{Name: "JAVA_TOOL_OPTIONS", Value: "-Xmx48m"}}},
+	}}}
+	p.Spec.Containers[1].Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("256Mi")}
+	c := Container{Container: "app"}
+	c.setPod(convertPod(p), "")
+	var d v1alpha1.CoreDump
+	d.Spec.Capture.Format = v1alpha1.FormatHPROF
+	c.Fill(&d)
+	if s := d.Spec; s.JavaHeapLimit != 48<<20 || !s.JavaHeapLimitUncertain || s.Process.Memory == nil || s.Process.Memory.Limit != 256<<20 {
+		t.Errorf("Fill = %+v, want an uncertain heap limit of 48 MiB, and a memory limit of 256 MiB", s)
 	}
 }
 
