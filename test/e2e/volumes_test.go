@@ -253,7 +253,7 @@ func (f *fixture) checkHeapSession(t *testing.T, ns, user string, info transcrip
 
 var (
 	downloadCommand = regexp.MustCompile(`kubectl coredump download .*`)
-	holderInTitle   = regexp.MustCompile(`^deployment/orders: Java heap is full: [67]\d of \d+ MiB in Shop\.CACHE \(HashMap, mostly Shop\$Order\)`)
+	holderInTitle   = regexp.MustCompile(`^deployment/orders: Java heap is full: [67]\d of 80 MiB in Shop\.CACHE \(HashMap, mostly Shop\$Order\)`)
 )
 
 // downloadHeap downloads a complete heap dump with plain kubectl and with the plugin, and returns

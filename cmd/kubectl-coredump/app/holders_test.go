@@ -76,7 +76,7 @@ func TestOnlyAHolderThatHasFilledTheHeapEntersTheTitle(t *testing.T) {
 	}{
 		"full heap":     {title: "Java heap is full: 53 of 64 MiB in " + queue, below: queue},
 		"GC overhead":   {log: "java.lang.OutOfMemoryError: GC overhead limit exceeded", title: "Java heap is full: 53 of 64 MiB in " + queue},
-		"unknown limit": {change: unknownLimit, title: "Java heap is full: 53 of 61 MiB in " + queue},
+		"unknown limit": {change: unknownLimit, title: "Java heap is full: 53 of 61 MiB of its objects in " + queue},
 		"unknown limit, and much other memory": {title: unchanged, below: queue, change: func(q fullQueue) {
 			unknownLimit(q)
 			q.crash.Spec.Process.Exit.Memory.Samples[0].Anonymous = 130 << 20
