@@ -82,6 +82,7 @@ func read(ctx context.Context, s *cluster.Session, workload string, needsPods bo
 	}
 	c.groups, err = s.WorkloadGroups(ctx, s.Namespace, w.Name)
 	if err == nil && len(c.crashes) > 0 {
+		s.AddDumps(ctx, w)
 		history, err := s.History(ctx, s.Namespace, w.Name, pointers(c.groups))
 		if !cluster.LacksResource(err) && s.Failed(cluster.PartRecords, err) { // only the advice needs them
 			c.unread = s.Unread()

@@ -61,6 +61,7 @@ func (s *State) versions(ctx context.Context, session *cluster.Session) *rollout
 	all, err := rollout.From(ctx, session.Objects(s.Namespace))
 	for _, w := range all {
 		if w.Name == s.Workload && w.RolledOutRecently(session.Now()) {
+			session.AddDumps(ctx, w)
 			return w
 		}
 	}
