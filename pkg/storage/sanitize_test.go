@@ -18,7 +18,7 @@ import (
 
 // fill sets all strings in v to s, except those for which keep returns true.
 func fill(v reflect.Value, path, s string, keep func(path string) bool) {
-	for _, repeated := range []string{".EarlierHeap", ".OtherHeap", "Heap.Goroutines", "Heap.Threads"} {
+	for _, repeated := range []string{".EarlierHeap", ".OtherHeap", "Heap.Goroutines", "Heap.Threads", "Heap.Python"} {
 		if strings.HasSuffix(path, repeated) { // other fields have the same types
 			s = s[:min(len(s), 20)] // the record must not exceed its maximum size
 		}
