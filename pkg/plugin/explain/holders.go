@@ -19,7 +19,12 @@ const fullJavaHeap = "Java heap is full"
 var heapSpace = regexp.MustCompile(`^(Java heap space|GC overhead)`)
 
 // NameHolders adds the holders in the heap dump from SetHeapDump to the explanation of a crash. The
-// largest one enters the title if it has filled the heap.
+// largest one enters the title only if all of this is true:
+//
+//   - The crash is an OutOfMemoryError, and its log says "Java heap space" or "GC overhead".
+//   - The JVM wrote the dump for an OutOfMemoryError, in the same container and image. A dump that
+//     belongs to another container of the pod must be from the last minute of the crashed run.
+//   - The holder has filled the heap, as memory.FullHeapHolder defines it.
 func (e *Explanation) NameHolders() {
 	if e.heapDump == nil {
 		return
