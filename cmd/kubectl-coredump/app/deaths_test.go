@@ -23,6 +23,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/storage/contextarchive"
@@ -53,7 +54,13 @@ var deaths = map[string]death{
 	"loop":       {func(c *clustertest.Cluster) string { loop(c); return "statefulset/pay" }, "exit code 3: connection refused", ""},
 	"loop-group": {func(c *clustertest.Cluster) string { return "group/" + crashgroup.Name(loop(c)) }, "exit code 3: connection refused", ""},
 	"exception": {func(c *clustertest.Cluster) string {
-		return clustertest.KeyError.Record(withLog(c, time.Hour, "KeyError: 'price'")).Spec.PodName
+		record := withLog(c, time.Hour, "KeyError: 'price'")
+		log := logEndingWith(time.Hour, "Traceback (most recent call last):",
+			`  File "/app/mail.py", line 30, in <module>`, `  File "/app/mail.py", line 18, in render`, "KeyError: 'price'")
+		c.Logs[record.Name].Text = log
+		d := clustertest.KeyError
+		d.Trace = lastwords.Trace([]byte(log), record.LastTime())
+		return d.Record(record).Spec.PodName
 	}, "KeyError in render", ""},
 	"oom-kill": {func(c *clustertest.Cluster) string {
 		usage := &v1alpha1.MemoryUsage{}
@@ -142,13 +149,13 @@ func segfault() *v1alpha1.CrashSummary {
 	return s
 }
 
-// logEndingWith returns a log of 14 lines, of which the one before the last has the password.
-func logEndingWith(age time.Duration, last string) (log string) {
+// logEndingWith returns a log with 12 ordinary lines, one with the password, and the last ones.
+func logEndingWith(age time.Duration, last ...string) (log string) {
 	stamp := clustertest.Now.Add(-age).Format(time.RFC3339) + " stderr "
 	for word := range strings.FieldsSeq("red orange yellow green blue violet black white grey brown pink teal") {
 		log += stamp + "loaded the theme " + word + "\n"
 	}
-	return log + stamp + "logging in with " + password + "\n" + stamp + last + "\n"
+	return log + stamp + "logging in with " + password + "\n" + stamp + strings.Join(last, "\n"+stamp) + "\n"
 }
 
 func withCore(c *clustertest.Cluster) *v1alpha1.CoreDump {
