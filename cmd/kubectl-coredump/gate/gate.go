@@ -130,6 +130,9 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	r, err := o.await(ctx, s, workload, look)
 	if cli.ExitCode(ctx, err) == cli.ExitNotFound {
+		if unknown := unknownName(ctx, s, workload); unknown != nil {
+			return unknown
+		}
 		name := cmp.Or(cmp.Or(r, &Result{}).unreadyPod, workload)
 		return fmt.Errorf("%w%s", err, withHint(whyNotReady(ctx, s, name), name, s.App.Scope(s.Namespace)))
 	} else if err != nil {

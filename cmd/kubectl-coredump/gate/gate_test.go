@@ -43,9 +43,10 @@ func TestGate(t *testing.T) {
 func TestGateReportsThatItCannotCheck(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Expect(2, []string{"specify one workload, for example deployment/checkout"}, "gate")
-	c.Expect(2, []string{`invalid workload "checkout": must be deployment/NAME`}, "gate", "checkout")
+	c.Expect(2, []string{`invalid workload "job/checkout": must be deployment/NAME`}, "gate", "job/checkout")
+	c.Expect(2, []string{"stored crash is named checkout in namespace shop"}, "gate", "checkout")
 	c.Expect(2, []string{"--output must be json"}, "gate", "deployment/checkout", "-o", "yaml")
-	c.Expect(4, []string{"deployment/checkout does not exist in namespace shop"}, "gate", "deployment/checkout")
+	c.Expect(4, []string{"stored crash is named deployment/checkout in namespace shop"}, "gate", "deployment/checkout")
 	c.Expect(4, []string{"deployment/Web does not exist in namespace shop"}, "gate", "deploy/Web") // as in release 21d51f4
 	d := c.RollOut(0)
 	c.Expect(4, []string{"deployment/checkout has no pod of the new version yet"}, "gate", "deployment/checkout")

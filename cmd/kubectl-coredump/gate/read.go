@@ -44,8 +44,19 @@ func findWorkload(ctx context.Context, s *cluster.Session, selector string, args
 		case len(all) == 1:
 			return all[0].Name, nil
 		}
+		if unknown := unknownName(ctx, s, arg); unknown != nil {
+			return "", cli.Usagef("%s", unknown) // all releases exit with 2 here
+		}
 	}
 	return cluster.ParseWorkload(name)
+}
+
+// unknownName returns the error of the other commands if nothing has a name, and otherwise nil.
+func unknownName(ctx context.Context, s *cluster.Session, name string) error {
+	if t, err := s.Resolve(ctx, s.Namespace, cluster.Filter{}, name); err == nil && s.IsUnknown(ctx, t) {
+		return s.UnknownNameError(t)
+	}
+	return nil
 }
 
 // read returns the check of a workload. It reads pods, crashes and groups in the order in which

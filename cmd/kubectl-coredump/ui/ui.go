@@ -85,6 +85,9 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	path := ""
 	if t.Crash+t.Pod+t.Group == "" {
 		d.target = t
+		if namespace != "" && s.IsUnknown(ctx, t) {
+			fmt.Fprintln(s.App.ErrOut, "warning:", s.UnknownNameError(t))
+		}
 	} else if path, err = pagePath(ctx, s, t); err != nil {
 		return err
 	}

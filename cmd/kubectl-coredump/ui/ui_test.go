@@ -111,6 +111,17 @@ func TestUIShowsOnlyTheCrashesOfAWorkload(t *testing.T) {
 	}
 }
 
+func TestUIWarnsAboutAnUnknownWorkload(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.RollOut(0)
+	for name, want := range map[string]bool{"deploy/checkout": false, "deploy/cart": true} {
+		browse(c, name)
+		if got := strings.Contains(c.Err.String(), "stored crash is named "+name); got != want {
+			t.Errorf("ui %s warns about the name: %t, want %t:\n%s", name, got, want, c.Err.String())
+		}
+	}
+}
+
 func TestCommandsOnPagesReachTheSameCluster(t *testing.T) {
 	c := clustertest.New(t, Command)
 	d := c.Dump("checkout", time.Hour, []byte("core"))
