@@ -138,12 +138,21 @@ func TestErrorOfAParentCompletesTheLogInADump(t *testing.T) {
 		clustertest.InPod(r.pod, &d.ObjectMeta, &d.Spec)
 		r.AddContext(d, contextarchive.File{Name: contextarchive.LogFile, Data: []byte(logEndingWith(age, "GET /cart"))})
 		for command, want := range map[string]int{"info": 1, "report -o markdown --with-log": 1, "report -o markdown": 0} {
-			r.Expect(0, []string{childTitle, "exit code 1"}, append(strings.Fields(command), cart)...)
+			r.Expect(0, []string{childTitle, "last ended with exit code 1"}, append(strings.Fields(command), cart)...)
 			if out := r.Out.String() + r.Err.String(); strings.Count(out, scriptError) != want || strings.Contains(out, "no record") {
 				t.Errorf("%s prints\n%swant one crash, and the error of the script %d times", command, out, want)
 			}
 		}
 	}
+}
+
+func TestErrorOfAParentIsQuotedBesideThatOfItsChild(t *testing.T) {
+	const fault = "critical Caught Segmentation fault, address (nil)"
+	r := newScriptRun(t)
+	r.crash(0)
+	stamp := r.end.FinishedAt.Format(time.RFC3339) + " "
+	r.PodLogs[r.end.ContainerID] = stamp + fault + "\n" + stamp + "Segmentation fault (core dumped)\n" + stamp + scriptError + "\n"
+	r.Expect(0, []string{"log: " + fault, "log: " + scriptError}, "info", cart)
 }
 
 func TestCoreSaysThatItsPodWasBeingStopped(t *testing.T) {

@@ -44,10 +44,11 @@ func (r *reader) findChildCrash(ctx context.Context, w *workload, log crashlog.L
 // parent writes them. They can contain secrets.
 func (s *State) ParentQuotes(ofCrash crashlog.Log) (quotes []string) {
 	lines, _ := s.parentLog.Causes()
+	shown := ofCrash.Why()
 	if len(lines) == 0 {
 		lines = s.parentLog.Excerpt()
+		shown = slices.Concat(shown, ofCrash.End())
 	}
-	shown := slices.Concat(ofCrash.Why(), ofCrash.End())
 	for _, line := range lines {
 		if !slices.Contains(shown, line.Text) {
 			quotes = appendText(quotes, quote(line.Label, line.Text))
