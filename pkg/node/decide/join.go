@@ -37,7 +37,7 @@ import (
 
 const (
 	// exitWait is the time for which a new core file waits for an exit.
-	exitWait = exits.JoinTime
+	exitWait = crash.ExitAfterDump
 	// verdictWait is the longest time for which a core file waits for the verdict about an exit,
 	// which needs the API server.
 	verdictWait = time.Minute
@@ -94,7 +94,7 @@ func (h *Handler) claimBeforeVerdict(ctx context.Context, j *job) {
 // an error, a later call can find further ones.
 func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
 	e := j.Exit
-	from := duration.Later(e.Created, e.Finished.Add(-exits.JoinTime))
+	from := duration.Later(e.Created, e.Finished.Add(-crash.ExitAfterDump))
 	wanted := func(id string, finished time.Time) bool {
 		own := e.Join != nil && e.Join.FileID == id
 		free := own || !h.opts.Exits.IsJoined(id)

@@ -6,13 +6,13 @@ package now
 import (
 	"context"
 	"io"
-	"path"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
@@ -120,7 +120,7 @@ func (r *reader) checkWorkers(ctx context.Context, w *workload) {
 func runningPod(pods []*corev1.Pod, c *v1alpha1.PodCrash) *corev1.Pod {
 	for _, p := range pods {
 		for _, run := range podstate.RunsOf(p) {
-			if run.Running != nil && p.DeletionTimestamp == nil && path.Base(run.ID) == path.Base(c.Spec.ContainerID) {
+			if run.Running != nil && p.DeletionTimestamp == nil && crash.SameRun(run.ID, c.Spec.ContainerID) {
 				return p
 			}
 		}

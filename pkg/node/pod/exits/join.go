@@ -5,15 +5,10 @@ package exits
 
 import (
 	"fmt"
-	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/podexit"
 )
-
-// JoinTime is the time within which a container must end after it has finished a core file, so that
-// both are one crash.
-const JoinTime = 10 * time.Second
 
 // Join says that an exit and a core file are one crash, which has been reported. It has all that a
 // later node handler needs to finish that crash.
