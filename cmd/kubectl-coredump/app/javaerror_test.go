@@ -17,7 +17,7 @@ import (
 
 const (
 	exitOnError = "-XX:+ExitOnOutOfMemoryError"
-	raiseHeap   = "or raise -Xmx and the container's limit by as much"
+	raiseHeap   = "or raise -Xmx and the container's limit by the same amount"
 )
 
 func TestHeapLimitOfTheSpecNeedsNoPod(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 const hadJavaError = "the JVM had an OutOfMemoryError"
 
 const (
-	javaHeapAdvice = "Look at the holders in a heap dump, or raise -Xmx and the container's limit by as much."
-	exitAdvice     = "A JVM can survive this error and no longer work. To let it exit instead, you can add " +
+	javaHeapAdvice = "Look at the holders in a heap dump, or raise -Xmx and the container's limit by the same amount."
+	exitAdvice     = "After this error, a JVM can keep running but stop working. To let it exit instead, you can add " +
 		javaoptions.ExitOnError + ". The program then cannot catch the error."
 )
 
