@@ -17,7 +17,6 @@ import (
 	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
-	"example.io/coredump/pkg/plugin/podstate"
 )
 
 // Loop is a container of the version that has failed at least three times, and is not ready. If a
@@ -67,8 +66,9 @@ func (c *check) findLoops() (found []Loop) {
 	return found
 }
 
-// groupOf returns the group of the newest record with the exit code of an end, or "". A core that
-// explains the end stands in for that record, because a wrapper can change the code.
+// groupOf returns the group of the newest record with the exit code of an end, or "". A recent core
+// stands in for that record, because a wrapper can change the code. crash.End.Join is too strict
+// here: a loop without a group fails the gate, and older nodes do not record how long a dump took.
 func (c *check) groupOf(pod string, e *end) string {
 	var same, wrapped []*v1alpha1.PodCrash
 	for i := range c.crashes {
@@ -78,7 +78,8 @@ func (c *check) groupOf(pod string, e *end) string {
 		case killedWorker(p):
 		case crash.ExitCode(p) == e.Terminated.ExitCode:
 			same = append(same, pc)
-		case e.End(podexit.Events{}).Join(pc, podstate.RepeatsWait(pc, c.now), c.now) != crash.Unrelated:
+		case p.Exit != nil, !e.End(podexit.Events{}).CanFollowCore():
+		case c.repeatsWait(pc), e.Terminated.FinishedAt.Sub(pc.LastTime()) < crash.LoopEndsAfter:
 			wrapped = append(wrapped, pc)
 		}
 	}

@@ -121,3 +121,27 @@ func TestGateKnowsProbesClassesAndWorkers(t *testing.T) {
 		"worker":         {v2().exits(137).as(worker), 8, "worker out of memory"},
 	})
 }
+
+func TestKnownLoopUnderAScriptPasses(t *testing.T) {
+	// wrapped has its last core at an age. Like those of older nodes, its records lack the duration
+	// of the dump.
+	wrapped := func(code int32, reason string, age time.Duration) *history {
+		h := upgrade().installed(41 * day)
+		h.fails(code, 3, func(c, _ object) {
+			end := c["lastState"].(object)["terminated"].(object)
+			end["startedAt"] = h.now.Add(-minute)
+			end["reason"] = reason
+		})
+		h.crash("v1", every(5*minute, 5*day, 13*minute)...).crash("v2", age)
+		last := &h.records[len(h.records)-1].Spec
+		last.PodName = h.pods[0].name
+		last.Process.PID = 7
+		return h
+	}
+	expect(t, map[string]expectation{
+		"quick script":              {wrapped(1, "Error", 2*time.Second), 0, "no new crash"},
+		"long dump":                 {wrapped(1, "Error", 30*time.Second), 0, "no new crash"},
+		"repeat of a killed script": {wrapped(143, "Error", 2*minute), 0, "no new crash"},
+		"OOM kill":                  {wrapped(137, crash.OOMKilled, 2*time.Second), 1, "it has no record"},
+	})
+}
