@@ -162,3 +162,11 @@ func TestLongErrorOfSeveralLinesKeepsItsEndsAndMarksTheCut(t *testing.T) {
 		}
 	}
 }
+
+func TestHeadingWithAStackIsFollowedByItsMessage(t *testing.T) {
+	const message = "config is missing"
+	w := Words{Lines: []string{`Error: \n ...`, message}}
+	if why := w.Why(nil); len(why) != 2 || !strings.HasSuffix(w.Brief(), message) {
+		t.Errorf("the lines are %q, and %q in a table, want %q in both", why, w.Brief(), message)
+	}
+}
