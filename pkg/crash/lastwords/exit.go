@@ -62,7 +62,7 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 		all = append(all, &message{Message: m, class: classOf(m)})
 	}
 	w := bestWords(all, traceIn(lines, end), end)
-	w.Signal = ownSignal(all, code, end)
+	w.Signal = ownSignal(all, code, w.Class, end)
 	return w
 }
 

@@ -109,3 +109,18 @@ func TestOnlyTheOwnFatalSignalOfAProgramIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptThatFailsAfterTheReportOfAChildHasNoSignal(t *testing.T) {
+	end := time.Now()
+	prefix := "\n" + end.Format(time.RFC3339Nano) + " stderr "
+	for code, last := range map[int32]string{
+		127: "/entry.sh: line 9: migrate: command not found",
+		128: "fatal: not a git repository",
+		255: "ssh: connect to host backup port 22: Connection refused",
+	} {
+		log := prefix + "12:00:00 UTC - mysqld got signal 11 ;" + prefix + last
+		if got := OfExit([]byte(log), code, end).Signal; got != "" {
+			t.Errorf("exit code %d after %q has the signal %s, want none", code, last, got)
+		}
+	}
+}

@@ -14,9 +14,11 @@ import (
 )
 
 const (
-	// failedAbort is the exit code of abort(3) if no signal ends the process, as for PID 1. The
-	// codes of signals are higher.
+	// failedAbort is the exit code of abort(3) if no signal ends the process, as for PID 1. A shell
+	// has the same code for a missing command.
 	failedAbort = 127
+	// signalBase is added to the number of a signal in an exit code.
+	signalBase = 128
 	// afterReport is the exit code of Go and MySQL after their report.
 	afterReport = 2
 )
@@ -33,8 +35,10 @@ var (
 // ownSignal returns the name of the fatal signal that a program has reported just before its exit,
 // or "". A child prints the same report, so the exit code must be one that follows a report. The
 // first signal counts, because the handler can cause another one.
-func ownSignal(all []*message, code int32, end time.Time) string {
-	if code != afterReport && code < failedAbort {
+func ownSignal(all []*message, code int32, class Class, end time.Time) string {
+	bySignal := logtrace.IsSignal(corefile.SignalName(int(code) - signalBase))
+	byAbort := code == failedAbort && class != commandNotFound
+	if code != afterReport && !bySignal && !byAbort {
 		return ""
 	}
 	for _, m := range all {
