@@ -90,3 +90,15 @@ func TestInfoListsTheRecordsOfAPodOnce(t *testing.T) {
 		t.Errorf("info lists the records of the pod %d times, want once:\n%s", n, requests)
 	}
 }
+
+func TestFileOfAnotherRunHidesOnlyTheAdviceForItself(t *testing.T) {
+	for file, want := range map[string]bool{"gc.log": true, "erl_crash.dump": false} {
+		c := clustertest.New(t, Command)
+		endOrders(c, clustertest.ExitCode, "Crash dump is being written to: erl_crash.dump...done")
+		c.File("orders", file, 2*time.Hour, nil)
+		c.Expect(0, []string{"To download " + file}, "info", "orders")
+		if strings.Contains(c.Out.String(), "To keep the file erl_crash.dump") != want {
+			t.Errorf("info prints\n%swant the advice to keep the report: %t", &c.Out, want)
+		}
+	}
+}
