@@ -66,7 +66,7 @@
 // This command checks that info prints the same answer throughout several loops. A subtest can
 // follow the name, as in TestLateQuestions/evictions:
 //
-//	COREDUMP_LATE=1 make e2e E2E=TestLateQuestions
+//	COREDUMP_LATE=1 make e2e RUNTIMES=all E2E=TestLateQuestions
 //
 // In "make e2e-vm", only the node runs in the virtual machine of hack/vm/run.sh, whose image of 1
 // GiB is built once from the apt sources of this machine. VM_TESTS in the Makefile selects the

@@ -65,7 +65,7 @@ func TestLateQuestionsGetTheSameAnswer(t *testing.T) {
 	if os.Getenv("COREDUMP_LATE") == "" {
 		t.Skip("SKIPPED, NOT PASSED: the late questions need minutes, and run only with COREDUMP_LATE=1")
 	}
-	f := sideBySide(t)
+	f := collectSideBySide(t)
 	content := buildShell(t)
 	content.Files["crash"] = program("crash")
 	required.NoError(t, f.node.LoadImage(t.Context(), lateImage, content))
@@ -116,6 +116,9 @@ func TestLateQuestionsGetTheSameAnswer(t *testing.T) {
 	}
 	t.Run("new-core", f.askAfterANewCore)
 	t.Run("evictions", f.askBetweenEvictions)
+	for name, d := range lateDumps() {
+		t.Run(name, func(t *testing.T) { f.askAboutDumps(t, name, d) })
+	}
 }
 
 // askAfterANewCore lets an old loop keep another core, as it does in each hour. The repeats after
@@ -184,11 +187,13 @@ func (f *fixture) expectCause(t *testing.T, namespace, cause string, log bool) {
 	}
 }
 
-// groupOfApp returns the crash group of the newest record of deployment/app.
+// groupOfApp returns the crash group of the newest crash of deployment/app.
 func (f *fixture) groupOfApp(t *testing.T, namespace string) string {
 	crashes, err := f.selectCrashes(t.Context(), f.cluster.Admin, namespace, "")
 	required.NoError(t, err)
-	i := slices.IndexFunc(crashes, func(c v1alpha1.PodCrash) bool { return c.Status.Workload == "deployment/app" })
+	i := slices.IndexFunc(crashes, func(c v1alpha1.PodCrash) bool {
+		return c.Status.Workload == "deployment/app" && c.Spec.Process.HasGroup()
+	})
 	if i < 0 {
 		t.Fatal("deployment/app has no record, want one after its restarts")
 	}

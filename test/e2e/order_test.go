@@ -29,6 +29,7 @@ import (
 // node searches only one heap dump at a time.
 var collectingTests = []string{
 	"TestAdviceLeadsToADump", "TestFilesAreCollectedWhereThePodWritesThem", "TestHeapLoopFillsNeitherItsVolumeNorItsHour",
+	"TestLateQuestionsGetTheSameAnswer",
 }
 
 // lastTests run in this order, after all other tests.
