@@ -91,13 +91,18 @@ func (r *reader) busyGroup(w *workload) *v1alpha1.CrashGroup {
 }
 
 // checkWorkers lets a workload fail if the crashes of its busyGroup happen in containers that still
-// run. The status of their pods does not show them.
+// run, or if the kubelet has dropped their last end. The status of their pods does not show them.
 func (r *reader) checkWorkers(ctx context.Context, w *workload) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
 	g := r.busyGroup(w)
 	crashes, err := r.GroupCrashes(ctx, g)
 	w.unchecked = r.Failed(cluster.PartRecords, err)
+	if i := slices.IndexFunc(crashes, func(c v1alpha1.PodCrash) bool { return w.lacksEndOf(&c) }); i >= 0 {
+		w.Since = nil
+		w.set(finding{status: Failing, since: g.Status.FirstTime.Time, pod: w.finding.pod, run: w.finding.run, record: &crashes[i]})
+		return
+	}
 	var f finding
 	var count int64
 	for i := range crashes {
@@ -107,8 +112,8 @@ func (r *reader) checkWorkers(ctx context.Context, w *workload) {
 			continue
 		}
 		count += c.Count()
-		if f.workers == nil {
-			f = finding{status: Failing, reason: "its workers keep crashing", since: g.Status.FirstTime.Time, pod: p, workers: c}
+		if f.record == nil {
+			f = finding{status: Failing, reason: "its workers keep crashing", since: g.Status.FirstTime.Time, pod: p, record: c}
 		}
 	}
 	if count >= minWorkerCrashes {

@@ -48,8 +48,8 @@ type finding struct {
 	run *podstate.Run
 	// waits is true if run belongs to an init container that does not end.
 	waits bool
-	// workers is the newest record, if processes keep crashing in a container that continues.
-	workers *v1alpha1.PodCrash
+	// record is the newest record if the pod does not show the crashes, such as those of workers.
+	record *v1alpha1.PodCrash
 }
 
 func (f *finding) ended() bool { return f.run != nil && f.run.Terminated != nil }
@@ -173,7 +173,7 @@ func (w *workload) set(f finding) {
 	w.finding = f
 	w.Status = f.status
 	w.Reason = f.reason
-	w.Crashes = f.ended() || f.workers != nil
+	w.Crashes = f.ended() || f.record != nil
 	w.Quotes = appendText(nil, f.quote)
 	w.publicQuote = f.quote
 	if f.private {
