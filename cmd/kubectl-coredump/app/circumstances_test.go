@@ -27,6 +27,9 @@ var exceptions = map[string]string{
 	"java-holders/*/overview/title":       "The overview searches no dumps, so it names the OutOfMemoryError without its holder.",
 	"job-by-hand/pod-gone/workload/title": "No pod proves why the Job has failed, so its newest crash follows that failure.",
 	"oom-kill/late*/group/advice":         "A group with several kills compares their runs before its advice.",
+
+	"tomcat/late-on-a-busy-node/*/full-heap": "Only the log of an earlier run is left, so the line says that it is from a similar crash.",
+	"tomcat/late-on-a-busy-node/*/advice":    "That log does not rule out a hang.",
 }
 
 // The parts of an answer that the test compares.
@@ -139,22 +142,22 @@ func (s *situation) compareAll(command string, want reply, parts ...string) {
 			if command == page && part == titlePart { // the rest of the title is below the heading
 				agrees = got.parts[part] != "" && strings.HasPrefix(want.parts[part], got.parts[part])
 			}
-			s.judge(question+"/"+part, agrees, "is %q, want %q:\n%s", got.parts[part], want.parts[part], got.text)
+			s.check(question+"/"+part, agrees, "is %q, want %q:\n%s", got.parts[part], want.parts[part], got.text)
 		}
 	}
 	if s.fails {
 		s.Run("info")
 		title := want.parts[titlePart]
-		s.judge(overview+"/"+titlePart, strings.Contains(s.Out.String(), title), "is missing, want %q:\n%s", title, &s.Out)
+		s.check(overview+"/"+titlePart, strings.Contains(s.Out.String(), title), "is missing, want %q:\n%s", title, &s.Out)
 		if quotesLog := s.pod().Status.Phase == corev1.PodRunning; quotesLog {
 			got := fmt.Sprint(fullHeapLine.Match(s.Out.Bytes()))
-			s.judge(overview+"/"+fullHeapPart, got == want.parts[fullHeapPart], "is %s, want the opposite:\n%s", got, &s.Out)
+			s.check(overview+"/"+fullHeapPart, got == want.parts[fullHeapPart], "is %s, want the opposite:\n%s", got, &s.Out)
 		}
 	}
 }
 
-// judge reports a part that differs without an exception, or agrees in spite of one.
-func (s *situation) judge(part string, agrees bool, format string, args ...any) {
+// check reports a part that differs without an exception, or agrees in spite of one.
+func (s *situation) check(part string, agrees bool, format string, args ...any) {
 	_, name, _ := strings.Cut(s.Name()+"/"+part, "/")
 	for pattern := range exceptions {
 		if excepted, _ := path.Match(pattern, name); excepted {

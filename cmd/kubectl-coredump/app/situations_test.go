@@ -37,6 +37,7 @@ type situation struct {
 var changes = map[string]func(*situation) bool{
 	"late":                (*situation).continueLoop,
 	"late-and-running":    func(s *situation) bool { return s.continueLoop() && s.restart() },
+	"late-on-a-busy-node": func(s *situation) bool { return s.continueLoop() && s.restartWithoutEnd() },
 	"pod-gone":            (*situation).deletePod,
 	"no-owner":            (*situation).removeOwner,
 	"parent-exits-with-0": func(s *situation) bool { return s.endByParent(0) },
@@ -149,7 +150,7 @@ func runID(end time.Time) string { return fmt.Sprint("containerd://", end.Unix()
 //   - A record has the ID of its first run, counts the next runs, and has no log and no core.
 //   - The pod has only its last run, which still waits on the node for its record.
 //   - A refused dump in a volume has an Event, but no record.
-//   - The kubelet no longer sends an Event for each kill.
+//   - The Events of a failed probe end with the sixth kill, because the kubelet limits their rate.
 func (s *situation) continueLoop() bool {
 	const records, repeats = 25, 3
 	if !s.record.Spec.Process.HasGroup() || s.pod().Spec.RestartPolicy != corev1.RestartPolicyAlways {
@@ -168,6 +169,10 @@ func (s *situation) continueLoop() bool {
 	}
 	at = at.Add(2 * period)
 	s.endRun(runID(at), at)
+	if exit := s.record.Spec.Process.Exit; exit != nil && exit.Ending == v1alpha1.EndingLivenessProbe {
+		s.addEarlyEvent(corev1.EventTypeWarning, "Unhealthy", s.Logs[s.record.Name].Lines[0])
+		s.addEarlyEvent(corev1.EventTypeNormal, "Killing", "Container app failed liveness probe, will be restarted")
+	}
 	for _, d := range s.Dumps {
 		if d.Spec.Capture.Volume != "" {
 			s.refuse(&d.Spec, at)
@@ -193,6 +198,19 @@ func (s *situation) addRepeat(at time.Time) *v1alpha1.PodCrash {
 	return repeat
 }
 
+func (s *situation) container() corev1.ObjectReference {
+	return corev1.ObjectReference{UID: s.pod().UID, FieldPath: "spec.containers{" + s.record.Spec.ContainerName + "}"}
+}
+
+// addEarlyEvent adds an Event of the kubelet that counts the first six runs of a loop.
+func (s *situation) addEarlyEvent(kind, reason, message string) {
+	first := s.record.Spec.Process.Time
+	s.Events = append(s.Events, corev1.Event{
+		InvolvedObject: s.container(), Type: kind, Reason: reason, Message: message,
+		Count: 6, FirstTimestamp: first, LastTimestamp: metav1.NewTime(first.Add(5 * period)),
+	})
+}
+
 // refuse adds the Event with which the hourly limit refuses another dump like d.
 func (s *situation) refuse(d *v1alpha1.CoreDumpSpec, at time.Time) {
 	kind := string(d.DumpKind())
@@ -200,7 +218,7 @@ func (s *situation) refuse(d *v1alpha1.CoreDumpSpec, at time.Time) {
 		kind = "core dump"
 	}
 	s.Events = append(s.Events, corev1.Event{
-		InvolvedObject: corev1.ObjectReference{UID: s.pod().UID}, EventTime: metav1.NewMicroTime(at),
+		InvolvedObject: s.container(), EventTime: metav1.NewMicroTime(at),
 		Type: corev1.EventTypeWarning, Reason: coredump.FileRefusedReason,
 		Message: kind + " " + d.Capture.File + " in the volume " + d.Capture.Volume + " is not collected: " +
 			"the workload or its namespace reached its hourly limit. It stays there. The node tries again later.",
@@ -217,6 +235,16 @@ func (s *situation) restart() bool {
 	status.Ready = true
 	status.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(now)}}
 	s.PodLogs[status.ContainerID] = now.Format(time.RFC3339) + " starting\n"
+	return true
+}
+
+// restartWithoutEnd begins a run that is not ready. The kubelet has already removed the last one.
+func (s *situation) restartWithoutEnd() bool {
+	s.restart()
+	p := s.pod()
+	p.Status.Conditions[0].Status = corev1.ConditionFalse
+	p.Status.ContainerStatuses[0].Ready = false
+	p.Status.ContainerStatuses[0].LastTerminationState = corev1.ContainerState{}
 	return true
 }
 

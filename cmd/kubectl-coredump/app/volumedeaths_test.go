@@ -77,7 +77,7 @@ const dumpingHeap = "Dumping heap to /dumps/java_pid1.hprof ..."
 
 // tomcatWithFullHeap survives its OutOfMemoryError, and then fails its probe.
 func tomcatWithFullHeap(c *clustertest.Cluster) string {
-	const failure = "Liveness probe failed: HTTP probe failed with statuscode: 500"
+	const failure = `Liveness probe failed: Get "http://10.98.0.26:8080/cart": EOF`
 	r := endFirstRun(c, 143, dumpingHeap, "SEVERE: Servlet.service() for servlet [cart] threw exception",
 		"java.lang.OutOfMemoryError: Java heap space", "\tat Cart.doGet(Cart.java:15)", "INFO: Stopping service [Tomcat]")
 	r.pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{}
