@@ -168,6 +168,6 @@ func (s *situation) check(part string, agrees bool, format string, args ...any) 
 		}
 	}
 	if !agrees {
-		s.Errorf("%s %s", name, fmt.Sprintf(format, args...))
+		s.Errorf("the part %s %s", name, fmt.Sprintf(format, args...))
 	}
 }
