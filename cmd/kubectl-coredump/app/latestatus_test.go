@@ -39,3 +39,15 @@ func TestRecordedRunDoesNotEndAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestLateStatusDoesNotHideTheLogOfAnEarlierCore(t *testing.T) {
+	c := clustertest.New(t, Command)
+	dotNetWithFullHeap(c)
+	s := &situation{Cluster: c, record: newestRecord(c)}
+	s.continueLoop()
+	for id := range c.PodLogs { // the kubelet serves the next run, which has not logged yet
+		c.PodLogs[id] = ""
+	}
+	c.Expect(0, []string{".NET heap is full", "similar crash"}, "info", pay)
+	c.Expect(0, []string{".NET heap is full"}, "info")
+}
