@@ -57,7 +57,7 @@ func TestGateStopsARolloutThatCrashes(t *testing.T) {
 		})
 	}
 
-	gate(4, "deployment/checkout does not exist")
+	gate(4, "stored crash is named deployment/checkout")
 	f.admin(t, "create", "deployment", "-n", ns, "checkout", "--image="+gateImage+":v1", "--replicas=2", "--", "/app/server")
 	f.admin(t, "rollout", "status", "-n", ns, "deployment/checkout", "--timeout=2m")
 	f.oldCrash(t, ns)
