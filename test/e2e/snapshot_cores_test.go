@@ -67,12 +67,13 @@ func (f *fixture) startDeadlock(t *testing.T, m mode, ns, name string, mib int64
 // virtual machine is usually too slow to make this core exact without the annotation.
 func (f *fixture) testExactSnapshotAtMemoryLimit(t *testing.T, m mode) {
 	const mib = 64
-	ns := f.namespace(t, "exact") // the program keeps a CPU busy until its namespace ends
+	ns := f.namespace(t, "exact")
 	user := f.user(t, ns)
 	pod := f.startDeadlock(t, m, ns, "full", mib, "rewrite")
 	f.admin(t, "annotate", "pod", "-n", ns, pod.Name, "coredump.example.io/snapshot=app,1", "coredump.example.io/snapshot-exact=app,1")
 	d := f.awaitDumps(t, user, pod, 1)[0]
 	f.checkUnharmed(t, pod)
+	f.admin(t, "delete", "pod", "-n", ns, pod.Name, "--now", "--wait=false") // it keeps a CPU busy
 	t.Logf("%+v", d.Status.Snapshot)
 	if s := d.Status.Snapshot; s == nil || !s.Exact || s.PauseMilliseconds == 0 {
 		t.Errorf("the record says %+v, want an exact core and its pause", s)

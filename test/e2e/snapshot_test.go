@@ -38,12 +38,12 @@ func TestSnapshotShowsWhyARunningProgramHangs(t *testing.T) {
 		"cpp":    deadlock,
 		"go":     {languagesImage, []string{"/gohang"}, "main.transfer (main.go:"},
 		"python": {languagesImage, []string{"/usr/bin/python3", "-S", "/hang.py"}, "transfer (hang.py:"},
-		"node":   {languagesImage, []string{"node", "/hang.js"}, "retry at /hang.js:"},
 	}
 	if java := javaDir + "/runtime/bin/java"; files[java[1:]] != "" {
 		all["java"] = hang{languagesImage, []string{java, "-cp", javaDir, "Hang"}, "Hang.transfer (Hang.java:"}
 	}
 	ns, user := testSnapshots(t, recommended, all)
+	t.Run("node", func(t *testing.T) { testSnapshotOfEndlessLoop(t, ns, user) })
 	t.Run("snapshot is found, but is no crash", func(t *testing.T) { testSnapshotIsNoCrash(t, ns, user) })
 	t.Run("when a container stops being ready", func(t *testing.T) { testSnapshotWhenUnready(t, ns, user, deadlock) })
 	t.Run("of a pod that has opted out", func(t *testing.T) { testSnapshotOfOptedOutPod(t, ns, user) })
@@ -80,6 +80,15 @@ func (f *fixture) checkSnapshot(t *testing.T, user string, pod *corev1.Pod, prog
 	}
 	t.Logf("%s", out)
 	f.checkUnharmed(t, pod)
+}
+
+// The program keeps a CPU busy, so its pod exists only during this test.
+func testSnapshotOfEndlessLoop(t *testing.T, ns, user string) {
+	f := &shared
+	program := hang{languagesImage, []string{"node", "/hang.js"}, "retry at /hang.js:"}
+	pod := f.create(t, recommended, hanging(ns, "node", program.image, program.command...))
+	defer f.admin(t, "delete", "pod", "-n", ns, pod.Name, "--now", "--wait=false")
+	f.checkSnapshot(t, user, pod, program)
 }
 
 func testSnapshotIsNoCrash(t *testing.T, ns, user string) {
@@ -166,7 +175,8 @@ func (f *fixture) pollHealth(t *testing.T, pod *corev1.Pod) (stop func()) {
 	go func() {
 		defer close(done)
 		var slowest time.Duration
-		for ctx.Err() == nil {
+		// Without pauses, the requests would keep a CPU busy.
+		for pause := time.Tick(10 * time.Millisecond); ctx.Err() == nil; <-pause {
 			began := time.Now()
 			response, err := http.Get(address)
 			if err != nil {
