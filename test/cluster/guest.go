@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"text/template"
 )
 
@@ -40,11 +41,12 @@ func (n *Node) startGuestContainerd(ctx context.Context) (*Process, error) {
 	}
 	const script = `cp "$1" /etc/containerd/config.toml
 		if [ -e /sys/fs/selinux/enforce ]; then setenforce 1; fi
+		systemctl set-environment $2
 		systemctl start containerd`
-	if _, err := Guest.Shell(ctx, script, config); err != nil {
+	if _, err := Guest.Shell(ctx, script, config, strings.Join(tunedEnv(), " ")); err != nil {
 		return nil, err
 	}
-	return n.start("journal", "guest", "journalctl", "--boot", "--follow", "--no-tail")
+	return n.Cluster.startProgram("journal", "guest", "journalctl", "--boot", "--follow", "--no-tail")
 }
 
 // startGuestKubelet copies the kubelet to the guest, and starts it as a service.
@@ -55,7 +57,7 @@ func (n *Node) startGuestKubelet(ctx context.Context, program string, args []str
 	}
 	// Statistics of containers would take much of the emulated processors.
 	service := []string{"systemd-run", "--unit=kubelet", "--pipe", path, "--housekeeping-interval=60s"}
-	return n.start("kubelet", "guest", append(service, args...)...)
+	return n.Cluster.startProgram("kubelet", "guest", append(service, args...)...)
 }
 
 // Reboot restarts Guest, and then its container runtime and its kubelet. It writes cached files to

@@ -63,21 +63,12 @@ func StartNode(ctx context.Context, c *Cluster, m Machine, assets NodeAssets) (*
 	return n, nil
 }
 
-// start starts a program that ends with the cluster.
-func (n *Node) start(name, path string, args ...string) (*Process, error) {
-	p, err := StartProcess(n.Cluster.Dir, name, nil, path, args...)
-	if err == nil {
-		n.Cluster.processes = append(n.Cluster.processes, p)
-	}
-	return p, err
-}
-
 func (n *Node) startScheduler(context.Context) error {
 	config, err := n.Cluster.Kubeconfig("system:kube-scheduler")
 	if err != nil {
 		return err
 	}
-	_, err = n.start("kube-scheduler", filepath.Join(n.Assets.Node, "kube-scheduler"), "--kubeconfig="+config, "--leader-elect=false",
+	_, err = n.Cluster.startProgram("kube-scheduler", filepath.Join(n.Assets.Node, "kube-scheduler"), "--kubeconfig="+config, "--leader-elect=false",
 		"--authentication-kubeconfig="+config, "--authorization-kubeconfig="+config, "--bind-address=127.0.0.1")
 	return err
 }
@@ -165,7 +156,7 @@ func (n *Node) startLocalContainerd(ctx context.Context) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n.start("containerd", filepath.Join(n.Assets.Containerd, "containerd"), "--config="+config, "--log-level=info")
+	return n.Cluster.startProgram("containerd", filepath.Join(n.Assets.Containerd, "containerd"), "--config="+config, "--log-level=info")
 }
 
 var kubeletConfig = template.Must(template.New("").Parse(`apiVersion: kubelet.config.k8s.io/v1beta1
@@ -233,7 +224,7 @@ func (n *Node) startKubelet(ctx context.Context) error {
 		n.kubelet, err = n.startGuestKubelet(ctx, program, args)
 		return err
 	}
-	n.kubelet, err = n.start("kubelet", program, append(args, "--root-dir="+c.file("kubelet"), "--cert-dir="+c.file("kubelet-pki"), "--v=2")...)
+	n.kubelet, err = n.Cluster.startProgram("kubelet", program, append(args, "--root-dir="+c.file("kubelet"), "--cert-dir="+c.file("kubelet-pki"), "--v=2")...)
 	return err
 }
 
