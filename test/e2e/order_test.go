@@ -24,6 +24,9 @@ import (
 //  2. Those that call sideBySide run at the same time, on one installation.
 //  3. collectingTests run at the same time, on an installation that collects volumes.
 //  4. lastTests run gc on the shared store, or remove the installation.
+//
+// With COREDUMP_E2E_PART=first, only 1 to 3 run, and with COREDUMP_E2E_PART=last, only 4. "make
+// test-all" runs other tests beside each part.
 
 // collectingTests call collectSideBySide. A test of holders must run alone instead, because the
 // node searches only one heap dump at a time.
@@ -87,9 +90,13 @@ func together(t *testing.T, m mode, tests map[string]func(*testing.T, mode)) {
 func runInOrder(m *testing.M, selected []string) (code int) {
 	later := slices.Concat(collectingTests, lastTests)
 	first := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(later, name) })
-	batches := [][]string{first, collectingTests}
-	for _, name := range lastTests {
-		batches = append(batches, []string{name})
+	part := os.Getenv("COREDUMP_E2E_PART")
+	var batches [][]string
+	if part != "last" {
+		batches = append(batches, first, collectingTests)
+	}
+	if part != "first" {
+		batches = slices.AppendSeq(batches, slices.Chunk(lastTests, 1))
 	}
 	for _, batch := range batches {
 		others := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(batch, name) })
