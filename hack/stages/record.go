@@ -59,7 +59,7 @@ type recorder struct {
 	// text is the output that is not from "go test".
 	text []string
 	// running contains the output of the builds, packages and tests that have not ended, by name.
-	running  map[string]string
+	running  map[string][]byte
 	parallel map[string]bool
 	// untested contains the lines of NAME.untested; see the package comment.
 	untested []string
@@ -68,7 +68,7 @@ type recorder struct {
 func newRecorder(name string, progress, log io.Writer) *recorder {
 	return &recorder{
 		stage:    stage{Name: name, Start: time.Now(), Counts: map[string]int{}},
-		progress: progress, log: log, running: map[string]string{}, parallel: map[string]bool{},
+		progress: progress, log: log, running: map[string][]byte{}, parallel: map[string]bool{},
 	}
 }
 
@@ -90,7 +90,7 @@ func (r *recorder) read(line string) {
 	name := e.name()
 	switch e.Action {
 	case "output", "build-output":
-		r.running[name] += e.Output
+		r.running[name] = append(r.running[name], e.Output...)
 		fmt.Fprint(r.log, e.Output)
 		ofPackage := e.Test == "" && e.Output != "PASS\n"
 		if ofPackage || slowPass.MatchString(e.Output) || strings.Contains(e.Output, "NOT PASSED") {
@@ -116,7 +116,7 @@ func (r *recorder) endTest(e event) {
 	if !strings.Contains(e.Test, "/") || r.parallel[name] {
 		r.Tests = append(r.Tests, test{name, e.Elapsed})
 	}
-	if e.Action == "skip" || strings.Contains(r.running[name], "NOT TESTED") {
+	if e.Action == "skip" || strings.Contains(string(r.running[name]), "NOT TESTED") {
 		parent, _, _ := strings.Cut(e.Test, "/")
 		r.untested = append(r.untested, e.Package+" "+parent+"\n")
 	}
@@ -143,7 +143,7 @@ func (r *recorder) hasFailure(prefix string) bool {
 	return slices.ContainsFunc(r.Failures, func(f failure) bool { return strings.HasPrefix(f.Name, prefix) })
 }
 
-func (r *recorder) message(name string) string { return frame.ReplaceAllString(r.running[name], "") }
+func (r *recorder) message(name string) string { return string(frame.ReplaceAll(r.running[name], nil)) }
 
 // fail ends a build, a package or a test with a failure.
 func (r *recorder) fail(name, how string) {
