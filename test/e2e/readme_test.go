@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/required"
 	"example.io/coredump/test/transcript"
 )
@@ -30,8 +29,6 @@ const rcloneConfig = "[s3]\ntype = s3\nprovider = Other\nendpoint = %s\naccess_k
 func TestWayOfACoreInTheREADME(t *testing.T) {
 	required.Programs(t, "rclone")
 	f := sideBySide(t) // for its installation; lastTests run alone
-	// A scheduled run would remove the old dump before the session does.
-	f.admin(t, "patch", "cronjob/coredump-gc", "-n", cluster.SystemNamespace, `--patch={"spec": {"suspend": true}}`)
 	for user, namespace := range map[string]string{"alice": f.namedNamespace(t, shop), "mallory": f.namespace(t, "other")} {
 		f.admin(t, "create", "rolebinding", "-n", namespace, user, "--clusterrole=coredump-downloader", "--user="+user)
 	}
