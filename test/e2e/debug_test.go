@@ -175,9 +175,10 @@ func (f *fixture) debugPodsAreGone(t *testing.T, ns string) {
 	})
 }
 
-// pluginCommand returns a kubectl coredump command.
+// pluginCommand returns a command of the plugin. It omits kubectl, whose start needs more CPU time
+// than the plugin itself. The documented sessions and the integration tests include kubectl.
 func (f *fixture) pluginCommand(ctx context.Context, config string, args ...string) *exec.Cmd {
-	cmd := f.cluster.Command(ctx, config, append([]string{"coredump"}, args...)...)
+	cmd := f.cluster.ProgramCommand(ctx, config, filepath.Join(f.bin, "kubectl-coredump"), args...)
 	cmd.Env = append(cmd.Env, "PATH="+f.path())
 	return cmd
 }

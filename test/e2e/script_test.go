@@ -136,7 +136,7 @@ func (s *script) run(ts *testscript.TestScript, args ...string) result {
 	case "kubectl":
 		cmd = s.f.cluster.Command(ctx, s.admin, args[1:]...)
 	case "coredump":
-		cmd = s.f.cluster.Command(ctx, s.developer, args...)
+		cmd = s.f.pluginCommand(ctx, s.developer, args[1:]...)
 	default:
 		ts.Fatalf("the program is %s, want kubectl or coredump", args[0])
 	}
