@@ -129,13 +129,14 @@ func TestEventOfSnapshotBeginsWithTheHang(t *testing.T) {
 
 func TestRefusalSaysWhatBecomesOfTheFile(t *testing.T) {
 	const retry = "The node tries again later"
+	const hourly = " reached its hourly limit" // package explain recognizes such a refusal by these words
 	for _, test := range []struct {
 		reason      spool.Reason
 		replaceable bool
 		want        string
 	}{
-		{spool.ReasonRepeated, true, "heap dumps of a crash loop. It stays there. " + retry + ", but can remove the file if it also refuses the dump of a later run. Rename the file to prevent that."},
-		{spool.ReasonRateLimit, false, "hourly limit. It stays there. " + retry + "."},
+		{spool.ReasonRepeated, true, hourly + " for heap dumps of a crash loop. It stays there. " + retry + ", but can remove the file if it also refuses the dump of a later run. Rename the file to prevent that."},
+		{spool.ReasonRateLimit, false, hourly + ". It stays there. " + retry + "."},
 		{spool.ReasonWriteError, false, retry + "."},
 		{spool.ReasonDamaged, false, "the compressed data is damaged. It stays there. Remove it, or touch it to try again."},
 	} {
