@@ -34,8 +34,8 @@
 //
 // The end-to-end tests need a mounted cgroup v2 hierarchy, also next to those of v1, and network
 // namespaces. They use the directories of a real node, such as /var/coredump and /run/containerd.
-// Their logs are in /tmp/coredump-test-e2e.logs. With COREDUMP_E2E=required, they fail if they
-// cannot run.
+// Their logs are in /tmp/coredump-test-e2e.logs, or in _output/stages after "make test-all". With
+// COREDUMP_E2E=required, they fail if they cannot run.
 //
 // Each file in e2e/testdata/deaths tests a death of a container, in its own namespace. It contains
 // steps with their expected output, and then the manifests:
