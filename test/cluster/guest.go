@@ -41,7 +41,7 @@ func (n *Node) startGuestContainerd(ctx context.Context) (*Process, error) {
 	}
 	const script = `cp "$1" /etc/containerd/config.toml
 		if [ -e /sys/fs/selinux/enforce ]; then setenforce 1; fi
-		systemctl set-environment $2
+		systemctl set-environment $2 # several variables, which the kubelet inherits too
 		systemctl start containerd`
 	if _, err := Guest.Shell(ctx, script, config, strings.Join(tunedEnv(), " ")); err != nil {
 		return nil, err
