@@ -46,7 +46,7 @@ func TestProgramGetsCoreAndFilesButNoEnvironment(t *testing.T) {
 
 func TestFailuresAreErrors(t *testing.T) {
 	for name, c := range map[string]struct{ script, want string }{
-		"crash":          {"kill -SEGV $$", "segmentation fault"},
+		"signal":         {"kill -KILL $$", "signal: killed"},
 		"error":          {`printf 'bad core\033[2J' >&2; exit 1`, `bad core\x1b[2J`},
 		"invalid output": {"echo '{\"stacks\": 7}'", "invalid output"},
 		"endless output": {"exec yes", "roken pipe"},
