@@ -25,12 +25,17 @@ func TestLargeGroupsDoNotPreventHistory(t *testing.T) {
 		c := newCrash("uid", now.Add(-time.Duration(i)*time.Minute))
 		c.Status.Summary = &v1alpha1.CrashSummary{}
 		for f := range 10 {
-			name := fmt.Sprintf("function_%d_%d_%s", i, f, strings.Repeat("x", 1000))
+			name := fmt.Sprintf("function_%d_%s", f, strings.Repeat("x", 1000))
 			c.Status.Summary.Frames = append(c.Status.Summary.Frames, v1alpha1.CrashFrame{Function: name, File: name, Module: name, Line: 1})
 		}
+		top := &c.Status.Summary.Frames[0] // only this name differs, because each new one takes time to classify
+		top.Function = fmt.Sprint("group", i, top.Function)
 		c.Labels = map[string]string{"app": strings.Repeat("y", 10_000)}
 		h.groups.Add(fmt.Sprint(i), c)
 		crashes++
+	}
+	if got := len(h.groups.Groups()); got != crashgroup.MaxGroups {
+		t.Fatalf("the crashes have %d groups, want %d", got, crashgroup.MaxGroups)
 	}
 	b := &storagetest.Memory{}
 	must(t, h.Save(t.Context(), b, "cluster", Limits{Now: now, MaxAge: 365 * day, Stored: func(string) bool { return true }}))
