@@ -175,8 +175,8 @@ func (f *fixture) debugPodsAreGone(t *testing.T, ns string) {
 	})
 }
 
-// pluginCommand returns a command of the plugin. It omits kubectl, whose start needs more CPU time
-// than the plugin itself. The documented sessions and the integration tests include kubectl.
+// pluginCommand returns a command that runs the plugin directly, because starting kubectl needs
+// more CPU time. The documented sessions and the integration tests run it through kubectl.
 func (f *fixture) pluginCommand(ctx context.Context, config string, args ...string) *exec.Cmd {
 	cmd := f.cluster.ProgramCommand(ctx, config, filepath.Join(f.bin, "kubectl-coredump"), args...)
 	cmd.Env = append(cmd.Env, "PATH="+f.path())

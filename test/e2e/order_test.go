@@ -25,8 +25,7 @@ import (
 //  3. collectingTests run at the same time, on an installation that collects volumes.
 //  4. lastTests run gc on the shared store, or remove the installation.
 //
-// With COREDUMP_E2E_PART=first, only 1 to 3 run, and with COREDUMP_E2E_PART=last, only 4. "make
-// test-all" runs other tests beside each part.
+// COREDUMP_E2E_PART=first runs only groups 1 to 3, and COREDUMP_E2E_PART=last only group 4.
 
 // collectingTests call collectSideBySide. A test of holders must run alone instead, because the
 // node searches only one heap dump at a time.
@@ -35,7 +34,8 @@ var collectingTests = []string{
 	"TestLateQuestionsGetTheSameAnswer",
 }
 
-// lastTests run in this order, after all other tests.
+// lastTests run in this order, after all other tests. They must not depend on those tests, because
+// "make test-all" starts a new cluster for them.
 var lastTests = []string{
 	"TestWayOfACoreInTheREADME", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore",
