@@ -84,7 +84,7 @@ func (c *chart) install(ctx context.Context, o Overlay) error {
 		"--set=clusterName=test,image.registry="+image.Registry, "--set-literal=store.url="+s.Store.URL(),
 		"--set-json=nodehandler.extraArgs="+string(args), fmt.Sprint("--set=capture.exits=", exits),
 		"--set-json=nodehandler.seLinuxOptions="+seLinux,
-		"--set=apiserver.nodeSelector.node=none,gc.schedule=0 0 29 2 *", // the node lacks their images
+		"--set=apiserver.nodeSelector.node=none", // the node lacks its image
 		"--set=tls.existingSecret=unused", "--set-literal=tls.caBundle="+string(ca))
 	if err != nil {
 		return err
