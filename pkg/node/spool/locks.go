@@ -33,6 +33,16 @@ func (s *Spool) slot(prefix string, n int) (release func(), ok bool, err error) 
 	return nil, false, nil
 }
 
+// tryLock locks the directory of the spool with unix.LOCK_SH or unix.LOCK_EX, without waiting. The
+// caller calls release, even after an error.
+func (s *Spool) tryLock(how int) (release func(), _ error) {
+	dir, err := s.root.Open(".") // a lock belongs to an open file, so each caller needs its own
+	if err != nil {
+		return func() {}, err
+	}
+	return func() { dir.Close() }, flock(dir, how|unix.LOCK_NB)
+}
+
 // flock calls flock(2), and repeats it after signals such as those of the Go runtime.
 func flock(f *os.File, how int) error {
 	for {

@@ -159,3 +159,25 @@ func TestRecoverDoesNotRemoveNewEntries(t *testing.T) {
 		t.Errorf("%d of %d entries are ready", got, entries)
 	}
 }
+
+// A write can wait for a busy disk for minutes, and the clock can jump meanwhile.
+func TestRecoverDoesNotRemoveAFileThatIsBeingWritten(t *testing.T) {
+	s := open(t)
+	recoveries := 0
+	onSync(t, func(name string) error {
+		recoveries++
+		if err := os.Chtimes(name, time.Time{}, time.Now().Add(-2*temporaryAge)); err != nil {
+			return err
+		}
+		_, err := s.Recover()
+		return err
+	})
+	file := s.State(Records).File("crash.json")
+	if err := file.Save("the crash"); err != nil || recoveries != 1 {
+		t.Fatalf("Save = %v with %d calls of Recover, want success with one", err, recoveries)
+	}
+	var content string
+	if _, err := file.Load(&content); err != nil || content != "the crash" {
+		t.Errorf("the file contains %q, %v; want what was saved", content, err)
+	}
+}

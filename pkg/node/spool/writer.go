@@ -29,6 +29,7 @@ func (s *Spool) Create(name string) (*Writer, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
+	defer s.protectTemporary()()
 	hidden := newPrefix + name
 	err := s.root.Mkdir(incomingDir+"/"+hidden, 0o700)
 	var e *Entry
