@@ -24,20 +24,22 @@ func TestAzureRolesAllowOnlyTheRequiredActions(t *testing.T) {
 	const dir = "ns/pod/app/20261222t230304z-18d3f25f78"
 	const record, core, unidentified = dir + ".json", dir + ".core.zst", "_unknown/node/unknown/id.core.zst"
 	const crash, unidentifiedCrash = "_crashes/ns/uid/id.json", "_unknown/_crashes/node/id.json"
-	const journal = "_node/changes/NAME"
+	const journal, check = "_node/changes/NAME", "_node/write-test"
 	const log = "_crashlogs/ns/uid/id.log.gz"
 	allowed := map[string][]azureRequest{
 		"nodehandler": {{"read", record}, {"read", "_gc/state.json"}, {"write", record}, {"write", core}, {"write", journal}, {"write", log},
-			{"write", unidentified}, {"read", crash}, {"write", crash}, {"read", unidentifiedCrash}, {"write", unidentifiedCrash}},
-		"apiserver": {{"read", ""}, {"read", record}, {"read", core}, {"read", crash}, {"read", "_gc/state.json"}, {"read", journal}, {"read", log}},
+			{"write", check}, {"write", unidentified}, {"read", crash}, {"write", crash}, {"read", unidentifiedCrash}, {"write", unidentifiedCrash}},
+		"apiserver": {{"read", ""}, {"read", record}, {"read", core}, {"read", crash}, {"read", "_gc/state.json"}, {"read", journal},
+			{"read", check}, {"read", log}},
 		"gc": {{"read", ""}, {"read", record}, {"read", "_gc/state.json"}, {"write", "_gc/state.json"},
 			{"read", crash}, {"read", unidentifiedCrash}, {"delete", crash}, {"delete", unidentifiedCrash}, {"delete", log},
-			{"delete", record}, {"delete", core}, {"delete", unidentified}, {"delete", "_gc/state.json"}, {"delete", journal}},
+			{"delete", record}, {"delete", core}, {"delete", unidentified}, {"delete", "_gc/state.json"}, {"delete", journal},
+			{"delete", check}},
 	}
 	for _, p := range programs {
 		for _, prefix := range []string{"", "east/"} {
 			for _, action := range []string{"read", "write", "delete"} {
-				for _, path := range []string{"", record, core, unidentified, crash, unidentifiedCrash, "_gc/state.json", journal, log} {
+				for _, path := range []string{"", record, core, unidentified, crash, unidentifiedCrash, "_gc/state.json", journal, check, log} {
 					if path == "" && action != "read" {
 						continue
 					}

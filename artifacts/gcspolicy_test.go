@@ -40,20 +40,20 @@ func TestGCSPolicyAllowsOnlyTheRequiredOperations(t *testing.T) {
 		"PREFIX/_unknown/node/unknown/1.core.zst", "PREFIX/_gc/cluster.json", "OTHER/ns/pod/c/1.json"
 	const crash, unidentifiedCrash = "PREFIX/_crashes/ns/uid/1.json", "PREFIX/_unknown/_crashes/node/1.json"
 	const module, description = "PREFIX/_modules/ns/uid/00ff.zst", "PREFIX/_modules/ns/uid/00ff.json"
-	const journal = "PREFIX/_node/changes/NAME"
+	const journal, check = "PREFIX/_node/changes/NAME", "PREFIX/_node/write-test"
 	const log = "PREFIX/_crashlogs/ns/uid/1.log.gz"
 	prefixes := []string{"", "PREFIX/", "PREFIX/ns/", "OTHER/"}
 	want := map[string]map[string][]string{ // objects by program and operation; prefixes for List
-		"nodehandler": {"Create": {core, record, unidentified, crash, unidentifiedCrash, module, description, journal, log},
-			"Delete": {core, unidentified, module, description, journal, log}, "Get": {record, crash, unidentifiedCrash, state, description}},
-		"apiserver": {"List": prefixes, "Get": {core, record, crash, state, module, description, journal, log}},
-		"gc": {"List": prefixes, "Delete": {core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, log},
+		"nodehandler": {"Create": {core, record, unidentified, crash, unidentifiedCrash, module, description, journal, check, log},
+			"Delete": {core, unidentified, module, description, journal, check, log}, "Get": {record, crash, unidentifiedCrash, state, description}},
+		"apiserver": {"List": prefixes, "Get": {core, record, crash, state, module, description, journal, check, log}},
+		"gc": {"List": prefixes, "Delete": {core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, check, log},
 			"Get": {record, crash, unidentifiedCrash, state, description}, "Create": {state}},
 	}
 	for _, program := range programs {
 		got := map[string][]string{}
 		for _, operation := range []string{"Create", "Delete", "Get", "List"} {
-			names := []string{core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, log, foreign}
+			names := []string{core, record, unidentified, crash, unidentifiedCrash, state, module, description, journal, check, log, foreign}
 			if operation == "List" {
 				names = prefixes
 			}

@@ -37,9 +37,15 @@ var (
 	// ErrUnavailable is returned if the store does not respond, is overloaded or too slow. A later
 	// retry may succeed.
 	ErrUnavailable = errors.New("store unavailable")
+	// ErrBusy is returned if the store responds, but limits the rate of requests or reports a
+	// conflict with another request. It wraps ErrUnavailable, and has the same text.
+	ErrBusy = fmt.Errorf("%w", ErrUnavailable)
 	// ErrRefused is returned if the store is full, or does not support a request. Only a change of
 	// the store helps. It wraps ErrUnavailable.
 	ErrRefused = fmt.Errorf("%w: it is full or does not support the request", ErrUnavailable)
+	// ErrFull is returned if the store or its quota is full. It wraps ErrRefused, and has the same
+	// text.
+	ErrFull = fmt.Errorf("%w", ErrRefused)
 	// ErrInvalid is returned for an invalid name, key or option.
 	ErrInvalid = errors.New("invalid")
 )

@@ -37,6 +37,7 @@ func TestPoliciesOfReleasesAllowCrashRecords(t *testing.T) {
 			document := cluster.Policy(string(released.Read(t, release, "bucket-policy.json")), bucket, prefix)
 			s.setPolicy(t, document)
 			s.crashes(t, strings.Contains(document, "/_gc/*"))
+			s.checkStore(t)
 		})
 	}
 }

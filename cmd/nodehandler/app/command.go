@@ -80,7 +80,12 @@ stored under its SHA-256. The upload of the core waits at most ten seconds for t
 Probes:
   /startupz  succeeds after the first scan of DIRECTORY, or while another node handler still uses it, so that an update with maxSurge can finish.
   /livez     succeeds while scans and uploads make progress.
-  /readyz    fails with the reason if a component or the last upload has failed, the store rejects the credentials, or the pods of the node cannot be listed. Dumps are still captured. In mode none, it also fails without the container runtime.
+  /readyz    fails with the reason if a component or the last upload has failed, the store has failed its check, or the pods of the node cannot be listed. Dumps are still captured. In mode none, it also fails without the container runtime.
+
+To check the store, the node writes the object _node/write-test: at its start, after a failed
+upload, and after about an hour without an upload. It repeats a failed check at least every minute,
+or every five minutes after a denial. A store that is full or limits the rate of requests passes. So
+does a store that forbids replacing the object, but accepts a new one below _node/.
 
 nodehandler exits with 0 after SIGTERM or SIGINT, and with 1 after an error.
 

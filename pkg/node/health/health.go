@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -34,12 +33,13 @@ type uploads interface {
 //   - Started: the directory has been scanned once, or another node handler still uses it.
 //   - Live: the loops and the workers make progress. A restart does not help if the store or the
 //     API server is unavailable, so they have no effect.
-//   - Ready: started, the pods of the node are known, no component has failed, the store responded
-//     to the last ping and accepted the last upload, and the program is not about to stop. The node
-//     handler receives no traffic. Readiness informs users and stops a faulty rollout.
+//   - Ready: started, the pods of the node are known, no component has failed, the store has
+//     passed its last check and accepted the last upload, and the program is not about to stop. The
+//     node handler receives no traffic. Readiness informs users and stops a faulty rollout.
 //
 // The exported fields are required, except Runtime, Address and File.
 type Health struct {
+	// Store is the bucket that WatchStore checks. All other parts use it through ObservedStore.
 	Store storage.Bucket
 	// Synced reports whether the pods of the node are known.
 	Synced func() bool
@@ -49,20 +49,19 @@ type Health struct {
 	ComponentErr func() error
 	// Runtime is nil unless the node records nothing without it. Readiness then needs it.
 	Runtime *Runtime
-	// StoreUnavailable is called after each failed ping when the store has been unavailable for
+	// StoreUnavailable is called after each failed check when the store has been unavailable for
 	// storeEventDelay. It must not block.
 	StoreUnavailable func(ctx context.Context, problem string)
 	// Address is the address for Serve, and File the file for WriteFile. Without them, these
 	// methods do nothing.
 	Address, File string
 
+	store storeState
+
 	mu        sync.Mutex
 	observing bool // Observe was called
 	sources   []Scanner
 	pool      uploads
-	pinged    bool
-	storeErr  error     // of the last ping
-	since     time.Time // of storeErr
 }
 
 // Observe sets the uploads and the sources of dumps that the probes check. pool is nil while
@@ -115,14 +114,11 @@ func (h *Health) ready() error {
 	if err := h.Runtime.Err(); err != nil {
 		return fmt.Errorf("this node records nothing without its container runtime: %w", err)
 	}
+	if err := h.store.ready(); err != nil {
+		return err
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.pinged {
-		return errors.New("waiting for the first response of the object store")
-	}
-	if h.storeErr != nil {
-		return fmt.Errorf("dumps wait on this node: the object store is unavailable: %w", h.storeErr)
-	}
 	if h.pool == nil {
 		return nil
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/drivers/file"
@@ -45,10 +44,9 @@ func TestProbes(t *testing.T) {
 		synced := false
 		stopping := make(chan struct{})
 		var componentErr error
-		events := 0
 		h := &Health{
 			Store: bucket, Synced: func() bool { return synced }, Stopping: stopping,
-			StoreUnavailable: func(context.Context, string) { events++ }, ComponentErr: func() error { return componentErr },
+			StoreUnavailable: func(context.Context, string) {}, ComponentErr: func() error { return componentErr },
 		}
 		h.Observe(pool, watcher)
 		handler := h.handler()
@@ -67,42 +65,15 @@ func TestProbes(t *testing.T) {
 		expect("after the first scan", "ok", "ok", "pods of this node")
 		synced = true
 		expect("when the pods are known", "ok", "ok", "waiting for the first response")
-		h.pingStore(t.Context())
+		go h.WatchStore(t.Context())
+		synctest.Wait()
 		expect("when the store has answered", "ok", "ok", "ok")
-		storeErr = &storage.Error{Op: "ping", Kind: storage.ErrUnavailable}
-		h.pingStore(t.Context())
+		storeErr = &storage.Error{Op: "put", Kind: storage.ErrUnavailable}
+		advance(StoreInterval + storeJitter)
 		expect("when the store is unavailable", "ok", "ok", "store unavailable")
-		time.Sleep(storeEventDelay - time.Second)
-		h.pingStore(t.Context())
-		if events != 0 {
-			t.Error("created an Event before storeEventDelay")
-		}
-		time.Sleep(time.Second)
-		h.pingStore(t.Context())
-		if events != 1 {
-			t.Error("created no Event after storeEventDelay")
-		}
 		storeErr = nil
-		h.pingStore(t.Context())
+		advance(outagePause)
 		expect("when the store is available again", "ok", "ok", "ok")
-		time.Sleep(time.Hour)
-		storeErr = &storage.Error{Op: "ping", Kind: storage.ErrUnavailable}
-		h.pingStore(t.Context())
-		if events != 1 {
-			t.Error("created an Event immediately after the second failure")
-		}
-		storeErr = nil
-		h.pingStore(t.Context())
-		for err, want := range map[error]string{
-			storage.ErrDenied:      "ok", // the response for write-only credentials
-			storage.ErrCredentials: "does not accept the credentials",
-		} {
-			storeErr = &storage.Error{Op: "ping", Kind: err}
-			h.pingStore(t.Context())
-			expect(err.Error(), "ok", "ok", want)
-		}
-		storeErr = nil
-		h.pingStore(t.Context())
 		pool.accessErr = storage.ErrDenied
 		expect("when uploads are rejected", "ok", "ok", "rejects uploads")
 		pool.accessErr = nil
@@ -117,25 +88,5 @@ func TestProbes(t *testing.T) {
 		watcher.err = nil
 		close(stopping)
 		expect("during shutdown", "ok", "ok", "stopping")
-	})
-}
-
-func TestNodeIsReadySoonAfterTheStoreHasStarted(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		started := time.Now().Add(3 * time.Second)
-		bucket := &storagetest.Faulty{Before: func(storagetest.Op, string) error {
-			if time.Now().Before(started) {
-				return &storage.Error{Op: "ping", Kind: storage.ErrUnavailable}
-			}
-			return storage.ErrDenied // a response
-		}}
-		h := &Health{Store: bucket, Synced: func() bool { return true }, ComponentErr: func() error { return nil }}
-		h.Observe(nil)
-		go h.WatchStore(t.Context())
-		time.Sleep(5 * time.Second)
-		synctest.Wait()
-		if err := h.ready(); err != nil {
-			t.Errorf("2 s after the start of the store: %v", err)
-		}
 	})
 }

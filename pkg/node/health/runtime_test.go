@@ -27,7 +27,7 @@ func TestMissingRuntimeIsReportedWithItsRemedy(t *testing.T) {
 				return nil
 			},
 		}
-		h := &Health{Runtime: r, Synced: func() bool { return true }, ComponentErr: func() error { return nil }, pinged: true}
+		h := &Health{Runtime: r, Synced: func() bool { return true }, ComponentErr: func() error { return nil }, store: storeState{checked: true}}
 		h.Observe(nil)
 		if h.ready() == nil {
 			t.Error("the node is ready before the first check of its runtime")
