@@ -82,6 +82,23 @@ func TestWatchesCostAtMostTenDollarsAMonth(t *testing.T) {
 	})
 }
 
+func TestServerWithoutClientsSendsNoRequests(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T, s *simulation) {
+		s.node().record("shop", "web-0", 1, pending)
+		replica := s.replica()
+		for _, name := range []string{"podcrashes", "crashgroups", "coredumps", "coredumpendpoints"} {
+			s.listAndWatch(replica[name]).Stop()
+		}
+		time.Sleep(time.Hour) // a client can resume its watch
+		s.bucket.monthly(time.Hour)
+		time.Sleep(24 * time.Hour)
+		if cost := s.bucket.monthly(24 * time.Hour); cost > 0 {
+			t.Errorf("a server whose last client has left costs $%.4f a month, want nothing", cost)
+		}
+	})
+}
+
 func TestCrashLoopCausesNoListsOfRecords(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, s *simulation) {

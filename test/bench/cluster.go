@@ -22,6 +22,9 @@ type clusterPart struct {
 	measure     func(*model, context.Context) error
 }
 
+// clusterNodes is the number of nodes for which the cost is reported.
+const clusterNodes = 1000
+
 // clusterBenchmarks returns the benchmarks with a real kube-apiserver and a model of S3. The API
 // server and gc have the flags of the chart, and a cgroup with its memory limit. Each count in a
 // table of groups is compared with the model.
@@ -31,7 +34,8 @@ type clusterPart struct {
 // run of gc, and new records arrive during the measurement.
 //
 // The memory of the server is its peak under load; see underLoad. The cost of a month covers the
-// writes of the nodes, 720 runs of gc, and the stored records and logs.
+// writes of the nodes, 720 runs of gc, and the stored records and logs. The checks of the store have
+// their own result, because they depend on clusterNodes and not on the crashes.
 //
 // Three benchmarks check that an overload does no harm: no program may reach its memory limit, and
 // gc must remove the old dumps. cluster_10l is ten times the supported size. cluster_unthinned has
@@ -47,7 +51,8 @@ func clusterBenchmarks() []benchmark {
 	}
 	supported = append(supported,
 		result{name: "_rss_apiserver_mib", Unit: "MiB", most: 400}, result{name: "_rss_gc_mib", Unit: "MiB", most: 300},
-		result{name: "_gc_s", Unit: "s", most: 600}, result{name: "_dollars_per_month", Unit: "$", most: 45})
+		result{name: "_gc_s", Unit: "s", most: 600}, result{name: "_dollars_per_month", Unit: "$", most: 45},
+		result{name: "_checks_dollars_per_month", Unit: "$", most: 4})
 	supported = append(supported, notifyResults...)
 	gc := result{name: "_rss_gc_mib", Unit: "MiB", most: 512}
 	overloaded := []result{{name: "_rss_apiserver_mib", Unit: "MiB", most: 512}, {name: "_small_namespace_s", Unit: "s"}, gc}
@@ -98,6 +103,7 @@ func (m *model) supported(ctx context.Context) error {
 	took, requests := m.runGC(ctx, 1)
 	m.report("_gc_s", took.Seconds())
 	m.report("_dollars_per_month", nodes+requests.MonthOfGC())
+	m.report("_checks_dollars_per_month", scale.MonthOfChecks(clusterNodes))
 	if err := m.countAgain(ctx, scale.Big); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"context"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/node/health"
 )
 
 // The prices of Amazon S3 in dollars: for a list or a write, for a read, and for a byte in a month.
@@ -36,6 +37,12 @@ func (r *Requests) add(other Requests) {
 // MonthOfGC returns the price in dollars of a Month in which each run of gc sends the requests.
 func (r Requests) MonthOfGC() float64 {
 	return (float64(r.Lists+r.Writes)*ListPrice + float64(r.Reads)*ReadPrice) * float64(Month/gcInterval)
+}
+
+// MonthOfChecks returns the price in dollars of a Month in which idle nodes check the store. A node
+// that stores a record omits a check.
+func MonthOfChecks(nodes int) float64 {
+	return float64(nodes) * float64(Month/health.StoreInterval) * ListPrice
 }
 
 // MonthOfNodes returns the price in dollars of the records and logs of the last Month, of a write

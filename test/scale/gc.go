@@ -28,8 +28,8 @@ import (
 func init() { logsapi.ReapplyHandling = logsapi.ReapplyHandlingIgnoreUnchanged }
 
 // runHourly runs the code of gc in this process, with the clock of the bucket. The last run is an
-// hour before b.end, where the clock stops. Only errors are logged.
-func (b *Bucket) runHourly(ctx context.Context, runs int, flags []string) error {
+// hour before b.end, where the clock stops. store is b, or a client of it. Only errors are logged.
+func (b *Bucket) runHourly(ctx context.Context, store storage.Bucket, runs int, flags []string) error {
 	var namespaces []runtime.Object
 	for _, n := range append(slices.Clone(b.cluster.Namespaces), Namespace{Name: metav1.NamespaceSystem, UID: b.cluster.UID}) {
 		namespaces = append(namespaces, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: n.Name, UID: types.UID(n.UID)}})
@@ -37,7 +37,7 @@ func (b *Bucket) runHourly(ctx context.Context, runs int, flags []string) error 
 	client := fake.NewClientset(namespaces...)
 	gc := app.App{
 		Out: os.Stderr, Err: os.Stderr, Now: b.Now,
-		OpenBucket: func(context.Context, string) (storage.Bucket, error) { return b, nil },
+		OpenBucket: func(context.Context, string) (storage.Bucket, error) { return store, nil },
 		Client:     func(string) (kubernetes.Interface, error) { return client, nil },
 	}
 	ctx = klog.NewContext(ctx, textlogger.NewLogger(textlogger.NewConfig()).V(1))

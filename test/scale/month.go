@@ -36,7 +36,7 @@ func Simulate(ctx context.Context, c *Cluster, end time.Time, flags []string) (*
 			}
 		}
 	}
-	return b, b.runHourly(ctx, int(age/gcInterval), flags)
+	return b, b.runHourly(ctx, b, int(age/gcInterval), flags)
 }
 
 // FastForward is a quicker Simulate for flags with a --max-records-per-group of up to 20.
@@ -59,7 +59,7 @@ func FastForward(ctx context.Context, c *Cluster, end time.Time, flags []string)
 			return nil, err
 		}
 	}
-	return b, b.runHourly(ctx, lastRuns, flags)
+	return b, b.runHourly(ctx, b, lastRuns, flags)
 }
 
 // Unthinned returns the bucket that release 5eb836a2 has left at the time end, just before a run of
