@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
-	"strings"
 
 	"example.io/coredump/pkg/storage/drivers/storeurl"
 )
@@ -83,7 +82,7 @@ func parseURL(u *url.URL) (Options, error) {
 	opts.Prefix = prefix
 	errs = append(errs, err)
 	opts.PathStyle = opts.pathStyle == "true" || opts.pathStyle == "" && opts.Endpoint != ""
-	if opts.KMSKeyID != "" && !strings.HasPrefix(opts.SSE, "aws:kms") {
+	if opts.KMSKeyID != "" && !isKMS(opts.SSE) {
 		errs = append(errs, errors.New("parameter kms-key-id: needs sse=aws:kms or sse=aws:kms:dsse"))
 	}
 	return opts.Options, errors.Join(errs...)
