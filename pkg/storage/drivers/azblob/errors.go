@@ -81,18 +81,22 @@ func explain(err error) error {
 	var resp *azcore.ResponseError
 	var identity *azidentity.AuthenticationFailedError
 	var urlErr *url.Error
+	kind := kindOf(err)
 	switch {
 	case errors.As(err, &proxy):
 		return httpstore.Explained{Text: proxy.Error(), Err: err}
 	case errors.As(err, &identity) && identity.RawResponse != nil:
-		return httpstore.Explained{Text: "get token: " + description(identity.RawResponse), Err: err}
+		return httpstore.Explained{Text: "get token: " + firstLine(description(identity.RawResponse), kind), Err: err}
 	case errors.As(err, &resp):
-		text := fmt.Sprintf("%s%s, HTTP status %d", resp.ErrorCode, authenticationDetail(resp.RawResponse), resp.StatusCode)
-		return httpstore.Explained{Text: text, Err: err}
+		text := resp.ErrorCode
+		if detail := authenticationDetail(resp.RawResponse); detail != "" {
+			text += " (" + firstLine(detail, kind) + ")"
+		}
+		return httpstore.Explained{Text: fmt.Sprintf("%s, HTTP status %d", text, resp.StatusCode), Err: err}
 	case errors.As(err, &urlErr):
 		return httpstore.Explained{Text: urlErr.Err.Error(), Err: err}
 	}
-	return httpstore.Explained{Text: firstLine(err.Error()), Err: err}
+	return httpstore.Explained{Text: firstLine(err.Error(), kind), Err: err}
 }
 
 // description returns the reason in a response of the token service, such as "AADSTS70021: No
@@ -105,22 +109,23 @@ func description(resp *http.Response) string {
 	if json.Unmarshal(data, &body) != nil || body.Description == "" {
 		return resp.Status
 	}
-	return firstLine(body.Description)
+	return body.Description
 }
 
-// authenticationDetail returns why the store does not accept the credentials, such as " (Request
-// date header too old: 'Fri, …')" if the clock is wrong, or "".
+// authenticationDetail returns why the store does not accept the credentials, such as "Request date
+// header too old: 'Fri, …'" if the clock is wrong, or "".
 func authenticationDetail(resp *http.Response) string {
 	var body struct {
 		Detail string `xml:"AuthenticationErrorDetail"`
 	}
-	if runtime.UnmarshalAsXML(resp, &body) != nil || body.Detail == "" {
+	if runtime.UnmarshalAsXML(resp, &body) != nil {
 		return ""
 	}
-	return " (" + firstLine(body.Detail) + ")"
+	return body.Detail
 }
 
-func firstLine(s string) string {
+// firstLine returns the first line of a message, cut to the limit for an error of the kind.
+func firstLine(s string, kind error) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(s), "\n")
-	return fmt.Sprintf("%.300s", strings.TrimSpace(line))
+	return httpstore.Message(strings.TrimSpace(line), kind)
 }

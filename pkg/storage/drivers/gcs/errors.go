@@ -43,14 +43,15 @@ func (*store) Kind(err error) error {
 }
 
 // Explain implements httpstore.Client.
-func (*store) Explain(err error) error {
+func (s *store) Explain(err error) error {
 	var api *googleapi.Error
 	var urlErr *url.Error
 	switch {
 	case errors.As(err, &api):
 		text := cmp.Or(api.Message, api.Body, http.StatusText(api.Code))
 		text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
-		return httpstore.Explained{Text: fmt.Sprintf("%.200s, HTTP status %d", text, api.Code), Err: err}
+		text = httpstore.Message(text, s.Kind(err))
+		return httpstore.Explained{Text: fmt.Sprintf("%s, HTTP status %d", text, api.Code), Err: err}
 	case errors.As(err, &urlErr):
 		return httpstore.Explained{Text: urlErr.Err.Error(), Err: err}
 	}

@@ -6,6 +6,7 @@ package httpstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"example.io/coredump/pkg/storage"
@@ -64,6 +65,18 @@ func KindOfStatus(status int) error {
 		return storage.ErrUnavailable // a conflict is one with a concurrent request
 	}
 	return nil // such as another region
+}
+
+// The limits of the message of a store in an error, in characters. A denial of AWS names its reason
+// last, after about 400. The API shows the text of ErrCorrupt to tenants, and of no other kind.
+const maxMessage, maxCorruptMessage = 1000, 200
+
+// Message returns the message of a store, cut to the limit for an error of the kind.
+func Message(text string, kind error) string {
+	if errors.Is(kind, storage.ErrCorrupt) {
+		return fmt.Sprintf("%.*s", maxCorruptMessage, text)
+	}
+	return fmt.Sprintf("%.*s", maxMessage, text)
 }
 
 // Explained is an error with a shorter text.
