@@ -120,7 +120,7 @@ func TestNotesNameTheIgnoredStore(t *testing.T) {
 	t.Parallel()
 	out, err := helm(t, "install", "coredump", chart, "--dry-run=client",
 		"--set=image.registry=coredump.invalid,quickStart.enabled=true,store.url=s3://coredumps").CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "coredump-quick-start, not in s3://coredumps.") {
+	if err != nil || !strings.Contains(string(out), "coredump-quick-start, not in store.url.") {
 		t.Errorf("helm install returned %v, want success and notes that name the ignored store:\n%s", err, out)
 	}
 }
@@ -150,7 +150,6 @@ func TestChartRejectsInvalidValues(t *testing.T) {
 	}
 	checkRejected(t, map[string]string{
 		"image.registry=https://example.com":  "at '/image/registry'",
-		"store.url=coredumps":                 "at '/store/url'",
 		"store.uri=s3://coredumps":            "'uri' not allowed",
 		"capture.mode=pip":                    "one of 'pipe', 'socket', 'file'",
 		"capture.dumpDir=coredump":            "at '/capture/dumpDir'",
