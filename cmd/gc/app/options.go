@@ -64,6 +64,7 @@ func (o *options) withTimeout(ctx context.Context) (context.Context, context.Can
 func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs := nfs.FlagSet("store")
 	fs.StringVar(&o.store, "store", o.store, "URL of the store (environment variable: COREDUMP_STORE). "+drivers.Usage)
+	fs.Lookup("store").DefValue = "" // the help must not print a secret in the variable
 
 	o.ruleFlags(nfs.FlagSet("rules"))
 

@@ -24,19 +24,19 @@ func TestErrorsListAllMistakes(t *testing.T) {
 		"bucket":           {`scheme ""`, "s3://bucket/prefix, ", "file:///path"},
 		"ftp://bucket":     {`scheme "ftp"`, "s3://bucket/prefix, ", "file:///path"},
 		"s3:bucket":        {"//"},
-		"s3://bucket#x":    {"#x"},
+		"s3://bucket#x":    {"fragment"},
 		"s3://":            {"bucket", "3 to 63"},
-		"s3://Bucket_1":    {"Bucket_1", "lower case"},
-		"s3://bucket:9000": {"bucket:9000"},
+		"s3://Bucket_1":    {"bucket:", "lower case"},
+		"s3://bucket:9000": {"bucket:"},
 		"s3://bucket/../x": {"prefix", `".."`},
 		"s3://bucket/a//b": {"prefix"},
 		"s3://bucket/" + strings.Repeat("a/", 300) + "a": {"prefix of 601 bytes", "512"},
 		"s3://bucket?colour=red&part-size=1Mi&concurrency=0&timeout=0s&attempts=x&path-style=yes&checksum=crc16&sse=none&storage-class=GLACIER&endpoint=ftp://x&kms-key-id=k": {
-			`unknown parameter "colour"`, "ca-file, checksum, concurrency, endpoint", `part-size="1Mi"`, "5Mi to 5Gi",
-			`concurrency="0"`, "1 to 64",
-			`timeout="0s"`, "1s to 1h", `attempts="x"`, "1 to 10", `path-style="yes"`, "true, false",
-			`checksum="crc16"`, "crc64nvme, crc32c, sha256, md5",
-			`sse="none"`, "AES256, aws:kms", `storage-class="GLACIER"`, "immediate reads", `endpoint="ftp://x"`,
+			`unknown parameter "colour"`, "ca-file, checksum, concurrency, endpoint", "parameter part-size:", "5Mi to 5Gi",
+			"parameter concurrency:", "1 to 64",
+			"parameter timeout:", "1s to 1h", "parameter attempts:", "1 to 10", "parameter path-style:", "true, false",
+			"parameter checksum:", "crc64nvme, crc32c, sha256, md5",
+			"parameter sse:", "AES256, aws:kms", "parameter storage-class:", "immediate reads", "parameter endpoint:",
 			"http[s]://host[:port]", "kms-key-id", "sse=aws:kms",
 		},
 		"s3://bucket?region=a&region=b":                          {"region", "2 times"},
@@ -47,10 +47,10 @@ func TestErrorsListAllMistakes(t *testing.T) {
 		"s3://bucket?part-size=99999999999999999Gi":              {"part-size"},
 		"gs://B/a//b?concurrency=2&part-size=1Ki":                {"lower case", "prefix", `unknown parameter "concurrency"`, "256Ki to 1Gi"},
 		"azblob://my-account/a--b/../x?endpoint=x&part-size=5Gi": {"account", "container", "prefix", "endpoint", "1Mi to 4000Mi"},
-		"file://path/x":                                          {`got "path"`, "three slashes"},
+		"file://path/x":                                          {"host", "three slashes"},
 		"file:///":                                               {"directory other than /"},
 		"file:///a?verify=maybe&x=y":                             {"verify", "true or false", `unknown parameter "x"`},
-		"s3://%zz":                                               {"%zz"},
+		"s3://%zz":                                               {"cannot be parsed"},
 	} {
 		_, err := Open(t.Context(), raw)
 		if !errors.Is(err, storage.ErrInvalid) {
@@ -68,10 +68,35 @@ func TestErrorsListAllMistakes(t *testing.T) {
 	}
 }
 
-func TestErrorsDoNotContainPasswords(t *testing.T) {
-	for _, raw := range []string{"s3://key:secret@bucket", "s3://key:secret@bucket%zz"} {
-		if _, err := Open(t.Context(), raw); err == nil || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%s: got %v", raw, err)
+func TestErrorsDoNotContainSecrets(t *testing.T) {
+	t.Setenv("AZURE_STORAGE_KEY", "a2V5")
+	t.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	for raw, want := range map[string]string{
+		"://key:SECRET@bucket":                             "credentials",
+		"://key:SECRET@bucket%zz":                          "credentials",
+		"://key:SECRET/x@bucket":                           "credentials",
+		"://key:1/SECRET//x@bucket":                        "",
+		"://key:1#SECRET@bucket":                           "fragment",
+		":key:SECRET@bucket":                               "://",
+		"://bucket/dumps?endpoint=https://key:SECRET@host": "endpoint",
+		"://bucket/dumps?endpoint=https://host?sig=SECRET": "endpoint",
+		"://bucket/dumps?endpoint=https://k:x&SECRET@h=1":  "unknown parameter",
+		"://bucket/dumps?secret-key=SECRET":                `unknown parameter "secret-key"`,
+		"://bucket/dumps?SECRET":                           "unknown parameter",
+		"://bucket/dumps?SECRET==":                         "unknown parameter",
+		"://bucket/dumps?key=%SECRET":                      "%25",
+		"://bucket/dumps?timeout=1m?key=SECRET":            "timeout",
+		"://bucket/dumps&endpoint=https://key:SECRET@host": "",
+		"://bucket&key=SECRET":                             "",
+		"://bucket/dumps/x&key=SECRET?ca-file=/missing":    "",
+		"x://bucket/dumps?sig=SECRET":                      "unknown scheme",
+		"=x;AccountKey=SECRET":                             "unknown scheme",
+	} {
+		for _, d := range All {
+			_, err := Open(t.Context(), d.Scheme+raw)
+			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "SE") {
+				t.Errorf("Open(%s) returns %v, want an error with %q and no part of the secret", d.Scheme+raw, err, want)
+			}
 		}
 	}
 }

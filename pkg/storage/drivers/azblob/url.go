@@ -6,7 +6,6 @@ package azblob
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"regexp"
 	"strings"
@@ -58,13 +57,12 @@ func parseURL(u *url.URL) (Options, error) {
 	errs := []error{opts.parameters().Parse(u)}
 
 	if opts.Account = u.Host; !accountName.MatchString(u.Host) {
-		errs = append(errs, fmt.Errorf("account %.80q: must be 3 to 24 lower case letters and digits", u.Host))
+		errs = append(errs, errors.New("account: must be 3 to 24 lower case letters and digits"))
 	}
 	var path string
 	opts.Container, path, _ = strings.Cut(strings.TrimPrefix(u.Path, "/"), "/")
 	if !containerName.MatchString(opts.Container) || len(opts.Container) > 63 {
-		errs = append(errs, fmt.Errorf("container %.80q: must be 3 to 63 lower case letters, digits and single hyphens",
-			opts.Container))
+		errs = append(errs, errors.New("container: must be 3 to 63 lower case letters, digits and single hyphens"))
 	}
 	prefix, err := storeurl.Prefix(path)
 	opts.Prefix = prefix

@@ -5,7 +5,6 @@ package gcs
 
 import (
 	"errors"
-	"fmt"
 	"net/url"
 	"regexp"
 
@@ -54,8 +53,8 @@ func parseURL(u *url.URL) (Options, error) {
 	opts.setDefaults()
 	errs := []error{opts.parameters().Parse(u)}
 	if opts.Bucket = u.Host; !bucketName.MatchString(u.Host) {
-		errs = append(errs, fmt.Errorf("bucket %.80q: must be 3 to 222 lower case letters, digits, dots, hyphens and underscores",
-			u.Host))
+		errs = append(errs,
+			errors.New("bucket: must be 3 to 222 lower case letters, digits, dots, hyphens and underscores"))
 	}
 	prefix, err := storeurl.Prefix(u.Path)
 	opts.Prefix = prefix

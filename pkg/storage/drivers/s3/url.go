@@ -5,7 +5,6 @@ package s3
 
 import (
 	"errors"
-	"fmt"
 	"net/url"
 	"regexp"
 
@@ -75,8 +74,7 @@ func parseURL(u *url.URL) (Options, error) {
 	errs := []error{opts.parameters().Parse(u)}
 
 	if opts.Bucket = u.Host; !bucketName.MatchString(u.Host) {
-		errs = append(errs, fmt.Errorf("bucket %.80q: must be 3 to 63 lower case letters, digits, dots and hyphens",
-			u.Host))
+		errs = append(errs, errors.New("bucket: must be 3 to 63 lower case letters, digits, dots and hyphens"))
 	}
 	prefix, err := storeurl.Prefix(u.Path)
 	opts.Prefix = prefix

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +27,7 @@ type Parameter struct {
 	Value string
 	// Usage describes the parameter in Markdown.
 	Usage string
-	// Set stores a value, or returns an error that describes the allowed values.
+	// Set stores a value, or returns an error that describes the allowed values without it.
 	Set func(value string) error
 }
 
@@ -39,7 +40,7 @@ type Parameters []Parameter
 func (p Parameters) Parse(u *url.URL) error {
 	values, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
-		return fmt.Errorf("parameters: %w", err)
+		return errors.New(`parameters: must be separated by "&"; write a semicolon as %3B, and a percent sign as %25`)
 	}
 	var names []string
 	for name := range values {
@@ -51,17 +52,28 @@ func (p Parameters) Parse(u *url.URL) error {
 		i := slices.IndexFunc(p, func(known Parameter) bool { return known.Name == name })
 		switch {
 		case i < 0:
-			errs = append(errs, fmt.Errorf("unknown parameter %.40q: must be one of %s", name, p.names()))
+			errs = append(errs, p.unknown(name, values[name][0]))
 		case len(values[name]) > 1:
 			errs = append(errs, fmt.Errorf("parameter %s occurs %d times: it can only be set once", name,
 				len(values[name])))
 		default:
 			if err := p[i].Set(values[name][0]); err != nil {
-				errs = append(errs, fmt.Errorf("parameter %s=%.80q: %w", name, values[name][0], err))
+				errs = append(errs, fmt.Errorf("parameter %s: %w", name, err))
 			}
 		}
 	}
 	return errors.Join(errs...)
+}
+
+var parameterName = regexp.MustCompile(`^[A-Za-z][\w.-]{0,39}$`)
+
+// unknown returns the error for an unknown parameter. It omits a name that may be a secret: one
+// with unusual characters, or with no value other than the padding of base64.
+func (p Parameters) unknown(name, value string) error {
+	if !parameterName.MatchString(name) || strings.Trim(value, "=") == "" {
+		return fmt.Errorf("unknown parameter: must be NAME=VALUE, where NAME is one of %s", p.names())
+	}
+	return fmt.Errorf("unknown parameter %q: must be one of %s", name, p.names())
 }
 
 func (p Parameters) names() string {
