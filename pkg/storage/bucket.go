@@ -48,7 +48,10 @@ import (
 // driver.
 type Bucket interface {
 	// Put stores the data of r under key. The write is atomic: readers see the previous object or
-	// the complete new one. If Put returns nil, the store has confirmed the size and the checksum.
+	// the complete new one. If Put returns nil, the store has accepted the data with its size and
+	// checksum, and each checksum that it returned matches. Some S3 stores return none, as with md5
+	// and KMS. Put then relies on the store to verify the checksum of each request.
+	//
 	// Memory depends on the configuration of the driver, not on the length of r. One goroutine at a
 	// time reads r, and Put does not close it.
 	//

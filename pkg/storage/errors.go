@@ -58,7 +58,7 @@ type MissingCredentialsError struct {
 }
 
 func (e *MissingCredentialsError) Error() string {
-	return fmt.Sprintf("no credentials found; expected %s: %.200v", e.Expected, e.Err)
+	return fmt.Sprintf("no credentials found; expected %s: %.1000v", e.Expected, e.Err)
 }
 
 // Unwrap returns ErrCredentials and the cause.
