@@ -34,6 +34,7 @@ var kindOfCode = map[bloberror.Code]error{
 	bloberror.InvalidBlockList:            storage.ErrUnavailable, // another upload removed the blocks
 	bloberror.BlobImmutableDueToPolicy:    storage.ErrDenied,
 	bloberror.SnapshotsPresent:            storage.ErrDenied, // an administrator must delete them
+	bloberror.ServerBusy:                  storage.ErrBusy,
 	bloberror.RequestBodyTooLarge:         storage.ErrInvalid,
 }
 
@@ -64,7 +65,7 @@ func kindOf(err error) error {
 
 // temporary reports whether a request of an upload that failed with err can succeed later.
 func temporary(err error) bool {
-	return kindOf(err) == storage.ErrUnavailable && !bloberror.HasCode(err, bloberror.InvalidBlockList)
+	return httpstore.IsTemporary(kindOf(err)) && !bloberror.HasCode(err, bloberror.InvalidBlockList)
 }
 
 // changed returns ErrChanged if err is the failure of a condition for the ETag, and err otherwise.

@@ -49,7 +49,7 @@ func kind(err error) error {
 	case is(fs.ErrPermission, syscall.EROFS):
 		return storage.ErrDenied
 	case is(syscall.ENOSPC, syscall.EDQUOT):
-		return storage.ErrRefused
+		return storage.ErrFull
 	case is(syscall.ESTALE, syscall.EIO, syscall.ETIMEDOUT, syscall.EHOSTDOWN, syscall.EHOSTUNREACH, syscall.ENOTCONN,
 		syscall.EREMOTEIO, syscall.EMFILE, syscall.ENFILE, syscall.EINTR, syscall.EAGAIN, syscall.ENOMEM):
 		return storage.ErrUnavailable

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/drivers/httpstore"
 	"example.io/coredump/pkg/util/stall"
 )
@@ -68,7 +67,7 @@ func temporary(resp *http.Response, err error) bool {
 	case s < 300, s == http.StatusConflict:
 		return false
 	default:
-		return httpstore.KindOfStatus(s) == storage.ErrUnavailable
+		return httpstore.IsTemporary(httpstore.KindOfStatus(s))
 	}
 }
 

@@ -25,7 +25,7 @@ func (b *Bucket) fail(ctx context.Context, op, key string, err error) error {
 	if errors.As(err, &source) {
 		return &storage.Error{Op: op, Key: key, Err: source.Err}
 	}
-	if ctx.Err() != nil && kind == storage.ErrUnavailable {
+	if ctx.Err() != nil && IsTemporary(kind) {
 		return &storage.Error{Op: op, Key: key, Err: ctx.Err()} // the context ended before the response
 	}
 	var missing *storage.MissingCredentialsError
@@ -41,7 +41,7 @@ func (b *Bucket) fail(ctx context.Context, op, key string, err error) error {
 // KindOf returns the kind that err wraps, or nil.
 func KindOf(err error) error {
 	for _, kind := range []error{storage.ErrInvalid, storage.ErrExists, storage.ErrChanged, storage.ErrCorrupt,
-		storage.ErrCredentials, storage.ErrUnavailable} {
+		storage.ErrCredentials, storage.ErrBusy, storage.ErrUnavailable} {
 		if errors.Is(err, kind) {
 			return kind
 		}
@@ -58,14 +58,21 @@ func KindOfStatus(status int) error {
 		return storage.ErrNotFound
 	case status == http.StatusPreconditionFailed: // of Put; the other requests return ErrChanged
 		return storage.ErrExists
-	case status == http.StatusNotImplemented, status == http.StatusInsufficientStorage:
+	case status == http.StatusNotImplemented:
 		return storage.ErrRefused
-	case status == http.StatusTooManyRequests, status == http.StatusRequestTimeout, status == http.StatusConflict,
-		status >= 500:
-		return storage.ErrUnavailable // a conflict is one with a concurrent request
+	case status == http.StatusInsufficientStorage:
+		return storage.ErrFull
+	case status == http.StatusTooManyRequests, status == http.StatusConflict:
+		return storage.ErrBusy
+	case status == http.StatusRequestTimeout, status >= 500:
+		return storage.ErrUnavailable
 	}
 	return nil // such as another region
 }
+
+// IsTemporary reports whether a request that failed with the kind can succeed without a change of
+// the store.
+func IsTemporary(kind error) bool { return kind == storage.ErrUnavailable || kind == storage.ErrBusy }
 
 // The limits of the message of a store in an error, in characters. A denial of AWS names its reason
 // last, after about 400. The API shows the text of ErrCorrupt to tenants, and of no other kind.

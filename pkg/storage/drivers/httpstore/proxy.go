@@ -33,10 +33,13 @@ func (e *ProxyError) Error() string {
 
 // Unwrap returns ErrUnavailable for all statuses except 413, because a 403 or 404 of a proxy does
 // not refer to credentials or objects. For 413 it returns ErrInvalid, because a retry does not
-// help.
+// help. For 429, the error is also ErrBusy.
 func (e *ProxyError) Unwrap() error {
-	if e.status == http.StatusRequestEntityTooLarge {
+	switch e.status {
+	case http.StatusRequestEntityTooLarge:
 		return storage.ErrInvalid
+	case http.StatusTooManyRequests:
+		return storage.ErrBusy
 	}
 	return storage.ErrUnavailable
 }
