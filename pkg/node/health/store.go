@@ -39,9 +39,19 @@ func (h *Health) WatchStore(ctx context.Context) {
 		if err == nil {
 			h.store.pass(ctx)
 		} else if duration := h.store.fail(ctx, err); duration >= storeEventDelay {
-			h.StoreUnavailable(ctx, fmt.Sprintf("for %v: %v", duration.Round(time.Minute), err))
+			h.StoreUnavailable(ctx, fmt.Sprintf("for %v: %v", duration.Round(time.Minute), withoutAccounts(err)))
 		}
 	}, firstPause)
+}
+
+// withoutAccounts returns only the kind of a denial. Its message names accounts and keys, and
+// tenants of the namespace "default" can read the Events of nodes.
+func withoutAccounts(err error) error {
+	deniedByPolicy := errors.Is(err, storage.ErrDenied) && !errors.Is(err, storage.ErrCredentials)
+	if deniedByPolicy {
+		return fmt.Errorf("%w; the log of the node handler has the reason", storage.ErrDenied)
+	}
+	return err
 }
 
 // checkStore writes the test object, and returns an error if dumps probably cannot be stored.

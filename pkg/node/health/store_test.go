@@ -230,6 +230,16 @@ func TestOnlyALongOutageCausesAnEvent(t *testing.T) {
 	})
 }
 
+func TestEventDoesNotContainTheMessageOfADenial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNode(t, always(&storage.Error{Op: "put", Kind: storage.ErrDenied, Err: errors.New("arn:aws:sts::1111")}))
+		advance(2 * storeEventDelay)
+		if events := strings.Join(n.events, "\n"); !strings.Contains(events, "access denied") || strings.Contains(events, "arn:") {
+			t.Errorf("the Events are %q, want the denial without the account", events)
+		}
+	})
+}
+
 func TestStoredDumpCountsAsAPassedCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, always(storage.ErrUnavailable))
