@@ -134,7 +134,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: apiserver
-        image: coredump.invalid/apiserver:v0.6.0
+        image: coredump.invalid/apiserver:v0.7.0
         args:
         - --store=$(COREDUMP_STORE)
         - --secure-port=8443

@@ -7,6 +7,7 @@ images:
 - {kind: FormerTag3, path: metadata/name}
 - {kind: FormerTag4, path: metadata/name}
 - {kind: FormerTag5, path: metadata/name}
+- {kind: FormerTag6, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -25,6 +26,8 @@ nameReference:
 - kind: FormerTag4
   fieldSpecs: *images
 - kind: FormerTag5
+  fieldSpecs: *images
+- kind: FormerTag6
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images
