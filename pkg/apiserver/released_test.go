@@ -132,6 +132,19 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			"4631c1e77e": "fatal: request 17 failed",
 		})
 	})
+	t.Run("a16488f1", func(t *testing.T) { // also has limits of Java heaps, and a program without a build ID
+		f := checkCrashesOfRelease(t, "a16488f1", time.Date(2027, 1, 1, 4, 20, 0, 0, time.UTC))
+		f.checkLogs("shop", map[string]string{
+			"701a8e2347": "Terminating due to java.lang.OutOfMemoryError: Java heap space",
+			"bb9b9c099f": "Terminating due to java.lang.OutOfMemoryError: Java heap space",
+			"1573afcf2d": "mysqld got signal 11 ;",
+		})
+		const digest = "be6b6d772aedae2845561378535ceda3ccac5c9c19ea7c186d028f08ed17b274"
+		code, _, program := f.try("admin", "GET", shopDumps+"/drain.app.20270101t041357z-98e7fe76e0/dump?module="+digest)
+		if sum := sha256.Sum256(program); hex.EncodeToString(sum[:]) != digest {
+			t.Errorf("the download of the program has the status %d and the checksum %x, want %s", code, sum, digest)
+		}
+	})
 }
 
 // checkLogs compares all stored logs with the ends of their first lines, by the end of the ID.

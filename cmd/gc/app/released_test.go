@@ -51,6 +51,12 @@ var releasedRuns = map[string]releasedRun{
 		policy: "namespaces: {}",
 		flags:  []string{"--gone-namespace-grace=7d", "--max-per-container=2", "--max-records-per-group=20"},
 	},
+	"a16488f1": {
+		cluster: "98c2bded-d1f0-52e2-a946-3a2a0ccd8667", namespace: "shop", namespaceUID: "a8fd5300-06f2-541e-8b69-ded0c0c7c233",
+		at:     time.Date(2027, 1, 1, 4, 14, 9, 391744389, time.UTC),
+		policy: "namespaces: {}",
+		flags:  []string{"--gone-namespace-grace=7d", "--max-per-container=2", "--max-records-per-group=20"},
+	},
 }
 
 // afterRunOfRelease returns the store and the cluster of a release, at the time of its last run.
@@ -133,6 +139,14 @@ func TestCollectedFilesOfReleaseDoNotDisplaceItsCore(t *testing.T) {
 	e := afterRunOfRelease(t, "18891cf0")
 	pods := e.pods()
 	e.want(e.run("--max-per-container=2", "--min-retention=0s"), exitDone, pods...)
+}
+
+// The release has stored that program under its checksum.
+func TestRunAfterAnUpgradeKeepsAProgramWithoutABuildID(t *testing.T) {
+	first := releasedRuns["a16488f1"].at
+	if a := runAfterUpgrade(t, "a16488f1"); !a.Ages.Default.Since.Equal(first) || !a.Counts.Default.Since.Equal(first) {
+		t.Errorf("the applied limits are %+v, want them from %v on", a, first)
+	}
 }
 
 func TestLimitsThatAReleaseSavedProtectFromAnEmptiedPolicyFile(t *testing.T) {

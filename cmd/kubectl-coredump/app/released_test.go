@@ -10,33 +10,52 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
 )
 
-// clusterOfRelease serves what the API server of release 18891cf0 has returned for promises-shop.
-func clusterOfRelease(t *testing.T) *clustertest.Cluster {
+// releaseTimes contains a time shortly after the crashes in crashes.json of each release.
+var releaseTimes = map[string]time.Time{
+	"18891cf0": time.Date(2026, 12, 31, 9, 30, 0, 0, time.UTC),
+	"a16488f1": time.Date(2027, 1, 1, 4, 20, 0, 0, time.UTC),
+}
+
+// clusterOfRelease serves what the API server of a release has returned, and its stored files.
+func clusterOfRelease(t *testing.T, release string) *clustertest.Cluster {
 	t.Helper()
 	c := clustertest.New(t, Command)
-	c.Elapsed = time.Date(2026, 12, 31, 9, 30, 0, 0, time.UTC).Sub(clustertest.Now)
-	c.Dumps = servedByRelease[v1alpha1.CoreDump](t, "CoreDump")
-	c.Crashes = servedByRelease[v1alpha1.PodCrash](t, "PodCrash")
-	c.Groups = servedByRelease[v1alpha1.CrashGroup](t, "CrashGroup")
-	bucket := filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "bucket")
+	c.Elapsed = releaseTimes[release].Sub(clustertest.Now)
+	c.Dumps = servedByRelease[v1alpha1.CoreDump](t, release, "CoreDump")
+	c.Crashes = servedByRelease[v1alpha1.PodCrash](t, release, "PodCrash")
+	c.Groups = servedByRelease[v1alpha1.CrashGroup](t, release, "CrashGroup")
+	bucket := filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "bucket")
 	for _, d := range c.Dumps {
 		k, err := storage.ParseName(d.Namespace, d.Name)
 		required.NoError(t, err)
 		c.Bodies[d.Name] = clustertest.Read(t, filepath.Join(bucket, k.Body(storage.CodecZstd)))
+		if d.Status.Context != nil { // a core, which a debugger can open
+			c.Cores[d.Name] = decompress(t, c.Bodies[d.Name])
+			c.Contexts[d.Name] = clustertest.Read(t, filepath.Join(bucket, k.Context()))
+		}
+	}
+	modules, err := filepath.Glob(filepath.Join(bucket, "_modules", "*", "*", "*.zst"))
+	required.NoError(t, err)
+	c.Modules = map[string][]byte{}
+	for _, file := range modules {
+		c.Modules[strings.TrimSuffix(filepath.Base(file), ".zst")] = decompress(t, clustertest.Read(t, file))
 	}
 	for _, crash := range c.Crashes {
 		k, err := storage.ParseName(crash.Namespace, crash.Name)
@@ -53,10 +72,20 @@ func clusterOfRelease(t *testing.T) *clustertest.Cluster {
 	return c
 }
 
-func servedByRelease[T any](t *testing.T, kind string) (objects []T) {
+func decompress(t *testing.T, data []byte) []byte {
+	t.Helper()
+	z, err := zstd.NewReader(nil)
+	required.NoError(t, err)
+	defer z.Close()
+	content, err := z.DecodeAll(data, nil)
+	required.NoError(t, err)
+	return content
+}
+
+func servedByRelease[T any](t *testing.T, release, kind string) (objects []T) {
 	t.Helper()
 	var list struct{ Items []json.RawMessage }
-	required.NoError(t, json.Unmarshal(released.Read(t, "18891cf0", "crashes.json"), &list))
+	required.NoError(t, json.Unmarshal(released.Read(t, release, "crashes.json"), &list))
 	for _, item := range list.Items {
 		var meta metav1.TypeMeta
 		required.NoError(t, json.Unmarshal(item, &meta))
@@ -70,7 +99,7 @@ func servedByRelease[T any](t *testing.T, kind string) (objects []T) {
 }
 
 func TestInfoExplainsJavaCrashesOfRelease(t *testing.T) {
-	c := clusterOfRelease(t)
+	c := clusterOfRelease(t, "18891cf0")
 	for target, want := range map[string]string{
 		"job/basket": "Java heap is full: 11 of 12 MiB in Shop.ORDERS (ArrayList)",
 		"job/pay":    "fatal error of Java: SIGSEGV in Unsafe_PutLong",
@@ -79,12 +108,44 @@ func TestInfoExplainsJavaCrashesOfRelease(t *testing.T) {
 	}
 }
 
+func TestInfoExplainsCircumstancesThatAReleaseHasStored(t *testing.T) {
+	c := clusterOfRelease(t, "a16488f1")
+	for pod, want := range map[string][]string{
+		"checkout": {"in crash_here"},
+		"vector":   {"in add_vectors", "AVX-512"},
+		"drain":    {"while its pod was being stopped"},
+		"basket":   {"14 of 16 MiB in Shop.AUDIT.entries (LinkedList, mostly Order)"},
+		"orders":   {"java.lang.OutOfMemoryError", "For a heap dump, run java with"},
+		"db":       {"exit code 2", "after SIGSEGV"},
+		"mail":     {"gc.log.0"},
+	} {
+		c.Expect(0, want, "info", pod)
+	}
+}
+
+// The program has neither a build ID nor unwind tables, so gdb needs digests.json and the hints.
+func TestDebugOpensACoreOfReleaseWithoutFlags(t *testing.T) {
+	if runtime.GOARCH != "amd64" {
+		t.Skip("the core is from amd64")
+	}
+	required.Programs(t, "gdb")
+	t.Setenv("DEBUGINFOD_URLS", "")
+	c := clusterOfRelease(t, "a16488f1")
+	c.Exec = cli.New().Exec
+	code := c.Run("debug", "drain", "--", "-batch", "-ex", "bt")
+	for _, function := range []string{"other_bug", "handle_request", "serve", "_start"} {
+		if code != 0 || !strings.Contains(c.Out.String(), " in "+function+" (") {
+			t.Errorf("debug exits with %d, want 0 and a frame of %s:\n%s%s", code, function, &c.Out, &c.Err)
+		}
+	}
+}
+
 func TestDownloadOfFilesThatAReleaseHasCollected(t *testing.T) {
 	for _, test := range []struct{ target, file, checksum string }{
 		{"job/stock", "app-tiny-20261231t085805z-1f8d983b4e.core", "61fb3a14"}, // not one of the later files
 		{"mail-q4dw7.app.20261231t085804z-8dfad0bd82", "app-20261231t085804z-8dfad0bd82-trace.log.gz", "648f2949"},
 	} {
-		c := clusterOfRelease(t)
+		c := clusterOfRelease(t, "18891cf0")
 		c.Expect(0, nil, "download", test.target, "-n", "promises-shop", "-o", c.Dir)
 		if !slices.Equal(c.Files(), []string{test.file}) {
 			t.Fatalf("download %s writes %q, want %s", test.target, c.Files(), test.file)

@@ -55,7 +55,7 @@ func TestDumpsOfReleasedNodeHandlersAreUploaded(t *testing.T) {
 // release has left the record of one crash, and an open collection of three more.
 func TestRepeatsOfReleasedNodeHandlersAreStored(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0"} {
+	for _, release := range []string{"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0", "a16488f1"} {
 		t.Run(release, func(t *testing.T) { checkRepeatsOfRelease(t, release) })
 	}
 }
@@ -245,6 +245,63 @@ func checkHoldersFileAndJoinedCore(t *testing.T, flags ...string) {
 	}
 }
 
+// The release was killed while the store refused a core of a pod that was being deleted, a heap
+// dump that it had searched, a file of a running container, and the record of an exit.
+func TestCircumstancesInTheSpoolOfReleaseAreStored(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(released.ExtractFile(t, "a16488f1", "crashes.tar.gz"), "node")
+	store := "file://" + t.TempDir()
+	h := startWithDefaultNames(t, nil, "--store="+store, "--kubernetes=off", "--node-name=node-1", "--capture-exits",
+		"--capture-exit-logs", "--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)
+	h.drain(t, dir)
+
+	bucket := openStore(t, store)
+	dumps := storagetest.Dumps(t, bucket)
+	var got []string
+	for _, d := range dumps {
+		got = append(got, fmt.Sprintf("%s format=%s %d %.8s heap=%d%s", d.Name, d.Spec.Capture.Format,
+			d.Status.Size, d.Status.SHA256, d.Spec.JavaHeapLimit, javaHolders(d.Status.Summary)))
+	}
+	want := []string{
+		"audit.app.20270101t041421z-daa50fe08b format=file 15 5ab0ecf2 heap=0",
+		"billing.app.20270101t041414z-f438199d02 format=hprof 16938898 a609666e heap=16777216 Shop.AUDIT.entries=15200713",
+		"search.app.20270101t041419z-6c62e9ad8b format= 147456 f63c00ec heap=0",
+	}
+	if !slices.Equal(got, want) {
+		t.Fatalf("the dumps are %q, want %q", got, want)
+	}
+	if got := dumps[1].Status.Summary.Heap.JavaDump.Variables[0].EntryType; got != "Order" {
+		t.Errorf("the entries in the heap dump have the type %q, want Order", got)
+	}
+	core := dumps[2]
+	if p := core.Spec.Process; !p.PodStopping || p.DumpMilliseconds != 56 {
+		t.Errorf("the core has the process %+v, want a stopping pod and 56 ms for the dump", p)
+	}
+	if got := core.Status.Summary.InstructionSet; got != "AVX-512" {
+		t.Errorf("the core has the instruction set %q, want AVX-512", got)
+	}
+	files := contextOfDump(t, bucket, core)
+	hasHints := bytes.Contains(contextarchive.Find(files, contextarchive.StacksFile), []byte(`"hints"`))
+	if len(files) != 12 || !hasHints || contextarchive.Find(files, contextarchive.DigestsFile) == nil {
+		t.Errorf("the crash context is %s, want 12 files with digests and hints", files)
+	}
+
+	got = nil
+	crashes := storage.NewCrashes(bucket)
+	for l, err := range crashes.ListUpTo(t.Context(), storage.Scope{}, "", 100) {
+		must(t, err)
+		if l.Record.Spec.Process.Exit != nil {
+			log, err := crashes.Log(t.Context(), l.Record)
+			must(t, err)
+			got = append(got, fmt.Sprint(l.Record.Name, " ", log.Lines))
+		}
+	}
+	want = []string{"billing.app.20270101t041415z-a4c9b57836 [Terminating due to java.lang.OutOfMemoryError: Java heap space]"}
+	if !slices.Equal(got, want) {
+		t.Errorf("the exits are %q, want %q", got, want)
+	}
+}
+
 // javaHolders returns " NAME=BYTES" for each variable that holds memory in a heap dump.
 func javaHolders(s *v1alpha1.CrashSummary) string {
 	if s == nil || s.Heap == nil || s.Heap.JavaDump == nil {
@@ -262,7 +319,7 @@ func (h *process) drain(t *testing.T, dir string) {
 	t.Helper()
 	h.eventually(t, "nothing waits in the spool", func() bool {
 		return !slices.ContainsFunc([]string{"ready", "exits", "records"}, func(name string) bool {
-			waiting, err := os.ReadDir(filepath.Join(dir, ".spool", name))
+			waiting, err := filepath.Glob(filepath.Join(dir, ".spool", name, "*")) // the directory can be missing
 			must(t, err)
 			return len(waiting) > 0
 		})
@@ -323,13 +380,19 @@ func loggedWithDump(t *testing.T, b storage.Bucket, d *v1alpha1.CoreDump) string
 	if d.Status.Context == nil {
 		return ""
 	}
+	line := strings.TrimSpace(string(contextarchive.Find(contextOfDump(t, b, d), contextarchive.LogFile)))
+	return line[max(strings.Index(line, " "), 0):]
+}
+
+// contextOfDump returns the files in the crash context of a dump.
+func contextOfDump(t *testing.T, b storage.Bucket, d *v1alpha1.CoreDump) []contextarchive.File {
+	t.Helper()
 	r, err := storage.NewDumps(b).OpenContext(t.Context(), d)
 	must(t, err)
 	defer r.Close()
 	files, err := contextarchive.Decode(r)
 	must(t, err)
-	line := strings.TrimSpace(string(contextarchive.Find(files, contextarchive.LogFile)))
-	return line[max(strings.Index(line, " "), 0):]
+	return files
 }
 
 // The release has marked core.7 as a copy for its pod, with an extended attribute.

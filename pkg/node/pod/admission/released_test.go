@@ -41,3 +41,26 @@ func TestCountersOfReleaseAreLoaded(t *testing.T) {
 		}
 	})
 }
+
+// The release has refused the second file of a running container.
+func TestCountersOfReleaseWithARefusedFileAreLoaded(t *testing.T) {
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "a16488f1", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2027, 1, 1, 4, 20, 0, 0, time.UTC))) // sets the fake clock
+		dumps := New(config)
+		must(t, dumps.Load(s.State(spool.DumpCounts)))
+		own, namespace := dumps.windows(Workload{Namespace: "shop", Kind: "Pod", Name: "search/b9c4c1bd-1e5f-422d-aa2f-29e059ac040c"})
+		if own.Kept != 1 || namespace.Kept != 6 {
+			t.Errorf("search has %d dumps and its namespace %d, want 1 and 6", own.Kept, namespace.Kept)
+		}
+
+		files := New(config)
+		must(t, files.Load(s.State(spool.FileCounts)))
+		own, namespace = files.windows(Workload{Namespace: "shop", Kind: "Pod", Name: "audit/277a957d-8e5b-4c19-8226-312451ed24db"})
+		if own.Kept != 1 || own.Suppressed != 1 || namespace.Kept != 2 {
+			t.Errorf("audit has the counters %+v and its namespace %+v, want 1 of 2 kept files, and 1 suppressed", own, namespace)
+		}
+	})
+}

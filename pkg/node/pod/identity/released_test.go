@@ -12,17 +12,40 @@ import (
 )
 
 func TestPodsOfReleaseAreRestoredWithTheirRuns(t *testing.T) {
-	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node", ".spool"))
-	must(t, err)
-	defer s.Close()
-	k := NewKubernetes(nil, "node-1")
-	must(t, k.Restore(s.State(spool.Pods)))
-	released.CheckLoaded(t, filepath.Join(s.Path(), "pods.json"), podFile{Version: 1, Pods: []*pod{
-		k.cache.byUID("855ea7ad-89c4-45e1-8f82-22b41554e569"), // search
-		k.cache.byUID("269d63f5-d898-4f6a-98e3-cc52bd526a0b"), // index
-		k.cache.byUID("dcf4cc34-307d-490a-b7d3-c3bb1c6ccbcd"), // feed-0
-		k.cache.byUID("dd8503d1-25c6-49dd-ae81-64e760a74923"), // train
-		k.cache.byUID("dfdc7976-4930-4f08-bc43-e3f5f7c6f7e6"), // billing
-		k.cache.byUID("46fd1cd8-38c1-4d0e-895e-18bb9d2a8f01"), // audit
-	}})
+	for release, uids := range map[string][]string{
+		"18891cf0": {
+			"855ea7ad-89c4-45e1-8f82-22b41554e569", // search
+			"269d63f5-d898-4f6a-98e3-cc52bd526a0b", // index
+			"dcf4cc34-307d-490a-b7d3-c3bb1c6ccbcd", // feed-0
+			"dd8503d1-25c6-49dd-ae81-64e760a74923", // train
+			"dfdc7976-4930-4f08-bc43-e3f5f7c6f7e6", // billing
+			"46fd1cd8-38c1-4d0e-895e-18bb9d2a8f01", // audit
+		},
+		"a16488f1": { // also has limits of Java heaps, and pods that are being deleted
+			"789c7d76-f0f9-4e82-9d22-cf0b6e89f6ac", // drain
+			"936fcc8c-71c5-48d3-9a12-31f8fe9d3958", // mail
+			"277a957d-8e5b-4c19-8226-312451ed24db", // audit
+			"b9c4c1bd-1e5f-422d-aa2f-29e059ac040c", // search
+			"c0c8e897-c22a-4e27-9d78-365f2422d80b", // billing
+			"07801cf6-f353-44f3-a406-ee964dd7f6af", // checkout
+			"86b37c01-954f-4a72-887d-0593754f9b5b", // vector
+			"dd12ce03-089a-4293-a679-fe03b7468c92", // orders
+			"e19af99b-0313-445c-9300-18ffd3731e5d", // db
+			"e31a9310-5bad-48d7-9ca7-87be7e232972", // idle
+			"482c8306-006d-429f-88a0-fcd8fb81030c", // basket
+		},
+	} {
+		t.Run(release, func(t *testing.T) {
+			s, err := spool.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "node", ".spool"))
+			must(t, err)
+			defer s.Close()
+			k := NewKubernetes(nil, "node-1")
+			must(t, k.Restore(s.State(spool.Pods)))
+			restored := podFile{Version: 1}
+			for _, uid := range uids {
+				restored.Pods = append(restored.Pods, k.cache.byUID(uid))
+			}
+			released.CheckLoaded(t, filepath.Join(s.Path(), "pods.json"), restored)
+		})
+	}
 }
