@@ -134,7 +134,7 @@ func TestDownloadWaitsForTheCore(t *testing.T) {
 	}{
 		{"uploaded", v1alpha1.CoreStatus{State: v1alpha1.CoreStored}, "1m", 0, "100%"},
 		{"missing", clustertest.Limited, "1m", 4, "has no core: the workload reached its hourly limit"},
-		{"timeout", clustertest.Pending, "20ms", 4, " is not uploaded yet\n"},
+		{"timeout", clustertest.Pending, "20ms", 4, " is not uploaded yet (50.0Gi)\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := clustertest.New(t, Command)

@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/explain"
 )
 
 // waitForCores waits until the selected cores are uploaded, and returns an error if one of them
@@ -39,6 +40,9 @@ func waitForCores(ctx context.Context, s *cluster.Session, t cluster.Target, tim
 }
 
 func waitForCore(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) error {
+	if explain.IsOverdue(c, s.Now()) {
+		fmt.Fprintln(s.App.ErrOut, "warning: "+s.NotUploaded(c))
+	}
 	if c.Status.Core.State == v1alpha1.CorePending {
 		fmt.Fprintf(s.App.ErrOut, "waiting for the %s of %s%s\n",
 			c.Spec.DumpKind(), c.Name, cli.Enclose(" (", cluster.CoreSize(c.Status.Core), ")"))
@@ -55,7 +59,7 @@ func waitForCore(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) 
 	})
 	switch {
 	case errors.Is(err, cli.ErrTimeout):
-		return cli.NotFoundf("the %s of %s is not uploaded yet", c.Spec.DumpKind(), c.Name)
+		return cli.NotFoundf("%s", s.NotUploaded(c))
 	case err == nil && c.Status.Core.State == v1alpha1.CoreMissing:
 		return s.NoCoreError(ctx, c)
 	}

@@ -13,10 +13,10 @@ import (
 )
 
 // stored says whether the dump or the log of a crash was stored.
-func stored(c *v1alpha1.PodCrash) string {
+func (v View) stored(c *v1alpha1.PodCrash) string {
 	switch {
 	case c.Spec.Process.Exit == nil:
-		return core(c.Status.Core)
+		return v.core(c)
 	case c.Status.Log == v1alpha1.LogStored:
 		return "log"
 	}
@@ -24,14 +24,17 @@ func stored(c *v1alpha1.PodCrash) string {
 }
 
 // core describes what became of a core in a few words.
-func core(s v1alpha1.CoreStatus) string {
-	switch s.State {
+func (v View) core(c *v1alpha1.PodCrash) string {
+	switch s := c.Status.Core; s.State {
 	case v1alpha1.CoreStored:
 		if s.Size > 0 {
 			return "dump, " + bytesize.Format(s.Size)
 		}
 		return "dump"
 	case v1alpha1.CorePending:
+		if explain.IsOverdue(c, v.Now) {
+			return "dump overdue"
+		}
 		return "dump follows"
 	}
 	return "no dump"
