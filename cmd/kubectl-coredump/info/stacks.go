@@ -81,7 +81,7 @@ func DescribeSnapshot(w io.Writer, a *cli.App, c *v1alpha1.PodCrash) {
 		}
 		d.stacks(s, explain.FirstStack)
 	}
-	e := explain.OfCrash(c, a.Now())
+	e := explain.OfCrashAt(c, a.Now())
 	d.print(memorySection(e.Memory))
 	if c.Status.Core.State == v1alpha1.CoreMissing {
 		fmt.Fprintln(w, "\ncore: "+cli.Line(e.Core))

@@ -83,7 +83,7 @@ func (s *Session) notCoreError(d *v1alpha1.PodCrash) error {
 // HeapDumpHint returns lines that say how to get the heap dump of a crash, or "" if it finds none.
 // Each line begins with a line break.
 func (s *Session) HeapDumpHint(ctx context.Context, c *v1alpha1.PodCrash) string {
-	e := explain.OfCrash(c, s.Now())
+	e := explain.OfCrashAt(c, s.Now())
 	if c.Spec.Process.Exit == nil && !e.CanHaveHeapDump() { // only the log shows the full heap of some exits
 		return ""
 	}

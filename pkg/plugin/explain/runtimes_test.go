@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -37,7 +36,7 @@ func TestFullHeapOfASimilarKillIsAdviceButNotTheCause(t *testing.T) {
 	c := &v1alpha1.PodCrash{}
 	c.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: 143, Ending: v1alpha1.EndingLivenessProbe}
 	crash.SetExit(c, nil)
-	e := OfCrash(c, time.Now())
+	e := OfCrash(c)
 	e.SetLog(crashlog.Log{Text: []byte("2026-01-02T03:04:05Z stderr java.lang.OutOfMemoryError: Java heap space\n"), Similar: true}, "", "")
 	e.AdviseDump(Pod{Get: func() *corev1.Pod { return nil }, Events: func() []corev1.Event { return nil }})
 	if e.FullHeap() != nil || e.Log.FullHeap.Label != "full heap" || len(e.Advice) != 3 || !strings.Contains(e.Advice[1], java.dumpSetting) {

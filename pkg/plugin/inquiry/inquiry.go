@@ -31,7 +31,7 @@ type Reader struct {
 
 // Crash explains a crash or a snapshot.
 func (r Reader) Crash(ctx context.Context, c cluster.Record) explain.Explanation {
-	e := explain.OfCrash(c.PodCrash, r.Now())
+	e := explain.OfCrashAt(c.PodCrash, r.Now())
 	if r.Private && c.Spec.Process.HasGroup() {
 		e.SetLog(r.CrashLog(ctx, c), c.Namespace, c.Name)
 	}

@@ -46,7 +46,7 @@ func (v View) Group(e explain.Explanation, g *v1alpha1.CrashGroup, crashes []v1a
 	}
 	if trace != nil && typical != nil { // a group stores only the first frames of one thread
 		summary := typical.Status.Summary
-		if example := explain.OfCrash(typical, v.Now); len(example.Stacks) > 0 {
+		if example := explain.OfCrash(typical); len(example.Stacks) > 0 {
 			trace = stack(example.Stacks[0])
 		}
 		source = el("p", nil, copyStacks(summary), text(" from "), v.link(CrashPath(typical.Namespace, typical.Name), typical.Spec.PodName))

@@ -109,7 +109,7 @@ func TestHostileTexts(t *testing.T) {
 		}
 		heapDump := own[0] // with a hostile format
 		own[0].Spec.Capture.Format = ""
-		e := explain.OfCrash(&own[0], now)
+		e := explain.OfCrashAt(&own[0], now)
 		e.Present = &explain.Explanation{Subject: s, Title: s, Notes: []string{s}}
 		e.Change = crashgroup.ChangeOf(g)
 		e.ChangeCause = s

@@ -19,7 +19,7 @@ func TestPageBeginsWithTheLastWordsOfACrash(t *testing.T) {
 	v := View{Base: "/", Now: time.Now()}
 	c := &v1alpha1.PodCrash{}
 	c.Spec.Process.Time = metav1.NewTime(v.Now)
-	e := explain.OfCrash(c, now)
+	e := explain.OfCrashAt(c, now)
 	e.Log.Words.Lines = []string{"PANIC: <no> file"}
 	e.Log.Note = "This is another log."
 	for _, page := range [][]byte{v.Crash(e, c, nil, nil), v.Group(e, &newCluster(bugs[0]).groups[0], nil, nil)} {

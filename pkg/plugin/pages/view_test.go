@@ -236,7 +236,7 @@ func TestSnapshot(t *testing.T) {
 func TestLogIsShownWithoutColors(t *testing.T) {
 	c := newCluster(bugs[0])
 	_, crashes := c.find(t, "shop::Cart::total")
-	e := explain.OfCrash(&crashes[0], now)
+	e := explain.OfCrashAt(&crashes[0], now)
 	e.Log.Text = []byte("\x1b[1;31mpanic:\x1b[0m größer\r\nnext\n")
 	contains(t, string(view.Crash(e, &crashes[0], nil, nil)), ">panic: größer\nnext<")
 }
@@ -248,7 +248,7 @@ func groupsPage(groups []v1alpha1.CrashGroup, snapshots Snapshots, filter string
 
 // crashPage and groupPage return pages with what the objects alone explain.
 func (v View) crashPage(c *v1alpha1.PodCrash, files []contextarchive.File, err error) []byte {
-	return v.Crash(explain.OfCrash(c, v.Now), c, files, err)
+	return v.Crash(explain.OfCrashAt(c, v.Now), c, files, err)
 }
 
 func (v View) groupPage(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups []v1alpha1.CrashGroup) []byte {
