@@ -17,9 +17,11 @@ import (
 )
 
 const (
+	// dueInterval is the interval in which WatchStore looks whether a check is due.
+	dueInterval = time.Second
 	// writeTimeout limits the time for one test object, with the retries of the driver.
 	writeTimeout = 20 * time.Second
-	// storeEventDelay is the time after which an unavailable store is reported in Events.
+	// storeEventDelay is the time for which checks must fail before an Event reports that.
 	storeEventDelay = 5 * time.Minute
 )
 
@@ -41,7 +43,7 @@ func (h *Health) WatchStore(ctx context.Context) {
 		} else if duration := h.store.fail(ctx, err); duration >= storeEventDelay {
 			h.StoreUnavailable(ctx, fmt.Sprintf("for %v: %v", duration.Round(time.Minute), withoutAccounts(err)))
 		}
-	}, firstPause)
+	}, dueInterval)
 }
 
 // withoutAccounts returns only the kind of a denial. Its message names accounts and keys, and
@@ -69,7 +71,7 @@ func (h *Health) checkStore(ctx context.Context, writer *testWriter) error {
 	// A retention policy, or credentials that can only create objects, still allow dumps.
 	switch newErr := writer.put(ctx, storage.WriteTestKey+"-"+rand.Text()); {
 	case newErr == nil:
-		h.store.forbidsReplacing()
+		h.store.stored(ctx)
 		return nil
 	case !rejectsKey(newErr):
 		return unlessHarmless(newErr)
@@ -168,8 +170,8 @@ func (s observedStore) Put(ctx context.Context, key string, r io.Reader, opts st
 	return obj, err
 }
 
-// Stat implements storage.Bucket. An upload begins with it, and ends there during an outage. Other
-// errors are normal, because a store denies a missing object to an account that cannot list.
+// Stat implements storage.Bucket. An upload calls Stat before Put, so it never reaches Put during
+// an outage. Stat therefore also causes a check, but not for a missing or unreadable object.
 func (s observedStore) Stat(ctx context.Context, key string) (storage.Object, error) {
 	obj, err := s.Bucket.Stat(ctx, key)
 	if isAny(err, storage.ErrUnavailable, storage.ErrCredentials, context.DeadlineExceeded) {

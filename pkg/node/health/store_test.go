@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"k8s.io/component-base/metrics/testutil"
+	"k8s.io/klog/v2"
+	"k8s.io/klog/v2/ktesting"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -345,6 +347,30 @@ func TestDenialCountsAgainAfterARepairedPolicy(t *testing.T) {
 		advance(StoreInterval + storeJitter)
 		n.expect(t, "after the second mistake", "access denied")
 	})
+}
+
+// A new policy can take effect between the two writes of a check.
+func TestDenialCountsAgainAfterTheTestObjectWasReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNode(t, rejecting(storage.ErrDenied, isWriteTest))
+		n.answerWith(always(nil))
+		advance(StoreInterval + storeJitter)
+		n.answerWith(always(storage.ErrDenied))
+		advance(StoreInterval + storeJitter)
+		n.expect(t, "after a later mistake", "access denied")
+	})
+}
+
+func TestDenialAfterAnOutageIsLoggedOnce(t *testing.T) {
+	log := ktesting.NewLogger(t, ktesting.NewConfig(ktesting.BufferLogs(true)))
+	var s storeState
+	for _, err := range []error{storage.ErrUnavailable, storage.ErrUnavailable, storage.ErrDenied, storage.ErrDenied} {
+		s.fail(klog.NewContext(t.Context(), log), err)
+	}
+	text := log.GetSink().(ktesting.Underlier).GetBuffer().String()
+	if strings.Count(text, "store unavailable") != 1 || strings.Count(text, "access denied") != 1 {
+		t.Errorf("the log is %q, want the outage and the denial once each", text)
+	}
 }
 
 // Like a file system of NFS without its server, the store ignores the context.

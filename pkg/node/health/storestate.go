@@ -19,11 +19,15 @@ import (
 
 const (
 	// StoreInterval is the average pause after a passed check. It is long because clouds charge for
-	// each request. The pauses differ by up to storeJitter, so that nodes do not write together.
-	StoreInterval, storeJitter = time.Hour, 10 * time.Minute
+	// each request.
+	StoreInterval = time.Hour
+	// storeJitter is the most by which such a pause differs, so that nodes do not write together.
+	storeJitter = 10 * time.Minute
 	// firstPause is the pause after the first failed check, because the store may start together
 	// with the node handler. It doubles up to outagePause, or after a denial up to denialPause.
-	firstPause, outagePause, denialPause = time.Second, time.Minute, 5 * time.Minute
+	firstPause  = time.Second
+	outagePause = time.Minute
+	denialPause = 5 * time.Minute
 	// requestPause is the minimum time from a check to one that a failed upload causes.
 	requestPause = time.Minute
 )
@@ -41,11 +45,9 @@ type storeState struct {
 
 	// writable is true if the store has accepted the test object, and has not rejected it since.
 	writable bool
-	// noReplacing is true if the store has rejected the test object, but accepted a new one.
-	noReplacing bool
-	// onlyDumps is true if the store has accepted an upload while writable was false. Its policy
-	// then probably lacks storage.NodePrefix.
-	onlyDumps bool
+	// acceptsOthers is true if the store has accepted another object while writable was false. Its
+	// policy then forbids replacing objects, or lacks storage.NodePrefix, but allows dumps.
+	acceptsOthers bool
 }
 
 // ready returns nil if the last check has passed.
@@ -99,10 +101,13 @@ func (s *storeState) fail(ctx context.Context, err error) time.Duration {
 	defer s.mu.Unlock()
 	if s.err == nil {
 		s.since = time.Now()
+	}
+	isDenial := errors.Is(err, storage.ErrDenied)
+	if s.err == nil || isDenial != errors.Is(s.err, storage.ErrDenied) {
 		klog.FromContext(ctx).Error(err, "Failed to write to the object store; this node is not ready")
 	}
 	longest := outagePause
-	if errors.Is(err, storage.ErrDenied) {
+	if isDenial {
 		longest = denialPause
 	}
 	s.checked = true
@@ -113,10 +118,11 @@ func (s *storeState) fail(ctx context.Context, err error) time.Duration {
 	return time.Since(s.since)
 }
 
-// stored records that the store has accepted an upload, which counts as a passed check.
+// stored records that the store has accepted an object other than the test object, which counts as
+// a passed check.
 func (s *storeState) stored(ctx context.Context) {
 	s.mu.Lock()
-	s.onlyDumps = !s.writable
+	s.acceptsOthers = !s.writable
 	s.mu.Unlock()
 	s.pass(ctx)
 }
@@ -126,7 +132,7 @@ func (s *storeState) allowed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writable = true
-	s.onlyDumps = false
+	s.acceptsOthers = false
 }
 
 // rejected records that the store has rejected the test object. It reports whether the store is
@@ -135,12 +141,5 @@ func (s *storeState) rejected() (acceptsDumps bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.writable = false
-	return s.noReplacing || s.onlyDumps
-}
-
-// forbidsReplacing records that the store has accepted a new object in place of the test object.
-func (s *storeState) forbidsReplacing() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.noReplacing = true
+	return s.acceptsOthers
 }
