@@ -8,8 +8,9 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export COREDUMP_ALL_TESTS=
 
-# synctests DIR: prints a pattern for the tests in DIR that call synctest.Test, or a function that
-# calls it. The first pass finds these functions.
+# synctests DIR: prints a pattern for the tests in DIR that use synctest, or "^()$" if none does.
+# Pass 1 collects the functions that call synctest.Test. Pass 2 collects the tests that call one of
+# them; a test from pass 1 matches its own "func" line. Deeper calls are not followed.
 synctests() {
   awk '
     /^func / { name = $0; sub(/^func (\([^)]*\) )?/, "", name); sub(/[[(].*/, "", name) }
@@ -22,7 +23,7 @@ synctests() {
 # repeat DIR
 repeat() {
   local pattern failed=0 test=(go test -vet=off -shuffle=on -timeout=2h "$1")
-  pattern=$(synctests "$1")
+  pattern=$(synctests "$1") || return
   "${test[@]}" -count=5 -skip="$pattern" || failed=1
   if [ "$pattern" != '^()$' ]; then "${test[@]}" -count=50 -run="$pattern" || failed=1; fi
   return "$failed"

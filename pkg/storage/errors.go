@@ -40,8 +40,8 @@ var (
 	// ErrBusy is returned if the store responds, but limits the rate of requests or reports a
 	// conflict with another request. It wraps ErrUnavailable, and has the same text.
 	ErrBusy = fmt.Errorf("%w", ErrUnavailable)
-	// ErrRefused is returned if the store is full, or does not support a request. Only a change of
-	// the store helps. It wraps ErrUnavailable.
+	// ErrRefused is returned if the store does not support a request, or as ErrFull if it is full.
+	// Only a change of the store helps. It wraps ErrUnavailable.
 	ErrRefused = fmt.Errorf("%w: it is full or does not support the request", ErrUnavailable)
 	// ErrFull is returned if the store or its quota is full. It wraps ErrRefused, and has the same
 	// text.

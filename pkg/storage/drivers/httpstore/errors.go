@@ -74,9 +74,13 @@ func KindOfStatus(status int) error {
 // the store.
 func IsTemporary(kind error) bool { return kind == storage.ErrUnavailable || kind == storage.ErrBusy }
 
-// The limits of the message of a store in an error, in characters. A denial of AWS names its reason
-// last, after about 400. The API shows the text of ErrCorrupt to tenants, and of no other kind.
-const maxMessage, maxCorruptMessage = 1000, 200
+const (
+	// maxMessage limits a store's message, in characters. AWS names the reason of a denial only
+	// after about 400 characters.
+	maxMessage = 1000
+	// maxCorruptMessage is lower, because the API shows the text of ErrCorrupt to tenants.
+	maxCorruptMessage = 200
+)
 
 // Message returns the message of a store, cut to the limit for an error of the kind.
 func Message(text string, kind error) string {
