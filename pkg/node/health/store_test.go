@@ -349,6 +349,17 @@ func TestDenialCountsAgainAfterARepairedPolicy(t *testing.T) {
 	})
 }
 
+func TestDumpAfterAnOutageDoesNotExcuseALaterDenial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNode(t, always(storage.ErrUnavailable))
+		n.answerWith(always(nil))
+		n.upload(t)
+		n.answerWith(always(storage.ErrDenied))
+		advance(StoreInterval + storeJitter)
+		n.expect(t, "after the denial", "access denied")
+	})
+}
+
 // A new policy can take effect between the two writes of a check.
 func TestDenialCountsAgainAfterTheTestObjectWasReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

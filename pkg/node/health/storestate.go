@@ -43,9 +43,9 @@ type storeState struct {
 	began   time.Time     // of the last test write
 	due     time.Time     // of the next one
 
-	// writable is true if the store has accepted the test object, and has not rejected it since.
-	writable bool
-	// acceptsOthers is true if the store has accepted another object while writable was false. Its
+	// rejectsTest is true if the store has rejected the test object, and has not accepted it since.
+	rejectsTest bool
+	// acceptsOthers is true if the store has accepted another object since that rejection. Its
 	// policy then forbids replacing objects, or lacks storage.NodePrefix, but allows dumps.
 	acceptsOthers bool
 }
@@ -122,7 +122,7 @@ func (s *storeState) fail(ctx context.Context, err error) time.Duration {
 // a passed check.
 func (s *storeState) stored(ctx context.Context) {
 	s.mu.Lock()
-	s.acceptsOthers = !s.writable
+	s.acceptsOthers = s.rejectsTest
 	s.mu.Unlock()
 	s.pass(ctx)
 }
@@ -131,7 +131,7 @@ func (s *storeState) stored(ctx context.Context) {
 func (s *storeState) allowed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.writable = true
+	s.rejectsTest = false
 	s.acceptsOthers = false
 }
 
@@ -140,6 +140,6 @@ func (s *storeState) allowed() {
 func (s *storeState) rejected() (acceptsDumps bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.writable = false
+	s.rejectsTest = true
 	return s.acceptsOthers
 }

@@ -60,6 +60,7 @@ func TestTestObjectTakesOneRequestAndShowsABusyOrFullStore(t *testing.T) {
 	}{
 		{ofS3, 503, "SlowDown", storage.ErrBusy},
 		{ofS3, 429, "TooManyRequests", storage.ErrBusy},
+		{ofS3, 400, "ThrottlingException", storage.ErrBusy},
 		{ofS3, 409, "OperationAborted", storage.ErrBusy},
 		{ofS3, 503, "ServiceUnavailable", storage.ErrUnavailable},
 		{ofS3, 507, "XMinioStorageFull", storage.ErrFull},
