@@ -4,6 +4,7 @@
 package artifacts
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -18,6 +19,12 @@ import (
 )
 
 const rulesFile = "helm/coredump/monitoring/rules.yaml"
+
+// steady returns the values of a counter that never changes. Two scrapes fail, at the offsets of
+// the rules: an hour before the last value, and 15 minutes before it.
+func steady(value int) string {
+	return fmt.Sprintf("%[1]d+0x11 stale %[1]d+0x7 stale %[1]d+0x2", value)
+}
 
 // healthy contains metrics without problems, in the notation of promtool: initial value, increment
 // and number of further values. The values are five minutes apart.
@@ -34,11 +41,13 @@ var healthy = map[string]string{
 	`coredump_nodehandler_crashes_total{namespace="_unknown",workload="_unknown"}`:  "_x23 1+0x0",
 	`coredump_nodehandler_host_drift_total{setting="core_pattern"}`:                 "0+0x20 1+0x3",
 	`coredump_nodehandler_component_failures_total{component="spool"}`:              "0+0x22 1+0x1",
-	`coredump_nodehandler_captures_total{mode="pipe",result="failed"}`:              "4+0x24",
-	`coredump_nodehandler_suppressed_total{namespace="_unknown",reason="no-space"}`: "4+0x24",
-	`coredump_nodehandler_truncated_total{namespace="_unknown",reason="no-space"}`:  "4+0x24",
+	`coredump_nodehandler_captures_total{mode="pipe",result="failed"}`:              steady(4),
+	`coredump_nodehandler_suppressed_total{namespace="_unknown",reason="no-space"}`: steady(4),
+	`coredump_nodehandler_truncated_total{namespace="_unknown",reason="no-space"}`:  steady(4),
 	`coredump_nodehandler_suppressed_total{namespace="shop",reason="rate-limit"}`:   "0+0x20 50+0x3",
-	`coredump_nodehandler_captured_total{namespace="_unknown"}`:                     "4+0x24",
+	`coredump_nodehandler_suppressed_total{namespace="bank",reason="repeated"}`:     steady(500),
+	`coredump_nodehandler_set_aside_total{reason="not-a-core"}`:                     steady(4),
+	`coredump_nodehandler_captured_total{namespace="_unknown"}`:                     steady(4),
 	`coredump_nodehandler_spool_bytes`:                                              "5+0x24",
 	`coredump_nodehandler_spool_free_bytes`:                                         "10+0x24",
 	`coredump_nodehandler_store_reachable`:                                          "1+0x22 0+0x1",
@@ -48,11 +57,14 @@ var healthy = map[string]string{
 	`coredump_nodehandler_oldest_waiting_seconds`:                                   "3000+0x24",
 	`coredump_apiserver_store_requests_total{operation="open",result="error"}`:      "0+0x23 1+0x0",
 	`coredump_apiserver_store_requests_total{operation="open",result="not_found"}`:  "0+1x24",
-	`coredump_apiserver_corrupt_objects_total`:                                      "4+0x24",
-	`coredump_apiserver_unreadable_records_total`:                                   "4+0x24",
+	`coredump_apiserver_corrupt_objects_total`:                                      steady(4),
+	`coredump_apiserver_unreadable_records_total`:                                   steady(4),
 	`aggregator_unavailable_apiservice{name="v1alpha1.coredump.example.io"}`:        "0+0x24",
 	`kube_cronjob_status_last_successful_time{cronjob="coredump-gc"}`:               "0+300x24",
 	`kube_cronjob_created{cronjob="coredump-gc"}`:                                   "-90000+0x24",
+
+	`coredump_nodehandler_exits_total{namespace="shop",workload="deployment/f",reason="uncaught"}`: steady(4),
+	`coredump_nodehandler_other_failures_total{namespace="shop",workload="job/g",reason="task"}`:   steady(4),
 }
 
 const exits = `coredump_nodehandler_exits_total{namespace="shop",workload="deployment/e",reason="uncaught"}`
@@ -122,29 +134,49 @@ func promtool(t *testing.T, args ...string) {
 	}
 }
 
+// object is a part of promtool's file with tests.
+type object = map[string]any
+
+// queryTest returns a test that expr has the values of want, by their labels, at the time at. The
+// values of the metrics are five minutes apart.
+func queryTest(name string, metrics map[string]string, expr, at string, want map[string]int) object {
+	var series []object
+	for name, values := range metrics {
+		series = append(series, object{"series": name, "values": values})
+	}
+	samples := []object{}
+	for labels, value := range want {
+		samples = append(samples, object{"labels": labels, "value": value})
+	}
+	return object{"name": name, "interval": "5m", "input_series": series, "promql_expr_test": []object{
+		{"expr": expr, "eval_time": at, "exp_samples": samples},
+	}}
+}
+
+// checkQueries runs results of queryTest with the rules of the chart.
+func checkQueries(t *testing.T, tests ...object) {
+	t.Helper()
+	rules, err := filepath.Abs(rulesFile)
+	required.NoError(t, err)
+	data, err := yaml.Marshal(object{"rule_files": []string{rules}, "evaluation_interval": "5m", "tests": tests})
+	required.NoError(t, err)
+	file := filepath.Join(t.TempDir(), "tests.yaml")
+	required.NoError(t, os.WriteFile(file, data, 0o600))
+	promtool(t, "test", "rules", file)
+}
+
 func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
 	t.Parallel()
-	type object = map[string]any
 	test := func(alert string, problem map[string]string) object {
 		metrics := maps.Clone(healthy)
 		maps.Copy(metrics, problem)
-		var series []object
-		for name, values := range metrics {
-			series = append(series, object{"series": name, "values": values})
-		}
-		firing := []object{}
+		firing := map[string]int{}
 		if alert != "" {
-			firing = append(firing, object{"labels": `{alertname="` + alert + `"}`, "value": 1})
+			firing[`{alertname="`+alert+`"}`] = 1
 		}
-		return object{"name": alert, "interval": "5m", "input_series": series, "promql_expr_test": []object{
-			{"expr": `count by (alertname) (ALERTS{alertstate="firing"})`, "eval_time": "2h", "exp_samples": firing},
-		}}
+		return queryTest(alert, metrics, `count by (alertname) (ALERTS{alertstate="firing"})`, "2h", firing)
 	}
 	promtool(t, "check", "rules", rulesFile)
-	rules, err := filepath.Abs(rulesFile)
-	if err != nil {
-		t.Fatal(err)
-	}
 	// The workload crashes all the time. A group is new if no node has counted it before.
 	group := func(node string) string {
 		return `coredump_nodehandler_group_crashes_total{namespace="shop",workload="deployment/c",group="c-1",instance="` + node + `"}`
@@ -165,6 +197,12 @@ func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
 		test("CoredumpNotifyFailing", map[string]string{`kube_deployment_status_replicas_available{deployment="coredump-notify"}`: "0+0x24"}),
 		test("CoredumpWorkloadCrashing", map[string]string{group("first"): "_x23 1+0x0"}),
 		test("", map[string]string{group("removed"): "1+0x3", group("first"): "_x23 1+0x0"}),
+		// The workload crashes before and after a failed scrape, or only before it.
+		test("", map[string]string{`coredump_nodehandler_crashes_total{namespace="shop",workload="daemonset/a"}`: "1+0x11 stale 1+0x9 2+0x1"}),
+		test("", map[string]string{exits: "1+0x11 stale 1+0x9 2+0x1"}),
+		test("", map[string]string{group("first"): "_x2 1+0x9 stale 1+0x11"}),
+		// An alert stays while a scrape fails, because it would otherwise be sent twice.
+		test("CoredumpDumpsLost", map[string]string{`coredump_nodehandler_suppressed_total{namespace="new",reason="no-space"}`: "_x23 1 stale"}),
 	}
 	for _, r := range alerts(t) {
 		if len(problems[r.Alert]) == 0 {
@@ -172,15 +210,13 @@ func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
 		}
 		tests = append(tests, test(r.Alert, problems[r.Alert]))
 	}
-	data, err := yaml.Marshal(object{"rule_files": []string{rules}, "evaluation_interval": "5m", "tests": tests})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "tests.yaml")
-	if err := os.WriteFile(file, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	promtool(t, "test", "rules", file)
+	checkQueries(t, tests...)
+}
+
+func TestFailedScrapeDoesNotRepeatTheCrashesOfEarlierDays(t *testing.T) {
+	t.Parallel()
+	crashes := map[string]string{`coredump_nodehandler_crashes_total{workload="deployment/a"}`: "4+0x11 stale 4+0x287"}
+	checkQueries(t, queryTest("a day after the scrape", crashes, "coredump:crashes:increase1d", "25h", nil))
 }
 
 func TestEachAlertHasASectionInTheRunbook(t *testing.T) {
