@@ -48,7 +48,7 @@ func checkRoles(t *testing.T, all objects) {
 		},
 		"coredump-log-reader": {own + "podcrashes/log": {"get"}},
 		"coredump-presigner":  {own + "coredumps/presign": {"create"}},
-		"coredump-apiserver":  {"/namespaces": {"get", "list"}},
+		"coredump-apiserver":  {"/namespaces": {"get", "list"}, "/configmaps/extension-apiserver-authentication": metadata},
 		"coredump-nodehandler": {"/pods": {"get", "list", "watch"}, "/namespaces": {"get"},
 			"batch/jobs": {"get"}, "argoproj.io/workflows": {"get"}, "events.k8s.io/events": {"create", "patch"}},
 		"coredump-gc": {"/namespaces": {"get", "list"}},
@@ -62,7 +62,7 @@ func checkRoles(t *testing.T, all objects) {
 		for _, rule := range role.Rules {
 			for _, group := range rule.APIGroups {
 				for _, resource := range rule.Resources {
-					got[group+"/"+resource] = rule.Verbs
+					got[strings.Join(append([]string{group, resource}, rule.ResourceNames...), "/")] = rule.Verbs
 				}
 			}
 		}

@@ -18,16 +18,22 @@ metadata:
   namespace: coredump-system
 automountServiceAccountToken: false
 ---
-# The server hides dumps of deleted namespaces from a new namespace with the same name. It compares
-# the UIDs of the namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: coredump-apiserver
 rules:
+# The server hides dumps of deleted namespaces from a new namespace with the same name. It compares
+# the UIDs of the namespaces.
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get, list]
+# This repeats the permission of coredump-apiserver-auth-reader, because the field "namespace" of a
+# kustomization moves that RoleBinding out of kube-system.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [extension-apiserver-authentication]
+  verbs: [get, list, watch]
 ---
 # Lets the server authenticate and authorize requests (TokenReview and SubjectAccessReview).
 apiVersion: rbac.authorization.k8s.io/v1
