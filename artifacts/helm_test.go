@@ -208,13 +208,54 @@ func TestChartKeepsNumbersInEnvironment(t *testing.T) {
 
 func TestChartAllowsConnectionsToStore(t *testing.T) {
 	t.Parallel()
-	for values, port := range map[string]int32{
-		"store.url=s3://coredumps?endpoint=https://minio.example.com:9000&path-style=true": 9000,
-		"quickStart.enabled=true": 7070,
+	const port80 = `{"ports":[{"protocol":"TCP","port":80}],"to":[` +
+		`{"ipBlock":{"cidr":"0.0.0.0/0","except":["169.254.0.0/16"]}},` +
+		`{"ipBlock":{"cidr":"::/0","except":["fe80::/10","fd00:ec2::254/128"]}},{"namespaceSelector":{}}]}`
+	allOf := func(namespace string) string {
+		return `{"to":[{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"` + namespace + `"}}}]}`
+	}
+	const endpoint = "store.url=s3://coredumps?path-style=true&endpoint="
+	for values, want := range map[string]struct {
+		ports []int32 // that are allowed for all addresses, besides those of DNS
+		rule  string  // the further rule
+	}{
+		"quickStart.enabled=true":                                 {ports: []int32{7070}},
+		endpoint + "https://s3.example.com":                       {},
+		endpoint + "https://minio.example.com:9000&region=a":      {ports: []int32{9000}},
+		endpoint + "http%3A%2F%2Fs3.example.com%3a9000":           {ports: []int32{9000}},
+		endpoint + "http://[2001:db8::1]:9000/account":            {ports: []int32{9000}},
+		endpoint + "https://key:sec%ret@s3.example.com":           {}, // only the programs reject it
+		endpoint + "http://s3.example.com":                        {rule: port80},
+		endpoint + "http://s3.eu.svcs.example.com":                {rule: port80},
+		endpoint + "http://rook-ceph-rgw-a.rook-ceph.svc:80":      {[]int32{80}, allOf("rook-ceph")},
+		endpoint + "https://minio.tenant.svc":                     {rule: allOf("tenant")},
+		endpoint + "http%3A%2F%2Fminio.1000.svc.cluster.local%2F": {rule: allOf("1000")},
 	} {
-		egress := get[*networkingv1.NetworkPolicy](t, render(t, "--set="+values), "egress").Spec.Egress[0].Ports
-		if !slices.ContainsFunc(egress, func(p networkingv1.NetworkPolicyPort) bool { return p.Port.IntVal == port }) {
-			t.Errorf("%s: port %d is not among %v", values, port, egress)
+		all := render(t, "--show-only=templates/networkpolicy.yaml", "--set=networkPolicy.egressPorts=null,"+values)
+		rules := get[*networkingv1.NetworkPolicy](t, all, "egress").Spec.Egress
+		var ports []int32
+		for _, p := range rules[0].Ports[2:] {
+			ports = append(ports, p.Port.IntVal)
+		}
+		if !slices.Equal(ports, want.ports) || rules[0].To != nil {
+			t.Errorf("with %s, the first rule is %s, want DNS and the ports %v for all addresses", values, jsonText(t, rules[0]), want.ports)
+		}
+		if got := jsonText(t, rules[1:]); got != "["+want.rule+"]" {
+			t.Errorf("with %s, the further rules are %s, want [%s]", values, got, want.rule)
+		}
+	}
+}
+
+// With "helm upgrade --reuse-values", the value can be missing.
+func TestImageOfNodeSetupCanComeFromAMirror(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]string{
+		"mirror.example.com/busybox:1": "mirror.example.com/busybox:1",
+		"null":                         "docker.io/library/busybox:1.37",
+	} {
+		all := render(t, "--set=capture.mode=file,capture.nodeSetup=true,capture.nodeSetupImage="+value)
+		if got := pod(t, all, "nodehandler").Spec.InitContainers[0].Image; got != want {
+			t.Errorf("with capture.nodeSetupImage=%s, the image is %s, want %s", value, got, want)
 		}
 	}
 }
