@@ -48,6 +48,22 @@ func TestNotesWarnOfAHeapLimitFarBelowTheMemoryLimit(t *testing.T) {
 	}
 }
 
+// TestHelmLooksUpTheCluster of the integration tests covers a Secret with ca.crt.
+func TestNotesBeginWithAWarningIfTheCertificateHasNoAuthority(t *testing.T) {
+	t.Parallel()
+	warning := regexp.MustCompile(`^Warning: tls\.caBundle .* kubectl get --raw .* With these values`)
+	for values, want := range map[string]bool{
+		"tls.existingSecret=mine":                      true,
+		"tls.existingSecret=mine,tls.caBundle=ca":      false,
+		"tls.existingSecret=mine,tls.certManager=true": false,
+		"tls.existingSecret=":                          false,
+	} {
+		if text := notes(t, values); warning.MatchString(text) != want {
+			t.Errorf("with %s, want a warning that names tls.caBundle and the check: %t; the notes are: %s", values, want, text)
+		}
+	}
+}
+
 func TestNotesListWhatIsStored(t *testing.T) {
 	t.Parallel()
 	all := []string{"- cores", "(capture.storeModules)", "(capture.exits)", "(capture.exitLogs)", "has turned on", "newest 20 records"}

@@ -2,7 +2,7 @@
 {{- $secret := .Values.tls.existingSecret | default "coredump-apiserver-tls" }}
 {{- include "coredump.checkExistingSecret" (merge (dict "section" "tls") .) }}
 {{- $stored := (lookup "v1" "Secret" .Release.Namespace $secret).data | default dict }}
-{{- $caBundle := .Values.tls.caBundle | b64enc | default (index $stored "ca.crt") }}
+{{- $caBundle := include "coredump.caBundle" . }}
 {{- if not (or .Values.tls.existingSecret .Values.tls.certManager) }}
 {{- if not (and $caBundle (index $stored "tls.crt") (index $stored "tls.key")) }}
 {{- $ca := genCA "coredump-ca" 3650 }}
