@@ -45,6 +45,39 @@ func TestDocumentedInstallationsHaveTheRecommendedSettings(t *testing.T) {
 	})
 }
 
+// The test checks each --set that turns on quickStart, or that creates or enlarges its volume.
+func TestDocumentedVolumesHaveALimitThatFits(t *testing.T) {
+	t.Parallel()
+	withVolume := regexp.MustCompile(`--set[ =]([\w.,=]*quickStart\.(?:enabled=true|temporary=false|size=)[\w.,=]*)`)
+	for _, document := range []string{"../README.md", "../docs/install.md", chart + "/README.md", "examples/kind.yaml"} {
+		text, err := os.ReadFile(document)
+		required.NoError(t, err)
+		commands := withVolume.FindAllSubmatch(text, -1)
+		if commands == nil {
+			t.Errorf("%s has no command with quickStart, want one", document)
+		}
+		for _, m := range commands {
+			printed := notes(t, "tls.certManager=true,quickStart.enabled=true,"+string(m[1]))
+			if _, warning, found := strings.Cut(printed, "Warning:"); found {
+				t.Errorf("%s: with %s, Helm warns:%s", document, m[1], warning)
+			}
+		}
+	}
+}
+
+func TestDocumentedFlagKeepsTheUninstallerOutOfRenderedManifests(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../docs/install.md")
+	required.NoError(t, err)
+	advice := regexp.MustCompile("`helm template`,\\sadd\\s`(--\\S+)`").FindSubmatch(page)
+	if advice == nil {
+		t.Fatal("install.md names no flag for helm template, want one")
+	}
+	if all := jsonText(t, render(t, string(advice[1]))); strings.Contains(all, "coredump-uninstall") {
+		t.Errorf("with %s, the chart has objects for the uninstallation, want none:\n%s", advice[1], all)
+	}
+}
+
 // installations returns the flags of each installation in a document, for the chart in this
 // directory.
 func installations(t *testing.T, document string) (all [][]string) {

@@ -48,6 +48,33 @@ func TestNotesWarnOfAHeapLimitFarBelowTheMemoryLimit(t *testing.T) {
 	}
 }
 
+func TestNotesWarnWhileTheLimitDoesNotFitTheVolume(t *testing.T) {
+	t.Parallel()
+	const volume = "tls.certManager=true,quickStart.enabled=true,"
+	for values, advice := range map[string]string{
+		volume + "recommended=true":                             "retention.maxBytes=15Gi",
+		volume + "retention.maxBytes=0":                         "retention.maxBytes=15Gi",
+		volume + "quickStart.size=64Mi,retention.maxBytes=64Mi": "retention.maxBytes=48Mi",
+		volume + "retention.maxBytes=19G":                       "",
+		volume + "quickStart.size=3Ti":                          "",
+		volume + trial:                                          "",
+	} {
+		_, warning, _ := strings.Cut(notes(t, values), "Warning:")
+		if advice == "" {
+			if warning != "" {
+				t.Errorf("with %s, the warning is %q, want none", values, warning)
+			}
+			continue
+		}
+		if !strings.HasSuffix(warning, advice) || !strings.Contains(warning, "A lower limit deletes") {
+			t.Errorf("with %s, the warning is %q, want the advice %s and its effect", values, warning, advice)
+		}
+		if strings.Contains(notes(t, values+","+advice), "Warning:") {
+			t.Errorf("with %s, the warning stays after its advice %s", values, advice)
+		}
+	}
+}
+
 // TestHelmLooksUpTheCluster of the integration tests covers a Secret with ca.crt.
 func TestNotesBeginWithAWarningIfTheCertificateHasNoAuthority(t *testing.T) {
 	t.Parallel()

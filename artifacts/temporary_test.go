@@ -53,10 +53,33 @@ func TestTemporaryStoreIsRefusedWithCores(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"pipe", "socket", "file"} {
 		checkRejected(t, map[string]string{
-			"image.registry=coredump.invalid," + trial + ",capture.mode=" + mode: "--set quickStart.temporary=false",
+			"image.registry=coredump.invalid," + trial + ",capture.mode=" + mode: "--set quickStart.temporary=false,retention.maxBytes=15Gi",
 		})
 	}
 	checkRejected(t, map[string]string{"image.registry=coredump.invalid,capture.collectVolumes=true," + trial: "heap dumps would fill"})
+}
+
+func TestStepsToAVolumeSetALimitThatFitsIt(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]string{
+		"recommended=true":       "retention.maxBytes=15Gi,",
+		"quickStart.size=10Gi":   "retention.maxBytes=7680Mi,",
+		"retention.maxBytes=1Gi": "",
+	} {
+		want = "--set quickStart.temporary=false," + want + "capture.mode=pipe"
+		if text := notes(t, "tls.certManager=true,"+trial+","+values); !strings.Contains(text, want) {
+			t.Errorf("with %s, want %q in the notes: %s", values, want, text)
+		}
+	}
+}
+
+// The volume can be larger than quickStart.size, so that value must not delete dumps.
+func TestChartDoesNotLowerTheLimitsForAVolume(t *testing.T) {
+	t.Parallel()
+	got := programArgs(t, render(t, "--set=quickStart.enabled=true"))
+	if want := programArgs(t, render(t)); !slices.Equal(got, want) {
+		t.Errorf("the programs have the arguments %q, want %q", got, want)
+	}
 }
 
 func TestNotesSayThatTheStoreIsTemporary(t *testing.T) {
