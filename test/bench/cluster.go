@@ -34,8 +34,8 @@ const clusterNodes = 1000
 // run of gc, and new records arrive during the measurement.
 //
 // The memory of the server is its peak under load; see underLoad. The cost of a month covers the
-// writes of the nodes, 720 runs of gc, and the stored records and logs. The checks of the store have
-// their own result, because they depend on clusterNodes and not on the crashes.
+// writes of the nodes, 720 runs of gc, and the stored records and logs. The checks of the store
+// have their own result, because they depend on clusterNodes and not on the crashes.
 //
 // Three benchmarks check that an overload does no harm: no program may reach its memory limit, and
 // gc must remove the old dumps. cluster_10l is ten times the supported size. cluster_unthinned has
