@@ -94,7 +94,7 @@ func TestServerWithoutClientsSendsNoRequests(t *testing.T) {
 		s.bucket.monthly(time.Hour)
 		time.Sleep(24 * time.Hour)
 		if cost := s.bucket.monthly(24 * time.Hour); cost > 0 {
-			t.Errorf("a server whose last client has left costs $%.4f a month, want nothing", cost)
+			t.Errorf("after its last watch, the server costs $%.4f a month, want nothing", cost)
 		}
 	})
 }

@@ -118,7 +118,7 @@ func (n *testNode) upload(t *testing.T) {
 	_, _ = n.ObservedStore().Put(t.Context(), dumpKey, strings.NewReader("core"), storage.PutOptions{})
 }
 
-// expect checks that the node is ready, or that it is not and gives all parts of the reason.
+// expect checks that the node is ready, or else that its error contains each part of the reason.
 func (n *testNode) expect(t *testing.T, when string, reason ...string) {
 	t.Helper()
 	err := n.ready()
