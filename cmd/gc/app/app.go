@@ -82,7 +82,7 @@ temporary error of the history, such a dump stays for up to 3 days.
 
 gc compares its clock with the store's clock. If they differ by more than an hour, or if the store
 does not report its time, gc skips all rules that compare times. A file system has a separate clock
-only if a server dates the files, as with NFS. If gc cannot write below _gc/, it cannot postpone
+only if a server dates the files, as with NFS. If gc may not write below _gc/, it cannot postpone
 removals: each run then removes at most --max-delete-percent, the oldest dumps first.
 
 Logs and metrics name the rules orphan (core without a record), missing-body (record without a

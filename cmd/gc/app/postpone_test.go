@@ -121,3 +121,13 @@ func TestWrongClockDoesNotEndHold(t *testing.T) {
 		e.want(e.run("--max-bytes=2Mi"), exitIncomplete, all...)
 	}
 }
+
+// A full store is a likely time for a new limit with a wrong unit.
+func TestLargeRemovalInAFullStoreNeedsForce(t *testing.T) {
+	e := newEnvironment(t)
+	all := e.oldDumps(40, 10)
+	e.fault = fails(storage.ErrFull, storagetest.OpPut)
+	e.want(e.run("--max-age=30d"), exitIncomplete, all...)
+	e.contains(e.log, "use --force")
+	e.want(e.run("--max-age=30d", "--force"), exitDone)
+}
