@@ -13,8 +13,6 @@ import (
 	"testing/synctest"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/drivers/file"
-	"example.io/coredump/pkg/storage/storagetest"
 	"example.io/coredump/test/required"
 )
 
@@ -35,10 +33,7 @@ func (p *fakePool) AccessError() error { return p.accessErr }
 
 func TestProbes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dir, err := file.Open(t.TempDir(), file.Options{})
-		must(t, err)
-		var storeErr error
-		bucket := &storagetest.Faulty{Bucket: dir, Before: func(storagetest.Op, string) error { return storeErr }}
+		bucket := &testNode{answer: always(nil)}
 		watcher := &fakeWatcher{}
 		pool := &fakePool{}
 		synced := false
@@ -68,10 +63,10 @@ func TestProbes(t *testing.T) {
 		go h.WatchStore(t.Context())
 		synctest.Wait()
 		expect("when the store has answered", "ok", "ok", "ok")
-		storeErr = &storage.Error{Op: "put", Kind: storage.ErrUnavailable}
+		bucket.answerWith(always(storage.ErrUnavailable))
 		advance(StoreInterval + storeJitter)
 		expect("when the store is unavailable", "ok", "ok", "store unavailable")
-		storeErr = nil
+		bucket.answerWith(always(nil))
 		advance(outagePause)
 		expect("when the store is available again", "ok", "ok", "ok")
 		pool.accessErr = storage.ErrDenied

@@ -114,6 +114,15 @@ func (n *testNode) takeChecks() []check {
 	return checks
 }
 
+// takeEvents returns the texts of the Events since the last call.
+func (n *testNode) takeEvents() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	events := n.events
+	n.events = nil
+	return events
+}
+
 func (n *testNode) upload(t *testing.T) {
 	_, _ = n.ObservedStore().Put(t.Context(), dumpKey, strings.NewReader("core"), storage.PutOptions{})
 }
@@ -218,16 +227,15 @@ func TestOnlyALongOutageCausesAnEvent(t *testing.T) {
 			n.answerWith(always(storage.ErrUnavailable))
 			n.upload(t)
 			advance(storeEventDelay - time.Second)
-			if len(n.events) > 0 {
-				t.Errorf("the Events %q precede storeEventDelay", n.events)
+			if events := n.takeEvents(); len(events) > 0 {
+				t.Errorf("the Events %q precede storeEventDelay", events)
 			}
 			advance(outagePause)
-			if want := []string{"for 5m0s: store unavailable"}; !slices.Equal(n.events, want) {
-				t.Errorf("the Events are %q, want %q", n.events, want)
+			if got, want := n.takeEvents(), []string{"for 5m0s: store unavailable"}; !slices.Equal(got, want) {
+				t.Errorf("the Events are %q, want %q", got, want)
 			}
 			n.answerWith(always(nil))
 			advance(outagePause)
-			n.events = nil
 		}
 	})
 }
@@ -236,7 +244,7 @@ func TestEventDoesNotContainTheMessageOfADenial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, always(&storage.Error{Op: "put", Kind: storage.ErrDenied, Err: errors.New("arn:aws:sts::1111")}))
 		advance(2 * storeEventDelay)
-		if events := strings.Join(n.events, "\n"); !strings.Contains(events, "access denied") || strings.Contains(events, "arn:") {
+		if events := strings.Join(n.takeEvents(), "\n"); !strings.Contains(events, "access denied") || strings.Contains(events, "arn:") {
 			t.Errorf("the Events are %q, want the denial without the account", events)
 		}
 	})
