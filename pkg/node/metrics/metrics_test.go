@@ -14,7 +14,9 @@ import (
 // Otherwise rate() and increase() miss the first event.
 func TestSeriesOfAllKnownValuesExist(t *testing.T) {
 	const name = "coredump_nodehandler_test_total"
-	Counters("test_total", "Help.", Label("mode", "pipe", "socket"), Label("result", "ok", "failed")).WithLabelValues("pipe", "ok").Inc()
+	counters := Counters("test_total", "Help.", Label("mode", "pipe", "socket"), Label("result", "ok", "failed"))
+	t.Cleanup(func() { legacyregistry.Registerer().Unregister(counters) }) // for go test -count
+	counters.WithLabelValues("pipe", "ok").Inc()
 	want := `# HELP coredump_nodehandler_test_total [ALPHA] Help.
 # TYPE coredump_nodehandler_test_total counter
 coredump_nodehandler_test_total{mode="pipe",result="failed"} 0
