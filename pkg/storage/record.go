@@ -209,6 +209,8 @@ func (r *records[T]) current(ctx context.Context, obj Object) (*T, Object, error
 	return rec, obj, r.confirmDeleted(ctx, key, err)
 }
 
+var errOnlyListed = errors.New("the store lists the object but does not return it")
+
 // confirmDeleted verifies an ErrNotFound of a request for key, because stores and proxies also
 // return "not found" for a missing bucket. If the bucket cannot be listed, or still lists the
 // object, confirmDeleted returns another error. Otherwise it returns err.
@@ -221,10 +223,7 @@ func (r *records[T]) confirmDeleted(ctx context.Context, key string, err error) 
 			return ListError(listErr)
 		}
 		if obj.Key == key {
-			return &Error{
-				Op: "read", Key: key, Kind: ErrUnavailable,
-				Err: errors.New("the store lists the object but does not return it"),
-			}
+			return &Error{Op: "read", Key: key, Kind: ErrUnavailable, Err: errOnlyListed}
 		}
 		break
 	}
