@@ -102,7 +102,7 @@ func Remark(p *v1alpha1.Process) string {
 	case p.Echo:
 		return "This is an echo, not a crash: the process only repeated the signal that ended its child."
 	case p.Stopped:
-		return "This is a stop, not a crash: the kubelet was stopping the container, and this is its stop signal."
+		return "This is a stop, not a crash: the kubelet was stopping the container, and this signal belongs to that stop."
 	case p.Manual:
 		return "This is not a crash of the workload: a user has started the process with kubectl exec or kubectl debug."
 	}

@@ -3017,7 +3017,7 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 					},
 					"stopped": {
 						SchemaProps: spec.SchemaProps{
-							Description: "stopped is true if the stop signal of the container ended the process while the kubelet was stopping it. An example is STOPSIGNAL SIGQUIT in a pod that is deleted or gets a new image. A restart after a failed probe counts as a crash.",
+							Description: "stopped is true if SIGQUIT or the container's stop signal ended the process while the kubelet was stopping the container, for example because its pod is deleted or gets a new image. A restart after a failed probe counts as a crash.",
 							Type:        []string{"boolean"},
 							Format:      "",
 						},

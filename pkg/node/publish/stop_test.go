@@ -12,7 +12,7 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-func TestOnlyTheStopSignalOfATerminatingPodIsAStop(t *testing.T) {
+func TestOnlySIGQUITOrTheStopSignalOfATerminatingPodIsAStop(t *testing.T) {
 	const quit, abort = 3, 6
 	for name, tc := range map[string]struct {
 		stopSignal  string
@@ -26,8 +26,8 @@ func TestOnlyTheStopSignalOfATerminatingPodIsAStop(t *testing.T) {
 		"abort during that stop":   {"SIGABRT", true, corefile.CrashInfo{Signal: abort}, false},
 		"kill in a running pod":    {"SIGQUIT", false, corefile.CrashInfo{Signal: quit, Foreign: true}, false},
 		"watchdog during the stop": {"SIGQUIT", true, corefile.CrashInfo{Signal: abort, Foreign: true}, false},
-		"another stop signal":      {"SIGTERM", true, corefile.CrashInfo{Signal: quit, Foreign: true}, false},
-		"unknown stop signal":      {"", true, corefile.CrashInfo{Signal: quit, Foreign: true}, false},
+		"sent by a supervisor":     {"SIGTERM", true, corefile.CrashInfo{Signal: quit, Foreign: true}, true},
+		"unknown stop signal":      {"", true, corefile.CrashInfo{Signal: quit, Foreign: true}, true},
 		"both signals unknown":     {"", true, corefile.CrashInfo{Foreign: true}, false},
 	} {
 		c := Crash{

@@ -147,8 +147,8 @@ type Process struct {
 	// the child.
 	// +optional
 	Echo bool `json:"echo,omitempty"`
-	// stopped is true if the stop signal of the container ended the process while the kubelet was
-	// stopping it. An example is STOPSIGNAL SIGQUIT in a pod that is deleted or gets a new image. A
+	// stopped is true if SIGQUIT or the container's stop signal ended the process while the kubelet
+	// was stopping the container, for example because its pod is deleted or gets a new image. A
 	// restart after a failed probe counts as a crash.
 	// +optional
 	Stopped bool `json:"stopped,omitempty"`
