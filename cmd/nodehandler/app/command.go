@@ -73,7 +73,8 @@ truncated.
 Modules: --store-modules stores each file once for each namespace and build ID, and again after a
 week so that gc keeps it. It omits data files, files on volumes with their own file
 system, and the files of unidentified dumps. A node uploads up to 4 GiB for each namespace in an hour,
-and a file counts as at least 4 MiB. The files of a crash are uploaded for at most five minutes, and
+and a file counts as at least 1 MiB. The executable and the files on the stacks come first.
+The files of a crash are uploaded for at most five minutes, with retries during an outage, and
 the files of at most 32 crashes wait. The next crash stores the rest. A file without a build ID is
 stored under its SHA-256. The upload of the core waits at most ten seconds for these digests.
 

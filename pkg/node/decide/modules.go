@@ -4,6 +4,7 @@
 package decide
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/capture/ipc"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -27,6 +29,17 @@ type matchedFiles struct {
 	at        time.Time
 	buildIDs  []string
 	withoutID []stacktrace.CodeFile
+	order     []corefile.Module // the most important one first
+}
+
+// sort moves the files that a debugger needs most to the front, because a limit can end the upload.
+// digests contains the IDs of the files without a build ID, by the address of their module.
+func (m matchedFiles) sort(files []modules.File, digests map[uint64]string) {
+	importance := map[string]int{}
+	for i, module := range slices.Backward(m.order) { // a file can have several modules
+		importance[cmp.Or(digests[module.Start], module.BuildID)] = len(m.order) - i
+	}
+	slices.SortStableFunc(files, func(a, b modules.File) int { return importance[b.BuildID] - importance[a.BuildID] })
 }
 
 // maxFiles returns the number of mapped files that the node handler keeps open for one crash. All
@@ -108,9 +121,12 @@ func (h *Handler) storeModules(s *session, files []corestack.File) (others []cor
 	for i := range min(len(files), len(s.matched.buildIDs)) {
 		take(i, s.matched.buildIDs[i], false)
 	}
+	digests := map[uint64]string{}
 	for i, sum := range sums {
 		take(withoutID[i].Index, sum, true)
+		digests[withoutID[i].Start] = sum
 	}
+	s.matched.sort(found, digests)
 	h.opts.StoreModules(found)
 	return slices.DeleteFunc(files, func(f corestack.File) bool { return f.File == nil })
 }

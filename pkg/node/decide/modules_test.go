@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish/modules"
@@ -89,6 +90,31 @@ func TestOnlyMatchedFilesAreStoredUnderTheirDigests(t *testing.T) {
 		if !slices.Equal(f.stored, want) || !slices.Equal(saved, digests) {
 			t.Errorf("%s: stored %+v with the digests %s, want %+v with %s", label, f.stored, saved, want, digests)
 		}
+	}
+}
+
+func TestExecutableAndFilesOnTheStacksAreStoredFirst(t *testing.T) {
+	f := newFixture(t)
+	f.identity.result.NamespaceLabels = map[string]string{admission.KeyStoreModules: admission.Enabled}
+	w, crash := f.begin(t)
+	f.Decide(t.Context(), crash)
+	r := report("main")
+	r.Stacks = append(r.Stacks, stacktrace.Stack{Count: 1, Frames: []stacktrace.Frame{{Module: "libpool"}}})
+	r.BuildIDs = []string{"00", "01", "02", ""}
+	r.WithoutID = []stacktrace.CodeFile{{Index: 3, Start: 3, Executable: true}}
+	r.Crash.Executable = "a"
+	for i, path := range []string{"unused", "libpool", "libc", "a"} {
+		r.Crash.Modules = append(r.Crash.Modules, corefile.Module{Path: path, BuildID: r.BuildIDs[i], Start: uint64(i)})
+		f.open(t, crash)
+	}
+	f.tracedWith(t, w, crash, r)
+	f.end(t, w, crash, spool.Outcome{Answered: true}).Close()
+	var got []string
+	for _, m := range f.stored {
+		got = append(got, m.BuildID)
+	}
+	if want := []string{fmt.Sprintf("%x", sha256.Sum256(nil)), "02", "01", "00"}; !slices.Equal(got, want) {
+		t.Errorf("stored %q, want %q", got, want)
 	}
 }
 

@@ -108,7 +108,9 @@ func (h *Handler) locate(s *session, load func(*spool.Entry) (*stacktrace.Report
 		}
 		s.signal = cmp.Or(s.signal, report.Crash.Signal)
 		s.location = s.locationOf(report)
-		s.matched = matchedFiles{at: time.Now(), buildIDs: report.BuildIDs, withoutID: report.WithoutID}
+		s.matched = matchedFiles{
+			at: time.Now(), buildIDs: report.BuildIDs, withoutID: report.WithoutID, order: report.ModulesByImportance(),
+		}
 		if s.echo = h.echoes.isEcho(&s.crash.Meta, report); s.echo {
 			return e.WriteFile(spool.EchoFile, nil)
 		}

@@ -7,7 +7,6 @@ import (
 	"debug/elf"
 	"slices"
 
-	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -25,7 +24,7 @@ func buildIDs(p *stacktrace.Process, files []stacktrace.File) []string {
 // withoutID returns Report.WithoutID for a report that has its stacks. Nodes store these files, so
 // the result must not contain data files, such as models and databases.
 func withoutID(p *stacktrace.Process, files []stacktrace.File, r *stacktrace.Report) (found []stacktrace.CodeFile) {
-	for _, listed := range byImportance(r) {
+	for _, listed := range r.ModulesByImportance() {
 		m := p.Module(listed.Start)
 		if m == nil || m.BuildID != "" || !hasMappedCode(p, m) {
 			continue
@@ -42,19 +41,5 @@ func withoutID(p *stacktrace.Process, files []stacktrace.File, r *stacktrace.Rep
 func hasMappedCode(p *stacktrace.Process, m *stacktrace.Module) bool {
 	return m.File != nil && slices.ContainsFunc(m.File.Progs, func(s *elf.Prog) bool {
 		return s.Type == elf.PT_LOAD && s.Flags&elf.PF_X != 0 && p.Executable(m.Bias+s.Vaddr)
-	})
-}
-
-// byImportance returns the modules of a report: the executable, those of the crashing thread, those
-// of the other threads, and the rest.
-func byImportance(r *stacktrace.Report) []corefile.Module {
-	importance := map[string]int{r.Crash.Executable: len(r.Stacks) + 1}
-	for i, s := range r.Stacks {
-		for _, f := range s.Frames {
-			importance[f.Module] = max(importance[f.Module], len(r.Stacks)-i)
-		}
-	}
-	return slices.SortedStableFunc(slices.Values(r.Crash.Modules), func(a, b corefile.Module) int {
-		return importance[b.Path] - importance[a.Path]
 	})
 }
