@@ -49,6 +49,7 @@ func TestRecordsAndArchivesDescribeCrashes(t *testing.T) {
 		for name, has := range map[string]string{
 			"pod.json": `"PASSWORD"`, "container.json": container, "log.txt": "about to crash",
 			"proc/maps": "/crash", "proc/status": "crash", "proc/limits": "Max core file size", "proc/mountinfo": " / ",
+			"proc/auxv": "\x06\x00\x00\x00\x00\x00\x00\x00", // AT_PAGESZ
 		} {
 			if content, there := files[name]; !there || !strings.Contains(content, has) {
 				t.Errorf("%s (exists: %v) does not contain %q:\n%s", name, there, has, content)

@@ -317,8 +317,8 @@ type StoredContext struct {
 	// before "(lines omitted)". stacks.txt and stacks.json contain the complete stacks of all
 	// threads. digests.json has the SHA-256 of each program and library that lacks a build ID.
 	//
-	// The directory proc contains limits, status, maps, mountinfo and fd from /proc/<pid>, and
-	// threads with the ID and name of each thread. It has cmdline and environ only if the flags
+	// The directory proc contains limits, status, maps, auxv, mountinfo and fd from /proc/<pid>,
+	// and threads with the ID and name of each thread. It has cmdline and environ only if the flags
 	// --include-cmdline, --include-environ or --include-environ-values of the node handler are set.
 	// A file that exceeds 2 MiB, 1,024 open files or 4,096 threads ends with the line
 	// "(truncated)".

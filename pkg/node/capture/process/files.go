@@ -18,10 +18,10 @@ import (
 // Files are the files of /proc/<pid> that can be stored with a dump. The last two can contain
 // secrets. The kernel reads them from the memory of the process, which the process can make slow
 // (userfaultfd, FUSE).
-var Files = []string{"limits", "status", "maps", "mountinfo", "fd", threadsFile, "cmdline", "environ"}
+var Files = []string{"limits", "status", "maps", "auxv", "mountinfo", "fd", threadsFile, "cmdline", "environ"}
 
-// DefaultFiles are the files that are stored by default.
-var DefaultFiles = []string{"limits", "status", "maps", "mountinfo", "fd", threadsFile}
+// DefaultFiles are the files that are stored by default. Breakpad's core2md needs auxv and maps.
+var DefaultFiles = []string{"limits", "status", "maps", "auxv", "mountinfo", "fd", threadsFile}
 
 const (
 	// maxProcFile is the maximum size of a file in bytes, enough for about 10,000 mappings in maps.

@@ -5,6 +5,7 @@ package process
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -230,6 +231,22 @@ func TestP11_OnlyConfiguredFilesAreWritten(t *testing.T) {
 	p.SaveFiles(w.Entry, []string{"limits", "../../etc/passwd", "mem"}, false)
 	if files, err := w.ContextFiles(); err != nil || len(files) != 1 || filepath.Base(files[0]) != "limits" {
 		t.Errorf("saved files = %v, %v; want only limits", files, err)
+	}
+}
+
+func TestAuxiliaryVectorIsSavedByDefault(t *testing.T) {
+	cmd := exec.Command("yes")
+	out, err := cmd.StdoutPipe()
+	must(t, err)
+	p := start(t, cmd)
+	_, err = out.Read(make([]byte, 1)) // Start can return before the kernel has written the vector
+	must(t, err)
+	w := newEntry(t)
+	p.SaveFiles(w.Entry, DefaultFiles, false)
+	want, err := os.ReadFile(fmt.Sprintf("/proc/%d/auxv", cmd.Process.Pid))
+	must(t, err)
+	if got, err := w.ReadFile(spool.ProcDir+"/auxv", maxProcFile); err != nil || string(got) != string(want) {
+		t.Errorf("proc/auxv = %x, %v; want %x", got, err, want)
 	}
 }
 
