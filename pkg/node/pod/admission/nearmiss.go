@@ -45,6 +45,13 @@ func checkPlace(documented, other map[string]string, where, key string, invalid 
 	}
 }
 
+// hasKey reports whether an object has a key as a label or as an annotation.
+func hasKey(labels, annotations map[string]string, key string) bool {
+	_, isLabel := labels[key]
+	_, isAnnotation := annotations[key]
+	return isLabel || isAnnotation
+}
+
 // MisplacedCollectSettings returns the problems of a pod that has collect-volume or collect-files
 // as a label, or with a wrong plural.
 func MisplacedCollectSettings(annotations, labels map[string]string) []InvalidSetting {
@@ -55,9 +62,7 @@ func MisplacedCollectSettings(annotations, labels map[string]string) []InvalidSe
 	} {
 		key, misspelled := keys[0], keys[1]
 		checkPlace(annotations, labels, OnPod, key, &invalid)
-		_, isLabel := labels[misspelled]
-		_, isAnnotation := annotations[misspelled]
-		if isLabel || isAnnotation {
+		if hasKey(labels, annotations, misspelled) {
 			invalid.add(OnPod, misspelled, "must be the annotation %s; ignoring it", key)
 		}
 	}
@@ -72,11 +77,12 @@ func (p *Pod) checkNearMisses(invalid *invalidSettings) {
 		}
 	}
 	for _, key := range []string{coredump.CollectVolumeAnnotation, coredump.CollectFilesAnnotation} {
-		_, isLabel := p.NamespaceLabels[key]
-		_, isAnnotation := p.NamespaceAnnotations[key]
-		if isLabel || isAnnotation {
+		if hasKey(p.NamespaceLabels, p.NamespaceAnnotations, key) {
 			invalid.add(OnNamespace, key, "must be an annotation of the pod; ignoring it")
 		}
+	}
+	if hasKey(p.Labels, p.Annotations, KeyStoreModules) {
+		invalid.add(OnPod, KeyStoreModules, "must be a label of the namespace; ignoring it")
 	}
 	for _, key := range []string{KeyCapture, KeyMaxSize, KeyMaxPerHour, KeyStoreModules} {
 		checkPlace(p.NamespaceLabels, p.NamespaceAnnotations, OnNamespace, key, invalid)

@@ -57,3 +57,18 @@ func TestCollectSettingOfANamespaceIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestStoreModulesOfAPodIsIgnoredAndReported(t *testing.T) {
+	for value, byDefault := range map[string]bool{Enabled: false, Disabled: true} {
+		setting := map[string]string{KeyStoreModules: value}
+		config := Config{StoreModules: byDefault}
+		for _, p := range []Pod{{Annotations: setting}, {Labels: setting}} {
+			if got := config.settingsFor(&p).storeModules; got != byDefault {
+				t.Errorf("storeModules of %+v is %t, want the default", p, got)
+			}
+			if got := New(config).Unreported(p); !strings.Contains(fmt.Sprint(got), "must be a label of the namespace") {
+				t.Errorf("the problems of %+v are %v, want that the setting belongs to the namespace", p, got)
+			}
+		}
+	}
+}

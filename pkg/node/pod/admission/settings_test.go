@@ -172,7 +172,7 @@ func TestLabelOfNamespaceReplacesDefaultForModules(t *testing.T) {
 		{false, "", false, false}, {true, "", true, false}, {false, Enabled, true, false}, {true, Disabled, false, false}, {true, "no", false, false}, {true, "never", true, true},
 	} {
 		config := Config{StoreModules: c.byDefault}
-		if got := config.settingsFor(withSetting(KeyStoreModules, c.label, Enabled)); got.storeModules != c.want || len(got.invalid) == 1 != c.invalid {
+		if got := config.settingsFor(withSetting(KeyStoreModules, c.label, "")); got.storeModules != c.want || len(got.invalid) == 1 != c.invalid {
 			t.Errorf("%+v: settings = %+v, want storeModules %t, and an invalid setting: %t", c, got, c.want, c.invalid)
 		}
 	}
