@@ -109,7 +109,7 @@ func testStacks(t *testing.T, m mode) {
 			var stdout, stderr string
 			await(t, func(context.Context) error { // the core can be stored before its programs
 				stdout, stderr, _ = f.runPlugin(t, user, "debug", "noid", "-n", ns, flag, "--", "-batch", "-ex", "bt")
-				if strings.Contains(stderr, "upload has not finished") {
+				if strings.Contains(stderr, "upload has not finished") || strings.Contains(stderr, "The debugger lacks") {
 					return errors.New(stderr)
 				}
 				return nil

@@ -11,11 +11,15 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/storage/contextarchive"
+	"example.io/coredump/pkg/util/safetext"
+	"example.io/coredump/pkg/util/words"
 )
 
 // missingFile is a file that ProgramFiles did not find, with the error of the search.
@@ -26,23 +30,38 @@ type missingFile struct {
 
 // These results of whyMissing get additional text from Warn or withAdvice.
 const (
-	notStored   = "The node stored no programs for this crash"
-	notHashed   = "The node stored no files without a build ID for this crash"
-	notUploaded = "The upload has not finished, or has reached a limit"
+	notStored            = "The node stored no programs for this crash"
+	notHashed            = "The node stored no files without a build ID for this crash"
+	notUploaded          = "The upload has not finished, or has reached a limit"
+	notUploadedOrOmitted = "The file is on a volume, or its upload has not finished or has reached a limit" + orTooMany
 	// failed is one reason for all errors, because their texts differ for each file.
 	failed = "Reading the file failed"
 )
+
+// orTooMany ends the reasons for a file that the node may not have opened.
+const orTooMany = ", or the process had more files than the node keeps open"
+
+// maxUploadDelay is the time after the upload of a core in which its programs can still arrive.
+// Nodes try for five minutes, and their clocks can differ from the server's clock.
+const maxUploadDelay = 10 * time.Minute
 
 const howToStore = "Nodes store programs with the label coredump.example.io/store-modules=enabled of the namespace, " +
 	"or the Helm value capture.storeModules or recommended. If one of these was set before the crash, " +
 	"an administrator can check the version and the log of the node handler.\n"
 
 // Warn prints the files that were not found, with one sentence for each reason that also says what
-// to do. It prints nothing if it has just printed the same.
+// to do. It only counts the libraries that no recorded stack uses. It prints nothing if it has just
+// printed the same.
 func (p *ProgramFiles) Warn(out io.Writer) {
 	var reasons []string // in the order of the files, so that the executable comes first
 	files := map[string][]missingFile{}
+	used := filesOnStacks(p.Dump.Status.Summary)
+	unused := 0
 	for _, m := range p.Missing {
+		if !m.executable && len(used) > 0 && !used[safetext.Tail(m.Path, frames.MaxPath)] {
+			unused++
+			continue
+		}
 		reason := p.whyMissing(m)
 		if files[reason] == nil {
 			reasons = append(reasons, reason)
@@ -57,10 +76,35 @@ func (p *ProgramFiles) Warn(out io.Writer) {
 	if files[notStored] != nil || files[notHashed] != nil {
 		text.WriteString(howToStore)
 	}
+	if unused > 0 {
+		fmt.Fprintf(&text, "The debugger lacks %s that no recorded stack uses.\n", words.Count(unused, "file"))
+	}
 	if text.String() != p.warned {
 		p.warned = text.String()
 		fmt.Fprint(out, p.warned)
 	}
+}
+
+// filesOnStacks returns the paths in the recorded stacks of all threads. The result is empty if the
+// summary has no stack: a single frame is only the crash location.
+func filesOnStacks(s *v1alpha1.CrashSummary) map[string]bool {
+	if s == nil || len(s.Frames) < 2 {
+		return nil
+	}
+	paths := map[string]bool{}
+	for _, f := range s.Frames {
+		paths[f.Module] = true
+	}
+	for _, stack := range s.Stacks {
+		for _, f := range stack.Frames {
+			paths[f.Module] = true
+		}
+	}
+	for _, thread := range s.Others {
+		paths[thread.Module] = true
+	}
+	delete(paths, "")
+	return paths
 }
 
 // whyMissing returns the reason why the cluster has not sent a file, as the start of a sentence.
@@ -69,6 +113,8 @@ func (p *ProgramFiles) whyMissing(m missingFile) string {
 	unlisted := errors.Is(m.err, errNotListed)
 	storing := cluster.ContextFileSize(p.Dump, contextarchive.DigestsFile) > 0
 	downloaded := slices.ContainsFunc(p.Opened, func(f *os.File) bool { return strings.HasPrefix(f.Name(), p.Dir) })
+	stored := p.Dump.Status.UploadTime
+	recent := stored != nil && p.Now().Sub(stored.Time).Abs() < maxUploadDelay
 	switch {
 	case errors.Is(m.err, errNotHashed):
 		return "The file changed after the crash, or the node could not read it in time"
@@ -81,21 +127,25 @@ func (p *ProgramFiles) whyMissing(m missingFile) string {
 	case unlisted && p.Dump.Status.Truncated:
 		return "The truncated core does not identify the file"
 	case unlisted && storing:
-		return "The file is on a volume, was overwritten, or has no code"
+		return "The file is on a volume, was overwritten or has no code" + orTooMany
 	case unlisted:
 		return notHashed
-	case m.digest != "":
+	case m.digest != "" && recent:
 		return notUploaded
-	case storing || downloaded:
-		return "The file is on a volume, or its upload has not finished or has reached a limit"
+	case m.digest != "":
+		return "The file was removed from the store, or its upload has failed or has reached a limit"
+	case !storing && !downloaded:
+		return notStored
+	case recent:
+		return notUploadedOrOmitted
 	}
-	return notStored
+	return "The file is on a volume, was removed from the store or could not be uploaded" + orTooMany
 }
 
 // withAdvice completes the sentence of a reason. first is the first file with that reason.
 func withAdvice(reason string, first missingFile) string {
 	var steps []string
-	if reason == notUploaded {
+	if reason == notUploaded || reason == notUploadedOrOmitted {
 		steps = append(steps, "try again in a minute")
 	}
 	if reason == failed {
