@@ -86,6 +86,12 @@ func TestCompareAGroup(t *testing.T) {
 	c.ExpectFullDisk("compare", group)
 }
 
+func TestCompareAsksForAGDBWithXML(t *testing.T) {
+	c, group := newShop(t, 3, shopCrash)
+	c.InstallGDBWithoutXML()
+	c.Expect(1, []string{"this gdb does not support XML. Install a gdb with XML"}, "compare", group)
+}
+
 func TestCompareExplainsWhatIsMissing(t *testing.T) {
 	c, group := newShop(t, 3, "\n"+`compare: {"frames": [], "calls": []}`)
 	c.Expect(1, []string{"no debug information", "--executable", "DEBUGINFOD_URLS", "store-modules"}, "compare", group)

@@ -55,8 +55,12 @@ func OpenRemotely(ctx context.Context, files *download.ProgramFiles, debugger st
 		return files.Explain(ctx, err, "", false)
 	}
 	program := programOfDebugger(files.Dump, debugger)
-	if _, err := exec.LookPath(program); err != nil { // before the download of the files
+	path, err := exec.LookPath(program)
+	if err != nil { // before the download of the files
 		return cli.NotInstalled(debugger)
+	}
+	if debugger == "gdb" && lacksXML(ctx, path) {
+		return fmt.Errorf("%w, because %w", download.ErrNeedsFile, ErrNoXML)
 	}
 	found := files.CollectFor(session, core)
 	files.Warn(files.App.ErrOut)

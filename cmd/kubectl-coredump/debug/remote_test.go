@@ -75,6 +75,24 @@ func TestDebugWithoutADownload(t *testing.T) {
 	}
 }
 
+func TestGDBWithoutXMLGetsADownloadedCore(t *testing.T) {
+	_, file := stacktest.ARM64(t)
+	core := clustertest.Read(t, file)
+	c := clustertest.New(t, Command)
+	c.Dump("checkout", time.Hour, core)
+	c.InstallGDBWithoutXML()
+	t.Chdir(c.Dir)
+	var opened []byte
+	c.Exec = func(_ context.Context, p cli.Program) (err error) {
+		opened, err = os.ReadFile(p.Args[len(p.Args)-1])
+		return err
+	}
+	open(c, []string{"the whole core must be downloaded, because this gdb does not support XML"})
+	if !bytes.Equal(opened, core) {
+		t.Errorf("gdb opened a file with %d bytes, want the core with %d", len(opened), len(core))
+	}
+}
+
 func TestDebugFindsALibraryThatWasLoadedThroughALink(t *testing.T) {
 	library := stacktest.Compile(t, "openblas.c", "void multiply(int *p) { *p = 42; }", "-g", "-fPIC", "-shared")
 	link := filepath.Join(t.TempDir(), "libcblas.so.3")
