@@ -24,7 +24,7 @@ import (
 func (f *fixture) pluginCommand(ctx context.Context, config, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(f.assets, "kubectl"), append([]string{"coredump"}, args...)...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+config, "PATH="+f.bin+":"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+config, "PATH="+f.bin+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+f.dir)
 	return cmd
 }
 

@@ -26,6 +26,7 @@ const pluginEnv = "COREDUMP_TEST_PLUGIN"
 func TestMain(m *testing.M) {
 	if os.Getenv(pluginEnv) != "" {
 		a := cli.New()
+		a.ProgramCache = ""
 		os.Exit(a.Run(context.Background(), clustertest.Root(a, Command), os.Args[1:]))
 	}
 	os.Exit(m.Run())

@@ -40,6 +40,7 @@ type ProgramFiles struct {
 	Executable string
 	Sysroot    string
 	finder     *debuginfod.Finder
+	cache      programCache
 	Opened     []*os.File
 	Missing    []missingFile // by the last Collect
 	warned     string        // the last warnings
@@ -58,7 +59,7 @@ func (d *Downloader) NewProgramFiles(dump *v1alpha1.CoreDump) (*ProgramFiles, er
 		return nil, err
 	}
 	p := &ProgramFiles{Downloader: d, Dump: dump, Dir: dir, Links: filepath.Join(dir, "files"),
-		finder: debuginfod.FromEnvironment(), known: map[string]string{}}
+		finder: debuginfod.FromEnvironment(), cache: programCache{dir: d.App.ProgramCache}, known: map[string]string{}}
 	if err := os.Mkdir(p.Links, 0o700); err != nil {
 		p.Close()
 		return nil, err
@@ -90,6 +91,7 @@ func (p *ProgramFiles) Collect(ctx context.Context, info corefile.CrashInfo) (fo
 	}
 	_ = searches.Wait()
 	stop()
+	p.cache.trim()
 	p.Missing = nil
 	_ = os.RemoveAll(p.Links)
 	_ = os.Mkdir(p.Links, 0o700)

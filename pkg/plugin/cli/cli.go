@@ -9,6 +9,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,12 +32,15 @@ type App struct {
 	Exec func(ctx context.Context, p Program) error
 	// PollInterval is the time between requests while the plugin waits for a change.
 	PollInterval time.Duration
+	// ProgramCache is the directory that keeps downloaded executables and libraries. If it is "",
+	// they are not kept.
+	ProgramCache string
 }
 
 // New returns the plugin with the streams and programs of the machine.
 func New() *App {
 	config := genericclioptions.NewConfigFlags(true)
-	config.CacheDir = nil // removes the flag: the plugin has no cache
+	config.CacheDir = nil // removes the flag: the plugin does not use the cache of kubectl
 	return &App{
 		IOStreams:     genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr},
 		Config:        config,
@@ -44,7 +48,17 @@ func New() *App {
 		TerminalWidth: help.Columns,
 		Exec:          execute,
 		PollInterval:  5 * time.Second,
+		ProgramCache:  programCache(),
 	}
+}
+
+// programCache returns the default of App.ProgramCache, which is "" for a user without a home.
+func programCache() string {
+	dir, err := os.UserCacheDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(dir, "kubectl-coredump", "programs")
 }
 
 // Run executes a command line, prints its error, and returns the exit code.

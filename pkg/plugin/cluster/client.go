@@ -221,6 +221,9 @@ func (c *serverClock) wrap(next http.RoundTripper) http.RoundTripper {
 // timeouts.
 func (s *Session) Now() time.Time { return s.clock.now() }
 
+// Server returns the address of the cluster, as in the kubeconfig.
+func (s *Session) Server() string { return s.config.Host }
+
 // maxStatusSize limits the bytes that are read of a refusal.
 const maxStatusSize = 64 << 10
 

@@ -28,6 +28,7 @@ func (c *Cluster) App() *cli.App {
 	a.Now = func() time.Time { return Now.Add(c.Elapsed + c.ClockError) }
 	a.TerminalWidth = func(io.Writer) int { return c.TerminalWidth }
 	a.Exec = c.Exec
+	a.ProgramCache = c.ProgramCache
 	a.PollInterval = 5 * time.Millisecond
 	return a
 }
