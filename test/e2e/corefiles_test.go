@@ -80,7 +80,7 @@ func TestWayOfCoreFiles(t *testing.T) {
 	for _, pod := range pods {
 		f.awaitDumps(t, user, pod, 2)
 	}
-	f.prune(t, ns)
+	f.prune(t, ns, "maxPerContainer: 1")
 	for _, pod := range pods {
 		if core := f.awaitCrashes(t, user, pod, v1alpha1.CoreMissing, 1)[0].Status.Core; core.Reason != "deleted" {
 			t.Errorf("after gc, the core of %s is %+v, want the reason deleted", pod.Name, core)
@@ -88,8 +88,8 @@ func TestWayOfCoreFiles(t *testing.T) {
 	}
 }
 
-// prune runs the CronJob with a policy that keeps one dump of each container in a namespace.
-func (f *fixture) prune(t *testing.T, namespace string) {
+// prune runs the CronJob with a policy that has one limit for a namespace.
+func (f *fixture) prune(t *testing.T, namespace, limit string) {
 	t.Helper()
 	objects, err := filepath.Glob(filepath.Join(f.store.Data(), namespace, "*/*/*"))
 	required.NoError(t, err)
@@ -99,7 +99,7 @@ func (f *fixture) prune(t *testing.T, namespace string) {
 	setPolicy := func(namespaces string) {
 		f.admin(t, "patch", "configmap", policy, system, `--patch={"data": {"gc-policy.yaml": "namespaces: {`+namespaces+`}"}}`)
 	}
-	setPolicy(namespace + ": {maxPerContainer: 1}")
+	setPolicy(namespace + ": {" + limit + "}")
 	defer setPolicy("")
 	f.admin(t, "create", "job", namespace, system, "--from=cronjob/coredump-gc")
 	f.admin(t, "wait", "job/"+namespace, system, "--for=condition=Complete", "--timeout="+waitTimeout.String())

@@ -37,7 +37,7 @@ var collectingTests = []string{
 // lastTests run in this order, after all other tests. They must not depend on those tests, because
 // "make test-all" starts a new cluster for them.
 var lastTests = []string{
-	"TestWayOfACoreInTheREADME", "TestWayOfCoreFiles",
+	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore",
 	"TestUpgradeFromRelease", "TestFileModeRecipe",
 }
