@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"html"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -47,6 +48,7 @@ const page = "report --with-log"
 // Each death with a record passes each change and each format alone. The answer must agree with
 // that of info for the name of the unchanged record.
 func TestAnswerDoesNotDependOnTheCircumstances(t *testing.T) {
+	applied := map[string]int{}
 	for name, d := range deaths {
 		begin := func(t *testing.T) *situation {
 			c := clustertest.New(t, Command)
@@ -64,16 +66,29 @@ func TestAnswerDoesNotDependOnTheCircumstances(t *testing.T) {
 				begin(t).compareAll(command, want, titlePart, fullHeapPart, holdersPart, dumpsPart)
 			})
 		}
-		for change, apply := range changes {
-			t.Run(name+"/"+change, func(t *testing.T) {
+		for circumstance, change := range changes {
+			if !change.apply(begin(t)) {
+				continue
+			}
+			applied[circumstance]++
+			t.Run(name+"/"+circumstance, func(t *testing.T) {
 				parts := []string{titlePart, fullHeapPart, holdersPart, dumpsPart}
-				if strings.HasPrefix(change, "late") {
+				if strings.HasPrefix(circumstance, "late") {
 					parts = append(parts, advicePart)
 				}
-				if s := begin(t); apply(s) {
-					s.compareAll("info", want, parts...)
+				s := begin(t)
+				change.apply(s)
+				want := reply{parts: maps.Clone(want.parts)}
+				if change.retitles {
+					want.parts[titlePart] = s.ask("info", s.record.Name).parts[titlePart]
 				}
+				s.compareAll("info", want, parts...)
 			})
+		}
+	}
+	for circumstance, change := range changes {
+		if applied[circumstance] != change.deaths {
+			t.Errorf("the change %s applies to %d deaths, want %d", circumstance, applied[circumstance], change.deaths)
 		}
 	}
 }

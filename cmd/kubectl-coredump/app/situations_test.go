@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -18,7 +19,9 @@ import (
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/test/required"
 )
@@ -32,16 +35,24 @@ type situation struct {
 	fails bool
 }
 
-// changes turn any death into the same death under other circumstances. Each reports whether it
-// applies.
-var changes = map[string]func(*situation) bool{
-	"late":                (*situation).continueLoop,
-	"late-and-running":    func(s *situation) bool { return s.continueLoop() && s.restart() },
-	"late-on-a-busy-node": func(s *situation) bool { return s.continueLoop() && s.restartWithoutEnd() },
-	"pod-gone":            (*situation).deletePod,
-	"no-owner":            (*situation).removeOwner,
-	"parent-exits-with-0": func(s *situation) bool { return s.endByParent(0) },
-	"parent-exits-with-1": func(s *situation) bool { return s.endByParent(1) },
+// changes turn any death into the same death under other circumstances.
+var changes = map[string]struct {
+	// apply reports whether the change applies, which it does to a number of deaths.
+	apply  func(*situation) bool
+	deaths int
+	// retitles is true if the change gives the record another title.
+	retitles bool
+}{
+	"late":                {apply: (*situation).continueLoop, deaths: 0},
+	"late-and-running":    {apply: func(s *situation) bool { return s.continueLoop() && s.restart() }, deaths: 0},
+	"late-on-a-busy-node": {apply: func(s *situation) bool { return s.continueLoop() && s.restartWithoutEnd() }, deaths: 0},
+	"pod-gone":            {apply: (*situation).deletePod, deaths: 0},
+	"no-owner":            {apply: (*situation).removeOwner, deaths: 0},
+	"parent-exits-with-0": {apply: func(s *situation) bool { return s.endByParent(0) }, deaths: 0},
+	"parent-exits-with-1": {apply: func(s *situation) bool { return s.endByParent(1) }, deaths: 0},
+	"another-caller":      {apply: (*situation).changeCaller, deaths: 0},
+	"annotated-function":  {apply: (*situation).annotateFunction, deaths: 0, retitles: true},
+	"init-container":      {apply: (*situation).moveToInitContainer, deaths: 0, retitles: true},
 }
 
 // newestRecord returns a copy of the newest record of a cluster, or nil.
@@ -291,5 +302,71 @@ func (s *situation) endByParent(code int32) bool {
 			job.Status.Conditions[0].Type = batchv1.JobComplete
 		}
 	}
+	return true
+}
+
+// trace returns the trace in the stored log of the death, or nil.
+func (s *situation) trace() *logtrace.Trace {
+	log := s.Logs[s.record.Name]
+	if log == nil {
+		return nil
+	}
+	return lastwords.Trace([]byte(log.Text), s.record.LastTime())
+}
+
+// hasCaller reports whether the death is an uncaught error in a function with a caller.
+func (s *situation) hasCaller() bool {
+	trace := s.trace()
+	return trace != nil && len(trace.Frames) > 1
+}
+
+// recordAgain lets the node explain the exit with a trace, which can be nil.
+func (s *situation) recordAgain(trace *logtrace.Trace) {
+	core := s.record.Status.Core
+	details := s.record.Status.Summary.Details
+	crash.SetExit(s.record, trace)
+	crash.SetDetails(s.record.Status.Summary, details)
+	s.record.Status.Core = core
+	i := slices.IndexFunc(s.Crashes, func(c v1alpha1.PodCrash) bool { return c.Name == s.record.Name })
+	s.Crashes[i] = *s.record.DeepCopy()
+}
+
+// changeCaller lets the pod's last run reach the function with the bug from another one.
+func (s *situation) changeCaller() bool {
+	if !s.hasCaller() {
+		return false
+	}
+	id := s.endOwnRun(0).ContainerID
+	s.PodLogs[id] = strings.ReplaceAll(s.PodLogs[id], s.trace().Frames[1].Function, "retry")
+	return true
+}
+
+// annotateFunction names the innermost function in the annotation helpers.
+func (s *situation) annotateFunction() bool {
+	if !s.hasCaller() {
+		return false
+	}
+	trace := s.trace()
+	markHelper(trace.Frames)
+	s.recordAgain(trace)
+	s.endOwnRun(0)
+	return true
+}
+
+// moveToInitContainer lets an exit happen in an init container, which cannot have probes.
+func (s *situation) moveToInitContainer() bool {
+	exit := s.record.Spec.Process.Exit
+	if exit == nil || exit.Ending.ByProbe() {
+		return false
+	}
+	exit.Init = true
+	s.recordAgain(s.trace())
+	s.endOwnRun(0)
+	p := s.pod()
+	p.Spec.InitContainers = p.Spec.Containers
+	p.Spec.Containers = []corev1.Container{{Name: "main"}}
+	p.Status.Phase = corev1.PodPending
+	p.Status.InitContainerStatuses = p.Status.ContainerStatuses
+	p.Status.ContainerStatuses = nil
 	return true
 }

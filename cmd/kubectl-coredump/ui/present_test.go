@@ -14,6 +14,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/plugin/pages"
 )
@@ -112,5 +115,22 @@ func TestFirstPageShowsAFailureOnce(t *testing.T) {
 		if strings.Contains(overview, name) != fails || strings.Contains(rows, name) == fails {
 			t.Errorf("want the group %s in the overview: %t, and otherwise in a row:\n%s%s", name, fails, overview, rows)
 		}
+	}
+}
+
+func TestFirstPageShowsTheCallerOfAHelperOnce(t *testing.T) {
+	c := clustertest.New(t, Command)
+	lines := []string{
+		"Traceback (most recent call last):", `  File "/app/pay.py", line 18, in load_rates`,
+		`  File "/app/pay.py", line 4, in insist`, "ValueError: no rates",
+	}
+	end := c.Restarted(time.Minute, lines...).LastTerminationState.Terminated
+	prefix := "\n" + end.FinishedAt.Format(time.RFC3339) + " stderr "
+	trace := lastwords.Trace([]byte(prefix+strings.Join(lines, prefix)), end.FinishedAt.Time)
+	trace.Frames[0].Role = string(v1alpha1.FrameHelper)
+	record := clustertest.Death{Code: end.ExitCode, Trace: trace}.Record(c.Exit("pay-0", time.Minute, ""))
+	page := firstPage(c)
+	if strings.Contains(page, "insist") || strings.Contains(page, "Crashing now") || strings.Count(page, crashgroup.Name(record)) != 1 {
+		t.Errorf("the overview must blame load_rates and lead to its group, and no row may repeat it:\n%s", page)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/podstate"
 )
 
@@ -87,7 +88,7 @@ func (r *reader) busyGroup(w *workload) *v1alpha1.CrashGroup {
 	if len(busy) == 0 {
 		return nil
 	}
-	return slices.MaxFunc(busy, func(a, b *v1alpha1.CrashGroup) int { return a.Status.LastTime.Compare(b.Status.LastTime.Time) })
+	return slices.MaxFunc(busy, byLastCrash)
 }
 
 // checkWorkers lets a workload fail if the crashes of its busyGroup happen in containers that still
@@ -150,6 +151,43 @@ func (r *reader) recordOf(ctx context.Context, w *workload, log crashlog.Log) *v
 		return nil
 	}
 	return record.PodCrash
+}
+
+// applyHelpers replaces an uncaught error from a pod's log by its record, because only nodes apply
+// the annotation helpers. It sends a request only if a group blames another function for the error.
+func (r *reader) applyHelpers(ctx context.Context, w *workload, log crashlog.Log) {
+	end := w.explained
+	blamesOther := func(g *v1alpha1.CrashGroup) bool {
+		sameError := crash.GroupExitKind(g) == v1alpha1.ErrorUncaught && g.Status.Reason == end.Status.Summary.Code
+		return sameError && g.Spec.Signature != crash.GroupSignature(end)
+	}
+	if end == nil || !slices.ContainsFunc(r.groupsOf(w), blamesOther) {
+		return
+	}
+	if record := r.recordOf(ctx, w, log); record != nil && crash.GroupIncludes(record, end) {
+		w.explained = record
+		w.title = explain.Title(record)
+	}
+}
+
+// groupName returns the result of State.Group. As in CrashesLike, the title is the last resort.
+func (r *reader) groupName(w *workload) string {
+	if w.explained == nil {
+		return ""
+	}
+	signature := crash.GroupSignature(w.explained)
+	same := filter(r.groupsOf(w), func(g *v1alpha1.CrashGroup) bool { return g.Spec.Signature == signature })
+	if len(same) == 0 {
+		same = filter(r.groupsOf(w), func(g *v1alpha1.CrashGroup) bool { return explain.GroupTitle(g) == w.title })
+	}
+	if len(same) == 0 {
+		return ""
+	}
+	return slices.MaxFunc(same, byLastCrash).Name
+}
+
+func byLastCrash(a, b *v1alpha1.CrashGroup) int {
+	return a.Status.LastTime.Compare(b.Status.LastTime.Time)
 }
 
 // isKill reports whether the kubelet has ended the run of a record because it had failed.

@@ -4,7 +4,6 @@
 package pages
 
 import (
-	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
@@ -35,6 +34,8 @@ type PresentLine struct {
 	// Workload is the name with which Text begins, or "". Crashes is true if it fails by crashing.
 	Namespace, Workload string
 	Crashes             bool
+	// Group is the name of the crash group with which it fails, or "".
+	Group string
 }
 
 func (p Present) recovered(g assessedGroup) bool {
@@ -84,31 +85,24 @@ func (v View) failure(l PresentLine) node {
 	return all(subject, text(strings.TrimPrefix(l.Text, l.Workload)))
 }
 
-// group returns the active group of the workload with the error that the line names, or nil. Of
-// several, it returns the one with the longest heading, and then the one that has crashed last.
-func (l PresentLine) group(groups []assessedGroup) (best *assessedGroup) {
-	longest := 0
+// group returns the group of the line if that is active and needs no row of its own, or nil.
+func (l PresentLine) group(groups []assessedGroup) *assessedGroup {
 	for i, g := range groups {
-		if !g.assessment.Active || g.state == onOneNode || g.Namespace != l.Namespace || g.Spec.Workload != l.Workload {
-			continue
-		}
-		heading, _ := explain.GroupHeading(g.CrashGroup)
-		_, rest, _ := strings.Cut(l.Text+" ", ": "+heading)
-		if strings.IndexAny(rest, " ,:;") != 0 { // exit code 1 is not exit code 137
-			continue
-		}
-		if best == nil || cmp.Or(len(heading)-longest, g.Status.LastTime.Compare(best.Status.LastTime.Time)) > 0 {
-			best = &groups[i]
-			longest = len(heading)
+		if g.Namespace == l.Namespace && g.Name == l.Group && g.assessment.Active && g.state != onOneNode {
+			return &groups[i]
 		}
 	}
-	return best
+	return nil
 }
 
 // failureWithGroup is like failure, and replaces the row of the result of l.group.
 func (v View) failureWithGroup(l PresentLine, g *assessedGroup) node {
 	heading, _ := explain.GroupHeading(g.CrashGroup)
-	before, after, _ := strings.Cut(strings.TrimPrefix(l.Text, l.Workload), heading)
+	rest := strings.TrimPrefix(l.Text, l.Workload)
+	if !strings.Contains(rest, heading) { // the log has given a better title, but the link needs a text
+		rest += "; " + heading
+	}
+	before, after, _ := strings.Cut(rest, heading)
 	history := join(", ", words.Count(g.Status.Count, "crash"), crashgroup.FirstSeen(g.CrashGroup, v.Now))
 	return all(el("b", nil, text(l.Workload)), text(before), v.link(GroupPath(g.Namespace, g.Name), heading), text(after),
 		el("small", nil, tag(g.state, shorten(g.label)), text(" "+shorten(history))))
