@@ -2,14 +2,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package plugin contains the libraries of kubectl coredump. Each command has a directory in
-// cmd/kubectl-coredump. The answer of info, report and the pages passes these packages:
+// cmd/kubectl-coredump. These packages make the answer of info, report and the pages. Each can call
+// those above it:
 //
-//	cluster, objects     read the records and the objects of Kubernetes
+//	explain              chooses the words and the advice for a record and its explain.Evidence
 //	podstate, rollout    interpret the status of a pod, and the versions of a workload
+//	cluster              reads the records, and the objects of Kubernetes (objects)
+//	inquiry              collects the log (crashlog) and the Events of one crash or run
 //	now                  finds the workloads that fail now
-//	inquiry              explains one crash or run with its log (crashlog) and its Events
-//	answer               combines all of that into an explain.Explanation
-//	explain              chooses the words and the advice
+//	answer               adds the dumps and the group, and relates a crash to what fails now
 //	facts, pages         print the answer as JSON and HTML; cmd/kubectl-coredump/info prints text
 //
 // The other packages serve downloads and debuggers: fetch, gdbremote, debuginfod, symbols and
@@ -18,6 +19,7 @@
 //
 // Where to begin a change:
 //
+//	a new source of facts about a crash      explain/evidence.go
 //	which log is shown                       cluster/logs.go
 //	which heap dump or file is offered       explain/offer.go
 //	the settings for the dump of a runtime   explain/runtimes.go

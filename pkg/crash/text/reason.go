@@ -81,9 +81,9 @@ func abortReason(before, blamed frames.Stack) string {
 func fullHeap(stack frames.Stack) string {
 	switch {
 	case cause.JavaHeapFull(stack):
-		return "Java " + cause.HeapFull
+		return cause.FullJavaHeap
 	case stack.Contains(frames.JavaScriptHeapFull):
-		return "JavaScript " + cause.HeapFull
+		return cause.FullJavaScriptHeap
 	}
 	return cause.HeapFull
 }

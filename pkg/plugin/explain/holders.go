@@ -4,19 +4,10 @@
 package explain
 
 import (
-	"bytes"
-	"regexp"
-	"strings"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/memory"
 )
-
-const fullJavaHeap = "Java heap is full"
-
-// heapSpace matches the messages of an OutOfMemoryError that is about the heap.
-var heapSpace = regexp.MustCompile(`^(Java heap space|GC overhead)`)
 
 // NameHolders adds the holders in the heap dump from SetHeapDump to the explanation of a crash. The
 // largest one enters the title only if all of this is true:
@@ -34,8 +25,8 @@ func (e *Explanation) NameHolders() {
 	if holder == "" || !e.dumpsCrashedProgram() || !e.diedOfJavaHeap() {
 		return
 	}
-	e.Title = fullJavaHeap + ": " + holder
-	e.Heading = fullJavaHeap
+	e.Title = cause.FullJavaHeap + ": " + holder
+	e.Heading = cause.FullJavaHeap
 	e.Location = holder
 }
 
@@ -55,13 +46,10 @@ func sameImage(a, b *v1alpha1.CoreDumpSpec) bool {
 	return a.Image != "" && a.Image == b.Image
 }
 
-// diedOfJavaHeap reports whether the crash is an OutOfMemoryError about the heap. Only the log has
-// the message of that error, and a program can survive earlier ones.
+// diedOfJavaHeap reports whether the crash is an OutOfMemoryError about the heap.
 func (e *Explanation) diedOfJavaHeap() bool {
-	const label = memory.JavaError + ": "
-	isError := errorOf(e.crash) == memory.JavaError || strings.HasPrefix(crash.Reason(e.crash), fullJavaHeap)
-	last := bytes.LastIndex(e.Log.Text, []byte(label))
-	return isError && last >= 0 && heapSpace.Match(e.Log.Text[last+len(label):])
+	_, proven := findFullHeap(e.crash, e.Log.Text)
+	return proven
 }
 
 // holderLines returns Holders as indented lines.

@@ -27,19 +27,27 @@ type Reader struct {
 	*cluster.Session
 	// Private adds text from logs and probes, which can contain secrets.
 	Private bool
+	// AdvisesDump adds to the explanation of a run how to get the dump that it lacks.
+	AdvisesDump bool
 }
 
 // Crash explains a crash or a snapshot.
 func (r Reader) Crash(ctx context.Context, c cluster.Record) explain.Explanation {
 	e := explain.OfCrashAt(c.PodCrash, r.Now())
-	if r.Private && c.Spec.Process.HasGroup() {
-		e.SetLog(r.CrashLog(ctx, c), c.Namespace, c.Name)
-	}
-	e.Notes = append(e.Notes, r.failedProbe(ctx, c.PodCrash)...)
-	if c.Dump != nil {
-		e.Notes = append(e.Notes, cluster.SnapshotNotes(c.Dump.Status.Snapshot)...)
-	}
+	e.Complete(r.Evidence(ctx, c))
 	return e
+}
+
+// Evidence returns the log and the notes of a crash or a snapshot.
+func (r Reader) Evidence(ctx context.Context, c cluster.Record) (evidence explain.Evidence) {
+	if r.Private && c.Spec.Process.HasGroup() {
+		evidence.Log = new(r.CrashLog(ctx, c))
+	}
+	evidence.Notes = r.failedProbe(ctx, c.PodCrash)
+	if c.Dump != nil {
+		evidence.Notes = append(evidence.Notes, cluster.SnapshotNotes(c.Dump.Status.Snapshot)...)
+	}
+	return evidence
 }
 
 // failedProbe returns a sentence if an Event shows that a failed probe has ended a run. Dumps and

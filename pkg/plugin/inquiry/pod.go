@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package answer
+package inquiry
 
 import (
 	"context"
@@ -15,13 +15,13 @@ import (
 	"example.io/coredump/pkg/plugin/explain"
 )
 
-// adviseDump says how to get the dump that a crash lacks. The advice is useful without the pod and
-// its Events, so it ignores their errors.
-func (r Reader) adviseDump(ctx context.Context, e *explain.Explanation, c *v1alpha1.PodCrash) {
-	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
-	defer cancel()
-	e.AdviseDump(explain.Pod{
+// Pod returns explain.Evidence.Pod for a crash. The advice is useful without the pod and its
+// Events, so it ignores their errors.
+func (r Reader) Pod(ctx context.Context, c *v1alpha1.PodCrash) *explain.Pod {
+	return &explain.Pod{
 		Get: sync.OnceValue(func() *corev1.Pod {
+			ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+			defer cancel()
 			pod, err := r.Core.CoreV1().Pods(c.Namespace).Get(ctx, c.Spec.PodName, metav1.GetOptions{})
 			if err != nil || string(pod.UID) != c.Spec.PodUID {
 				return nil
@@ -32,5 +32,5 @@ func (r Reader) adviseDump(ctx context.Context, e *explain.Explanation, c *v1alp
 			events, _ := r.PodEvents(ctx, c.Namespace, c.Spec.PodUID)
 			return events
 		},
-	})
+	}
 }
