@@ -71,7 +71,7 @@ func (d describer) short(e *explain.Explanation, reserved int) {
 // head returns the lines before the sections, safe for a terminal.
 func (d describer) head(e *explain.Explanation) []string {
 	title := cli.Enclose("", cmp.Or(e.Relation, e.Subject), ": ") + e.Title
-	stackShowsStart := len(e.Stacks) > 0 && strings.HasPrefix(e.SinceStart, "less than")
+	stackShowsStart := len(e.Stacks) > 0 && e.AtStart
 	if !stackShowsStart {
 		title += cli.Enclose(", ", e.SinceStart, "")
 	}

@@ -6,7 +6,6 @@ package lastwords
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"example.io/coredump/pkg/stacktrace/logline"
 )
@@ -116,16 +115,13 @@ func (c Class) Text() string {
 // rejected matches EPERM from connect(2). Cilium returns it for a Service without endpoints.
 var rejected = regexp.MustCompile(`(?i)(?:^| )connect(?:ion|ing)?[ :(].*(?:operation not permitted|\beperm\b)`)
 
-// Retitle adds Signal to the exit code in a title, and replaces the wording of the class if it
-// misdescribes the best line. The code and the class stay, because they determine the group.
-func (w Words) Retitle(title string) string {
-	if w.Signal != "" {
-		title = plainExit.ReplaceAllString(title, "$0 after "+w.Signal)
+// ClassText is like Class.Text, with another wording if the usual one misdescribes the best line.
+// The class stays, because it determines the group.
+func (w Words) ClassText(c Class) string {
+	if c == permissionDenied && len(w.Lines) > 0 && rejected.MatchString(logline.FirstLine(w.Lines[0])) {
+		return "connection rejected"
 	}
-	if len(w.Lines) > 0 && rejected.MatchString(logline.FirstLine(w.Lines[0])) {
-		return strings.Replace(title, permissionDenied.Text(), "connection rejected", 1)
-	}
-	return title
+	return c.Text()
 }
 
 // ClassOf returns the class of a message that is known to describe the failure.

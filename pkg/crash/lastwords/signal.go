@@ -21,15 +21,16 @@ const (
 	signalBase = 128
 	// afterReport is the exit code of Go and MySQL after their report.
 	afterReport = 2
+	// afterSignal precedes the signal in a title. It is a part of the format of records.
+	afterSignal = " after "
 )
 
 var (
 	// signalInReport matches the name, the number or the words of the signal in a reportSignal.
 	signalInReport = regexp.MustCompile(`^(?:#  )?(SIG[A-Z]+)|signal:? (\d+)|\[BUG\] (\w+)`)
 	rubySignals    = map[string]string{"Segmentation": "SIGSEGV", "Bus": "SIGBUS", "Illegal": "SIGILL"}
-	// plainExit matches the error of an exit without a trace, and caughtExit its new title.
-	plainExit  = regexp.MustCompile(`\bexit code \d+`)
-	caughtExit = regexp.MustCompile(plainExit.String() + ` after (SIG[A-Z]+)`)
+	// caughtExit matches a result of Words.Retitle with a signal.
+	caughtExit = regexp.MustCompile(`\bexit code \d+` + afterSignal + `(SIG[A-Z]+)`)
 )
 
 // ownSignal returns the name of the fatal signal that a program has reported just before its exit,
@@ -60,6 +61,14 @@ func fatalSignalIn(line string) string {
 		return name
 	}
 	return ""
+}
+
+// Retitle adds Signal, if there is one, to a title that is only an exit code.
+func (w Words) Retitle(title string) string {
+	if w.Signal == "" {
+		return title
+	}
+	return title + afterSignal + w.Signal
 }
 
 // SignalInTitle returns the signal that Words.Retitle has added to a title, or "".

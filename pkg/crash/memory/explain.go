@@ -24,6 +24,8 @@ type Explanation struct {
 	Holders   []Holder
 	// Next says what to do.
 	Next string
+	// LimitedHeap is the language for which Next advises a hard limit of the heap, or "".
+	LimitedHeap stacktrace.Language
 }
 
 func (e *Explanation) add(format string, args ...any) {
@@ -127,7 +129,7 @@ func (k *kill) explain() *Explanation {
 	if k.leftover > k.limit/10 {
 		e.add("Ended runs have left %s in %s, which counts toward the limit of the pod.", MiB(k.leftover), Shared)
 	}
-	e.Next = k.next()
+	e.Next, e.LimitedHeap = k.next()
 	if k.cause() == inShared && k.limit > 0 { // the processes do not matter
 		return e
 	}

@@ -58,6 +58,7 @@ func ExplainGroup(crashes []v1alpha1.PodCrash) *Explanation {
 	}
 	if i := slices.IndexFunc(kills, shown.needsMore); i >= 0 {
 		size, _ := kills[i].curve.plateau()
+		e.LimitedHeap = ""
 		e.Next = fmt.Sprintf("With a limit of %s, the same image leveled off at %s: %s above that.",
 			quantity(kills[i].limit), MiB(size), raise(shown.limit))
 	}

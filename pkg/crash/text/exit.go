@@ -33,11 +33,28 @@ const WhileStopping = "while its pod was being stopped"
 func Exit(c *v1alpha1.PodCrash) (title, stored string) {
 	s := c.Status.Summary
 	e := c.Spec.Process.Exit
-	ending := endings[e.Ending]
-	class := lastwords.Class(e.ErrorClass).Text()
-	if e.Ending == v1alpha1.EndingStartFailed {
-		class = cmp.Or(class, e.Reason)
+	stored = s.Text
+	if s.ErrorKind != v1alpha1.ErrorUncaught {
+		stored = join(": ", s.Code, endings[e.Ending], classText(e, lastwords.Words{}))
 	}
+	return ExitTitle(c, lastwords.Words{}), stored
+}
+
+// classText returns the wording of the class of an exit, or else the reason of a failed start.
+func classText(e *v1alpha1.ContainerExit, w lastwords.Words) string {
+	class := w.ClassText(lastwords.Class(e.ErrorClass))
+	if e.Ending == v1alpha1.EndingStartFailed {
+		return cmp.Or(class, e.Reason)
+	}
+	return class
+}
+
+// ExitTitle returns the title of Exit for a program with known last words.
+func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words) string {
+	s := c.Status.Summary
+	e := c.Spec.Process.Exit
+	ending := endings[e.Ending]
+	class := classText(e, w)
 	remarks := join(", ", ending, class)
 	if s.Logged {
 		remarks = join(", ", remarks, "logged")
@@ -45,11 +62,12 @@ func Exit(c *v1alpha1.PodCrash) (title, stored string) {
 	if e.DuringStop {
 		remarks = join(", ", remarks, WhileStopping)
 	}
-	title = s.Code
-	stored = s.Text
+	title := s.Code
+	if s.ErrorKind == v1alpha1.ErrorExit {
+		title = w.Retitle(s.Code)
+	}
 	if s.ErrorKind != v1alpha1.ErrorUncaught {
-		title = join(": ", cmp.Or(ending, s.Code), class)
-		stored = join(": ", s.Code, ending, class)
+		title = join(": ", cmp.Or(ending, title), class)
 	} else if remarks != "" {
 		title += " (" + remarks + ")"
 	}
@@ -57,9 +75,9 @@ func Exit(c *v1alpha1.PodCrash) (title, stored string) {
 		title = "init container " + c.Spec.ContainerName + ": " + title
 	}
 	if title == s.Code {
-		return "", stored
+		return ""
 	}
-	return title, stored
+	return title
 }
 
 // classAdvice names the usual causes of the classes that have a misleading name.

@@ -6,8 +6,8 @@ package text
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/frames"
 )
@@ -24,7 +24,7 @@ func faultReason(signal string, c cause.Crash) string {
 	jumped := s.Address != "" && len(stack) > 0 && !stack[0].Is(frames.Named) && cmp.Or(stack[0].Address, "0x0") == s.Address
 	switch {
 	case signal == "SIGBUS" && code == cause.NoPage:
-		return missingPage(s.MappedFile)
+		return missingPage(s)
 	case signal == "SIGILL": // amd64 has the same code for all instructions
 		return signals[signal]
 	case signal != "SIGSEGV":
@@ -47,11 +47,12 @@ const FullSharedMemory = "/dev/shm is full"
 // missingPage describes why the kernel had no page for a mapped file, whose path can be unknown.
 // The signal is the same for both reasons; see mmap(2). The kernel names anonymous mappings of huge
 // pages like a file.
-func missingPage(file string) string {
+func missingPage(s *v1alpha1.CrashSummary) string {
+	file := s.MappedFile
 	switch {
 	case file == "/anon_hugepage":
 		return "no huge page is available"
-	case strings.HasPrefix(file, "/dev/shm/"):
+	case cause.LacksSharedMemory(s):
 		return withDetail(FullSharedMemory+", or a mapped file was truncated", file)
 	}
 	return withDetail("mapped file was truncated, or its file system is full", file)

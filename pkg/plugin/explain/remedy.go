@@ -4,11 +4,8 @@
 package explain
 
 import (
-	"strings"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/text"
+	"example.io/coredump/pkg/crash/cause"
 )
 
 // remedy returns the advice for a fault that the pod or its node has caused, or "".
@@ -18,7 +15,7 @@ func remedy(c *v1alpha1.PodCrash) string {
 		instruction := join(" of ", "this instruction", c.Status.Summary.InstructionSet)
 		return join(" ", "The processor of the node", c.Spec.NodeName, "lacks", instruction) +
 			". Run the pod on a node that has it, or use a build that does not need it."
-	case strings.HasPrefix(crash.Reason(c), text.FullSharedMemory):
+	case cause.LacksSharedMemory(c.Status.Summary):
 		return "To enlarge /dev/shm, mount an emptyDir with the medium Memory there, or raise its sizeLimit. " +
 			"Its files count toward the memory limit."
 	}

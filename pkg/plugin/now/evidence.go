@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/stacktrace/logline"
@@ -50,9 +52,21 @@ func entries(log crashlog.Log) (all []entry) {
 	return all
 }
 
+// endedByNetwork reports whether the class or the error of a crash says that a peer cannot be
+// reached. A timeout alone does not. c can be nil.
+func endedByNetwork(c *v1alpha1.PodCrash) bool {
+	if c == nil || !cause.IsExit(c.Status.Summary) {
+		return false
+	}
+	if e := c.Spec.Process.Exit; e != nil && e.ErrorClass != "" && e.ErrorClass != "Timeout" {
+		return slices.Contains(networkClasses, lastwords.Class(e.ErrorClass))
+	}
+	return isNetworkError(c.Status.Summary.Code)
+}
+
 // addressOfEnd returns the address that a program has failed to reach, if that is why it ended. A
-// warning about another peer can precede any crash.
-func addressOfEnd(title string, log crashlog.Log) address {
+// warning about another peer can precede any crash. c is its record, or nil.
+func addressOfEnd(c *v1alpha1.PodCrash, log crashlog.Log) address {
 	lines := entries(log)
 	if log.ByKubelet { // a probe has failed while the program waited
 		last := lines[max(len(lines)-1, 0):]
@@ -69,7 +83,7 @@ func addressOfEnd(title string, log crashlog.Log) address {
 		return address{}
 	}
 	var a address
-	namesNetwork := isNetworkError(own[0]) || isNetworkError(title)
+	namesNetwork := isNetworkError(own[0]) || endedByNetwork(c)
 	if namesNetwork && !endsWithOtherError(lines) {
 		a = lastAddress(linesOfError(lines, log.Words), false)
 	}

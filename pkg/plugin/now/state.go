@@ -32,8 +32,6 @@ const (
 	endedWithNode = "ended with its node"
 
 	keepsBeingEvicted = "its pods keep being evicted"
-	// failedHook follows "cannot start".
-	failedHook = ": postStart hook failed"
 )
 
 // finding is what the objects of the API show about a pod or a controller.
@@ -42,6 +40,9 @@ type finding struct {
 	reason, quote, note string
 	since               time.Time
 	pod                 *corev1.Pod
+	// detail and container follow reason in State.Reason, each with its punctuation. readDetails
+	// sets container if the pod has several.
+	detail, container string
 	// private is true if quote can contain text from a container.
 	private bool
 	// run is the run of a container that has ended, that is not ready, or that cannot start.
@@ -172,7 +173,7 @@ func wasEvicted(p *corev1.Pod) bool { return podexit.Failure(p) == v1alpha1.Endi
 func (w *workload) set(f finding) {
 	w.finding = f
 	w.Status = f.status
-	w.Reason = f.reason
+	w.Reason = f.reason + f.detail
 	w.Crashes = f.ended() || f.record != nil
 	w.Quotes = appendText(nil, f.quote)
 	w.publicQuote = f.quote
@@ -230,7 +231,7 @@ func assessPod(p *corev1.Pod, now time.Time) finding {
 			f.quote = quote("kubelet", cmp.Or(r.Waiting.Message, r.Waiting.Reason))
 			f.private = !slices.Contains(publicReasons, r.Waiting.Reason)
 			if r.Waiting.Reason == "PostStartHookError" {
-				return after(0, "cannot start"+failedHook)
+				f.detail = ": postStart hook failed"
 			}
 			return after(0, "cannot start")
 		}
