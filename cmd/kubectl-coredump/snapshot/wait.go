@@ -15,6 +15,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/eventtext"
 	"example.io/coredump/pkg/plugin/cli"
 )
 
@@ -26,7 +27,7 @@ const (
 	// 21d51f4 also reports one if only the core is cut, and the Event can come first.
 	failurePolls = 3
 	// notTaken is the beginning of the Event about a failure.
-	notTaken = "No snapshot of a running process was taken: "
+	notTaken = eventtext.NoSnapshot
 )
 
 // wait returns the record of the snapshot. It returns an error if the snapshot fails, or if there

@@ -53,7 +53,7 @@ func beginGo(line string) parser {
 		return &goTrace{err: goError("Go panic", message)}
 	}
 	if line == "fatal error: fault" { // SIGSEGV or SIGBUS at an address that is not near nil
-		return &goTrace{err: "fatal error of Go: invalid memory access"}
+		return &goTrace{err: GoFault}
 	}
 	if message, ok := strings.CutPrefix(line, "fatal error: "); ok {
 		return &goTrace{err: goError("fatal error of Go", message)}

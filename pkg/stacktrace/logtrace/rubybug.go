@@ -28,9 +28,9 @@ func beginRubyBug(line string) parser {
 	case m == nil:
 		return nil
 	case m[1] != "":
-		return &rubyBugTrace{err: "invalid memory access"}
+		return &rubyBugTrace{err: RubyFault}
 	}
-	return &rubyBugTrace{err: "fatal error of Ruby"}
+	return &rubyBugTrace{err: RubyBug}
 }
 
 func (r *rubyBugTrace) read(line string) bool {

@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/eventtext"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/util/bytesize"
@@ -66,7 +67,7 @@ func kindOf(c *publish.Crash) string {
 	if kind := c.CoreDump().Spec.DumpKind(); kind != v1alpha1.KindCore {
 		return string(kind)
 	}
-	return "core dump"
+	return eventtext.Core + " dump"
 }
 
 // fileRefused returns the note of the Event CoreDumpFileRefused. The plugin reads the kind of the

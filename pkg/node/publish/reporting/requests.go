@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/crash/eventtext"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/util/safetext"
@@ -22,7 +23,7 @@ func (r *Reporter) SnapshotFailed(ctx context.Context, c identity.Container, val
 		return
 	}
 	problem = safetext.Line(problem, 700)
-	r.emit(pod, settingReference(c, value), SnapshotFailed, note("No snapshot of a running process was taken: "+problem))
+	r.emit(pod, settingReference(c, value), SnapshotFailed, note(eventtext.NoSnapshot+problem))
 	klog.FromContext(ctx).Info("[coredump] Failed to take a snapshot",
 		"namespace", safetext.Line(c.Namespace, 63), "pod", safetext.Line(c.Pod, 253), "reason", problem)
 }
