@@ -185,6 +185,10 @@ func resourceVersion(modified time.Time) string {
 const (
 	dumpVersionOffset = 1
 	coreVersionOffset = 2
+	// IncompleteVersionOffset marks the version of an event from which a watch cannot resume.
+	IncompleteVersionOffset = 100
+	// VersionUnit exceeds each sum of these offsets, so a division by it removes them.
+	VersionUnit = 1000
 )
 
 // laterVersion adds an offset to a result of resourceVersion.

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/budget"
 )
 
@@ -27,8 +28,6 @@ const (
 	maxQueue = 64
 	// maxReady is the maximum number of events that wait for the connection.
 	maxReady = 16
-	// incompleteOffset is larger than the offsets that package storage adds to resource versions.
-	incompleteOffset = 100
 )
 
 // watcher is the watch of one client. It implements watch.Interface.
@@ -186,7 +185,7 @@ func (w *watcher[T]) sendInitial(ctx context.Context) (more bool, err error) {
 // objects. The result is the same in each watch, because clients compare versions to find changes.
 func incompleteVersion(obj runtime.Object) string {
 	version, _ := strconv.ParseInt(obj.(metav1.Object).GetResourceVersion(), 10, 64) // this server has set it
-	return strconv.FormatInt(version+incompleteOffset, 10)
+	return strconv.FormatInt(version+storage.IncompleteVersionOffset, 10)
 }
 
 // sendBatch sends the events of the batch. more is false if the watch has ended.
