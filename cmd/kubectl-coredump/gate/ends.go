@@ -58,7 +58,9 @@ func (c *check) findEnds() map[string][]*end {
 }
 
 // standsFor reports whether a record can describe the container of an end in its pod. gc can keep a
-// single record of a group for all containers of a pod, which then have the same image.
+// single record of a group for all containers of a pod, which then have the same image. For
+// example, web and worker run one image and crash with one bug. After gc, the record of web also
+// stands for worker, so that its end does not count as a crash without a record.
 func (c *check) standsFor(pc *v1alpha1.PodCrash, e *end) bool {
 	image := e.Status().ImageID
 	shared := c.canLackRecords(c.workload.Current.Started) && image != "" && image == pc.Spec.ImageID
@@ -68,6 +70,7 @@ func (c *check) standsFor(pc *v1alpha1.PodCrash, e *end) bool {
 // unrecorded returns the numbers of containers that have failed without a record that counts: by a
 // signal that dumps core, and in other ways. Records of earlier days may have been deleted. A
 // record with another exit code must be recent: it explains the end only if a wrapper changed that.
+// For example, a recent SIGSEGV explains the exit code 1 of a script, but an older one only 139.
 func (c *check) unrecorded(since time.Time) (crashed, others int) {
 	explained := map[*end]bool{}
 	for i := range c.crashes {

@@ -117,7 +117,20 @@ func (w *watch) say(out io.Writer, reason string) {
 func (w *watch) timedOut(now time.Time) bool { return w.timeout > 0 && now.Sub(w.began) >= w.timeout }
 
 // isFinal reports whether the command ends with a result. Pods that start after --timeout do not
-// prolong the time, so that it also ends while a workload is scaled up.
+// prolong the time, so that it also ends while a workload is scaled up. The first state that fits
+// a check applies:
+//
+//	state      meaning                            the command ends
+//	replaced   Another version is rolled out.     at once, with an error
+//	failed     The result fails the rollout.      at once
+//	unclear    The evidence is not sufficient.    patience after w.unclear
+//	running    All new pods run.                  --wait after w.running; later if a container
+//	                                              can fail again, and with an error if no pod
+//	                                              has stayed ready
+//	relapsed   A pod does not run, but all did    with an error, --wait and patience after
+//	           at --timeout or later.             w.running
+//	waiting    A pod does not run.                with an error, --timeout after w.began, and
+//	                                              at least twice patience after w.lastReady
 func (w *watch) isFinal(out io.Writer, c *check, r *Result) (bool, error) {
 	w.first = cmp.Or(w.first, r)
 	if r.Workload == w.first.Workload && r.Revision != w.first.Revision {

@@ -50,7 +50,7 @@ func newHeap(p *v1alpha1.HeapProfile) heap {
 		language = ""
 	}
 	h := heap{*p, language, collectors[language]}
-	if p.Python != nil { // release 6252763b has the size only there
+	if p.Python != nil { // release 0.2.0 has the size only there
 		h.ProcessBytes = p.Python.ProcessBytes
 	}
 	return h

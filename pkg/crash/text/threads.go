@@ -123,7 +123,7 @@ func in(s *stacktrace.Stack) string {
 
 // TitleNames reports whether the title of a hang names the first function of a stack.
 func TitleNames(title string, user frames.Stack) bool {
-	title = strings.Replace(title, ":0)", ")", 1) // release 18891cf0 stored unknown lines
+	title = strings.Replace(title, ":0)", ")", 1) // release 0.5.0 stored unknown lines
 	return len(user) > 0 && strings.HasSuffix(title, " in "+formatCall(user[0].CrashFrame))
 }
 
