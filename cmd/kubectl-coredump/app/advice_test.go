@@ -115,6 +115,8 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		"MySQL as a child":      {clustertest.ExitCode, mysqlLog, plain, nil},
 		"raised again":          {clustertest.Death{Code: 139, Signal: "SIGSEGV"}, "", plain, nil},
 		"Ruby":                  {traced(127, stacktrace.Ruby, "invalid memory access"), "", plain, []string{anyFirst}},
+		"any handler": {clustertest.Death{Code: 1, Signal: "SIGSEGV"}, "*** Caught signal (Segmentation fault) **", plain,
+			[]string{"For a core, the signal handler must restore the default action, and raise the signal again. " + anyFirst}},
 
 		"Java": {fullJavaHeap, "", plain, []string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/dumps.", mount}},
 		"Java that crashes": {fullJavaHeap, "Aborting due to java.lang.OutOfMemoryError: Java heap space\n# An error report file with more information is saved as:",

@@ -124,3 +124,38 @@ func TestScriptThatFailsAfterTheReportOfAChildHasNoSignal(t *testing.T) {
 		}
 	}
 }
+
+func TestAnyHandlerCanReportItsFault(t *testing.T) {
+	end := time.Now()
+	prefix := "\n" + end.Format(time.RFC3339Nano) + " stderr "
+	for lines, want := range map[string]string{
+		"*** Caught signal (Segmentation fault) **\nstate saved":   "SIGSEGV",
+		"*** Caught signal (Aborted) **":                           "SIGABRT",
+		"critical Caught Bus error, suspect faulting address 0x0":  "SIGBUS",
+		"Received signal 11 SEGV_MAPERR 000000000000":              "SIGSEGV",
+		"Got signal: 4 (Illegal instruction).":                     "SIGILL",
+		"Got a SIGSEGV while executing native code.":               "SIGSEGV",
+		"Program received signal SIGFPE: Floating-point exception": "SIGFPE", // Fortran
+		"received SIGTERM\ncaught fatal signal 11\ncaught SIGABRT": "SIGSEGV",
+
+		"Program received signal SIGSEGV, Segmentation fault.":                      "", // gdb
+		`Thread 2 "app" received signal SIGABRT, Aborted.`:                          "",
+		"signal 17 (SIGCHLD) received from 7\nworker process 7 exited on signal 11": "",
+		"WARNING: [pool www] child 7 exited on signal 11 (SIGSEGV)":                 "",
+		"[ERROR] Worker (pid:7) was sent SIGSEGV!":                                  "",
+		"WARN exited: app (terminated by SIGSEGV; not expected)":                    "",
+		"child 7 got signal 11":                                                     "",
+		"received signal 15":                                                        "",
+		"received 11 messages":                                                      "",
+		"the transaction got aborted":                                               "",
+		"caught SIGSEGV\nFATAL: connection refused":                                 "",
+	} {
+		log := []byte(prefix + strings.ReplaceAll(lines, "\n", prefix))
+		if got := OfExit(log, 1, end).Signal; got != want {
+			t.Errorf("the signal of %q is %q, want %q", lines, got, want)
+		}
+		if got := OfExit(log, 0, end).Signal + OfExit(log, 1, end.Add(time.Minute)).Signal; got != "" {
+			t.Errorf("a success or a much later exit after %q has the signal %s, want none", lines, got)
+		}
+	}
+}
