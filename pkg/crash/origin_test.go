@@ -4,6 +4,7 @@
 package crash_test
 
 import (
+	"slices"
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -39,6 +40,24 @@ func TestOriginIsInTheStackThatTheTitleNames(t *testing.T) {
 		if got.Thread != c.thread || got.Goroutine != c.goroutine || len(got.Frames) == 0 || got.Frames[0].Function != c.function {
 			t.Errorf("%s, %q: OriginOf = %+v, want %s in thread %d and goroutine %d",
 				c.summary.Text, c.summary.HangTitle, got, c.function, c.thread, c.goroutine)
+		}
+	}
+}
+
+func TestOriginOfAStrippedProgramIsTheThreadOfItsHang(t *testing.T) {
+	at := func(address string) []v1alpha1.CrashFrame {
+		return []v1alpha1.CrashFrame{{Module: "/app", Address: address, Offset: address}}
+	}
+	for role, want := range map[v1alpha1.HangRole]crash.Origin{
+		v1alpha1.HangBusy: {Thread: 9, Frames: at("0x90")},
+		"":                {Thread: 7, Frames: at("0x70")},
+	} {
+		s := &v1alpha1.CrashSummary{Text: cause.Snapshot, HangTitle: "Running", TID: 7, Frames: at("0x70"), Stacks: []v1alpha1.ThreadStack{
+			{ThreadIDs: []int64{8}, Frames: at("0x80")},
+			{ThreadIDs: []int64{9}, Frames: at("0x90"), HangRole: role},
+		}}
+		if got := crash.OriginOf(s); got.Thread != want.Thread || !slices.Equal(got.Frames, want.Frames) {
+			t.Errorf("with the role %q, OriginOf = %+v, want %+v", role, got, want)
 		}
 	}
 }
