@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
@@ -34,6 +35,24 @@ func TestExitsAreListedAndReportedLikeOtherCrashes(t *testing.T) {
 		for _, text := range texts {
 			if code != 0 || !strings.Contains(c.Out.String(), text) {
 				t.Errorf("the report of %s has the exit code %d, want 0 and the text %q", pod, code, text)
+			}
+		}
+	}
+}
+
+func TestShortAnswerSaysWhyItsCoreIsTruncated(t *testing.T) {
+	c := clustertest.New(t, Command)
+	d := withCore(c)
+	c.Crash(d.Spec.PodName, time.Minute, clustertest.Limited).Status.Summary = segfault()
+	for reason, want := range map[string]int{"": 0, "the process was killed": 1} {
+		d.Status.Truncated = reason != ""
+		d.Status.TruncatedReason = reason
+		for _, name := range []string{d.Name, d.Spec.PodName, "group/" + crashgroup.Name(d.PodCrash())} {
+			for _, command := range []string{"info", "report"} {
+				c.Expect(0, []string{"debug " + d.Name}, command, name)
+				if strings.Count(c.Out.String(), "The core is truncated: "+reason) != want {
+					t.Errorf("%s %s prints\n%swant the note about the core %d times", command, name, &c.Out, want)
+				}
 			}
 		}
 	}
