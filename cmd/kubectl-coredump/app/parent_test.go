@@ -13,6 +13,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -164,6 +165,27 @@ func TestCoreSaysThatItsPodWasBeingStopped(t *testing.T) {
 			c.Run(append(strings.Fields(command), d.Name)...)
 			if strings.Contains(c.Out.String(), "while its pod was being stopped") != stopping {
 				t.Errorf("%s prints\n%swant the clause about the stop: %t", command, &c.Out, stopping)
+			}
+		}
+	}
+}
+
+func TestGroupAndWorkloadSayThatPodsWereBeingStoppedOnlyIfAllWere(t *testing.T) {
+	for _, all := range []bool{false, true} {
+		c := clustertest.New(t, Command)
+		add := func(pod string, age time.Duration, stopping bool) *v1alpha1.PodCrash {
+			record := c.Crash(pod, age, clustertest.Limited)
+			record.Spec.Owner = &v1alpha1.OwnerReference{Kind: "StatefulSet", Name: "pay"}
+			record.Spec.Process.PodStopping = stopping
+			record.Status.Summary = segfault()
+			return record
+		}
+		add("pay-0", time.Hour, all)
+		newest := add("pay-1", time.Minute, true)
+		for name, want := range map[string]bool{newest.Name: true, "pay-1": true, pay: all, "pay": all, "group/" + crashgroup.Name(newest): all} {
+			c.Expect(0, nil, "info", name)
+			if strings.Contains(c.Out.String(), "while its pod was being stopped") != want {
+				t.Errorf("info %s prints\n%swant the clause about the stop: %t", name, &c.Out, want)
 			}
 		}
 	}
