@@ -42,14 +42,14 @@ func TestExitsAreListedAndReportedLikeOtherCrashes(t *testing.T) {
 
 func TestShortAnswerSaysWhyItsCoreIsTruncated(t *testing.T) {
 	c := clustertest.New(t, Command)
+	c.Crash("pay-0", time.Minute, clustertest.Limited).Status.Summary = segfault()
 	d := withCore(c)
-	c.Crash(d.Spec.PodName, time.Minute, clustertest.Limited).Status.Summary = segfault()
 	for reason, want := range map[string]int{"": 0, "the process was killed": 1} {
 		d.Status.Truncated = reason != ""
 		d.Status.TruncatedReason = reason
 		for _, name := range []string{d.Name, d.Spec.PodName, "group/" + crashgroup.Name(d.PodCrash())} {
 			for _, command := range []string{"info", "report"} {
-				c.Expect(0, []string{"debug " + d.Name}, command, name)
+				c.Run(command, name)
 				if strings.Count(c.Out.String(), "The core is truncated: "+reason) != want {
 					t.Errorf("%s %s prints\n%swant the note about the core %d times", command, name, &c.Out, want)
 				}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -43,16 +42,16 @@ var changes = map[string]struct {
 	// retitles is true if the change gives the record another title.
 	retitles bool
 }{
-	"late":                {apply: (*situation).continueLoop, deaths: 0},
-	"late-and-running":    {apply: func(s *situation) bool { return s.continueLoop() && s.restart() }, deaths: 0},
-	"late-on-a-busy-node": {apply: func(s *situation) bool { return s.continueLoop() && s.restartWithoutEnd() }, deaths: 0},
-	"pod-gone":            {apply: (*situation).deletePod, deaths: 0},
-	"no-owner":            {apply: (*situation).removeOwner, deaths: 0},
-	"parent-exits-with-0": {apply: func(s *situation) bool { return s.endByParent(0) }, deaths: 0},
-	"parent-exits-with-1": {apply: func(s *situation) bool { return s.endByParent(1) }, deaths: 0},
-	"another-caller":      {apply: (*situation).changeCaller, deaths: 0},
-	"annotated-function":  {apply: (*situation).annotateFunction, deaths: 0, retitles: true},
-	"init-container":      {apply: (*situation).moveToInitContainer, deaths: 0, retitles: true},
+	"late":                {apply: (*situation).continueLoop, deaths: 15},
+	"late-and-running":    {apply: func(s *situation) bool { return s.continueLoop() && s.restart() }, deaths: 15},
+	"late-on-a-busy-node": {apply: func(s *situation) bool { return s.continueLoop() && s.restartWithoutEnd() }, deaths: 15},
+	"pod-gone":            {apply: (*situation).deletePod, deaths: 10},
+	"no-owner":            {apply: (*situation).removeOwner, deaths: 17},
+	"parent-exits-with-0": {apply: func(s *situation) bool { return s.endByParent(0) }, deaths: 8},
+	"parent-exits-with-1": {apply: func(s *situation) bool { return s.endByParent(1) }, deaths: 8},
+	"another-caller":      {apply: (*situation).changeCaller, deaths: 1},
+	"annotated-function":  {apply: (*situation).annotateFunction, deaths: 1, retitles: true},
+	"init-container":      {apply: (*situation).moveToInitContainer, deaths: 7, retitles: true},
 }
 
 // newestRecord returns a copy of the newest record of a cluster, or nil.
@@ -331,13 +330,14 @@ func (s *situation) recordAgain(trace *logtrace.Trace) {
 	s.Crashes[i] = *s.record.DeepCopy()
 }
 
-// changeCaller lets the pod's last run reach the function with the bug from another one.
+// changeCaller lets the pod's last run reach the function with the bug through a further one.
 func (s *situation) changeCaller() bool {
 	if !s.hasCaller() {
 		return false
 	}
 	id := s.endOwnRun(0).ContainerID
-	s.PodLogs[id] = strings.ReplaceAll(s.PodLogs[id], s.trace().Frames[1].Function, "retry")
+	call := regexp.MustCompile(`(?m)^(.*)` + regexp.QuoteMeta(s.trace().Frames[1].Function) + `(.*)$`)
+	s.PodLogs[id] = call.ReplaceAllString(s.PodLogs[id], "$0\n${1}retry$2")
 	return true
 }
 
@@ -363,7 +363,7 @@ func (s *situation) moveToInitContainer() bool {
 	s.recordAgain(s.trace())
 	s.endOwnRun(0)
 	p := s.pod()
-	p.Spec.InitContainers = p.Spec.Containers
+	p.Spec.InitContainers = []corev1.Container{{Name: s.record.Spec.ContainerName}}
 	p.Spec.Containers = []corev1.Container{{Name: "main"}}
 	p.Status.Phase = corev1.PodPending
 	p.Status.InitContainerStatuses = p.Status.ContainerStatuses

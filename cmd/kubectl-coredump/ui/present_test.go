@@ -121,8 +121,8 @@ func TestFirstPageShowsAFailureOnce(t *testing.T) {
 func TestFirstPageShowsTheCallerOfAHelperOnce(t *testing.T) {
 	c := clustertest.New(t, Command)
 	lines := []string{
-		"Traceback (most recent call last):", `  File "/app/pay.py", line 18, in load_rates`,
-		`  File "/app/pay.py", line 4, in insist`, "ValueError: no rates",
+		"Traceback (most recent call last):", `  File "/app/pay.py", line 30, in <module>`,
+		`  File "/app/pay.py", line 18, in load_rates`, `  File "/app/pay.py", line 4, in insist`, "ValueError: no rates",
 	}
 	end := c.Restarted(time.Minute, lines...).LastTerminationState.Terminated
 	prefix := "\n" + end.FinishedAt.Format(time.RFC3339) + " stderr "

@@ -160,6 +160,7 @@ func FuzzOfExit(f *testing.F) {
 	for _, c := range exits {
 		f.Add(c[0], c[1])
 	}
+	f.Add("", "*** Caught signal (Bus error) **")
 	f.Add("", "mysqld got signal 11 ;")
 	f.Add("", `{"level":"error","msg":"a\nb\n\tat c"}`)
 	f.Fuzz(func(t *testing.T, log, text string) {
@@ -173,7 +174,7 @@ func FuzzOfExit(f *testing.F) {
 		if w.Class != "" && w.Class.Text() == "" {
 			t.Errorf("the class is %q, want one of the list", w.Class)
 		}
-		if signal := OfExit([]byte(stderr(text)), afterReport, crashed).Signal; signal != "" && !logtrace.IsSignal(signal) {
+		if signal := OfExit([]byte(stderr(text)), AfterReport, crashed).Signal; signal != "" && !logtrace.IsSignal(signal) {
 			t.Errorf("the signal is %q, want one that bugs raise", signal)
 		}
 		End(FromAPI([]byte(log)))

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -69,7 +70,8 @@ func (c *Cluster) storedLog(w http.ResponseWriter, r *http.Request) {
 // podLog serves the log of the first container, as the kubelet does.
 func (c *Cluster) podLog(w http.ResponseWriter, r *http.Request) {
 	var id string
-	if all := c.Pods[r.PathValue("name")].Status.ContainerStatuses; r.FormValue("previous") == "true" {
+	status := &c.Pods[r.PathValue("name")].Status
+	if all := slices.Concat(status.ContainerStatuses, status.InitContainerStatuses); r.FormValue("previous") == "true" {
 		id = all[0].LastTerminationState.Terminated.ContainerID
 	} else if len(all) > 0 {
 		id = all[0].ContainerID
