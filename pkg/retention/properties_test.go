@@ -242,8 +242,9 @@ func TestSizeLimitsRemoveOnlyTheOldestUntilTheRestFits(t *testing.T) {
 	})
 }
 
-// checkSizeLimit checks that the remaining dumps and modules fit into the limit, that the newest
-// removed one would not fit, and that no older one remains.
+// checkSizeLimit checks that the remaining dumps and modules fit into the limit, that the last
+// removed one would not fit, and that no older one remains. Modules within a tenth of the limit can
+// have another place in that order.
 func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limit int64, rule Rule, in func(*Dump) bool) {
 	t.Helper()
 	var total int64
@@ -255,20 +256,31 @@ func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limi
 	if limit > 0 && total > limit {
 		t.Errorf("%s: %d bytes remain, limit %d", name, total, limit)
 	}
+	mayBeFavored := func(d *Dump) bool { return d.Module && d.Bytes <= limit/10 }
 	var newest *Dump
+	var last int64 // the maximum size of the last removed one
 	for _, a := range plan.Actions {
-		if a.Rule == rule && in(a.Dump) && a.Dump.Bytes <= limit && (newest == nil || newestFirst(a.Dump, newest) < 0) {
+		switch {
+		case a.Rule != rule || !in(a.Dump) || a.Dump.Bytes > limit:
+		case mayBeFavored(a.Dump):
+			last = max(last, a.Dump.Bytes)
+		case newest == nil || newestFirst(a.Dump, newest) < 0:
 			newest = a.Dump
 		}
 	}
 	if newest == nil {
 		return
 	}
-	if total+newest.Bytes <= limit {
+	if total+max(last, newest.Bytes) <= limit {
 		t.Errorf("%s: %d bytes remain and %s with %d bytes was removed, limit %d", name, total, newest.Record(), newest.Bytes, limit)
 	}
+	var favored int64
 	for _, d := range rest.Dumps {
-		if in(d) && d.Complete() && d.Created().Before(newest.Created()) {
+		older := newest.Created().Sub(d.Created())
+		if !in(d) || !d.Complete() || older <= 0 {
+			continue
+		}
+		if favored += d.Bytes; !d.Module || older > storage.ModuleRefresh || favored > limit/10 {
 			t.Errorf("%s: %s remains and %s, which is newer, was removed", name, d.Record(), newest.Record())
 		}
 	}

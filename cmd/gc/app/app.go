@@ -59,7 +59,9 @@ record of the dump, which contains its metadata. gc stores its own state below _
 
 The node handler can also store the executables and libraries of crashed processes, below
 _modules/<namespace>/. gc removes them 7 days after the dumps that need them (--max-age). They count
-against the size limits like dumps. --keep-last does not keep them. With --max-per-container, gc keeps the newest
+against the size limits like dumps. There, the newest ones, up to a tenth of the limit, count as 7
+days younger, but as older than the newest core of their namespace. Without such a core, they keep
+their age. --keep-last does not keep them. With --max-per-container, gc keeps the newest
 10,000 of each namespace. --dry-run lists them as pod _modules.
 
 Crash records, below _crashes/<namespace>/ and _unknown/_crashes/<node>/, describe crashes with and
