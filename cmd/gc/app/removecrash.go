@@ -21,6 +21,7 @@ const canRemain = `These can remain:
 - the count and the stack, in the history below _gc/history/, if gc has run since the crash
 - the stack in Events of the pod, and in the log of the node handler
 - a heap dump of the crash, which has its own name
+- the stored programs (executables and libraries) below _modules/, which other crashes can share
 - the same secret in the dumps and logs of other crashes
 - old versions of the objects, if the store has versioning or soft delete
 - the parts of an interrupted upload, until --unfinished-upload-grace has passed

@@ -64,7 +64,7 @@ func TestNamedCrashIsRemovedWithItsDumpAndLog(t *testing.T) {
 	for _, key := range l.keys {
 		l.contains(l.out, "Removed "+key+" (")
 	}
-	for _, remains := range []string{"the stack", "heap dump", "versions", "backups"} {
+	for _, remains := range []string{"the stack", "heap dump", "stored programs", "versions", "backups"} {
 		l.contains(l.out, remains)
 	}
 	l.wantFiles(l.run(l.flag), exitUsage, l.others)
