@@ -31,6 +31,8 @@ type Crashes struct {
 	logs []CrashRecord
 	// hasLogs is true if scanOwners has found the directory of the logs.
 	hasLogs bool
+	// small is the result of Sweep.isSmall.
+	small bool
 	// History contains the objects with the history of the namespace, the current one last.
 	History []storage.Object
 }
@@ -42,7 +44,7 @@ type CrashRecord struct {
 	record, core bool // the objects that exist; see storage.CrashKey
 	log          bool // bytes and stored exclude the log if there is a record
 	counted      bool // an earlier run has added the crash to the history
-	surplus      bool // see Crashes.markSurplus
+	surplus      bool // see Crashes.markSurplus, or for a log Crashes.leaveLogs
 	bytes        uint32
 	stored       int64 // Unix time of the last write, by the clock of the store
 }
@@ -114,12 +116,7 @@ func (inv *Inventory) crashes(namespace, owner string) *Crashes {
 	return c
 }
 
-// addCrash adds an object of a crash record. Keys must come in sorted order.
-func (inv *Inventory) addCrash(k storage.CrashKey, core bool, o storage.Object) {
-	inv.listed++
-	inv.crashes(k.Namespace, k.Owner).add(k, core, o)
-}
-
+// add adds an object of a crash record. Keys must come in sorted order.
 func (c *Crashes) add(k storage.CrashKey, core bool, o storage.Object) {
 	last := len(c.Records) - 1
 	if id := newCrashID(k); last < 0 || c.Records[last].id != id {

@@ -54,13 +54,12 @@ func (inv *Inventory) dumpIDs() map[string]bool {
 	return ids
 }
 
-// crashes removes crash records, or the history of a deleted namespace. A record stays while its
-// dump exists. It returns the actions that it has added to the plan.
-func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) []CrashAction {
-	first := len(p.plan.Crashes.Actions)
+// crashes returns the plan for one directory, which removes crash records, or the history of a
+// deleted namespace. A record stays while its dump exists. It does not change p.
+func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) (plan CrashPlan) {
 	gone := p.gone(c.Namespace, c.Origin)
 	if n := len(c.History); gone && n > 0 && len(c.Records) == 0 && !p.recentlyStored(c.Namespace, c.History[n-1].LastModified) {
-		p.plan.Crashes.Histories = append(p.plan.Crashes.Histories, c)
+		plan.Histories = append(plan.Histories, c)
 	}
 	removed := map[Rule][]CrashRecord{}
 	for i := range c.Records {
@@ -68,16 +67,16 @@ func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) []CrashAction {
 		if rule := p.crashRule(c.Namespace, r, gone); rule != "" && !dumpIDs[r.ID()] {
 			removed[rule] = append(removed[rule], *r)
 		} else {
-			p.plan.Crashes.Kept.add(int64(r.bytes))
+			plan.Kept.add(int64(r.bytes))
 		}
 	}
 	for _, rule := range crashRules {
 		if records := removed[rule]; len(records) > 0 {
-			a := CrashAction{Rule: rule, Crashes: Crashes{CrashKey: c.CrashKey, Origin: c.Origin, Records: records}}
-			p.plan.Crashes.Actions = append(p.plan.Crashes.Actions, a)
+			a := CrashAction{Rule: rule, Crashes: Crashes{CrashKey: c.CrashKey, Origin: c.Origin, Records: records, small: c.small}}
+			plan.Actions = append(plan.Actions, a)
 		}
 	}
-	return p.plan.Crashes.Actions[first:]
+	return plan
 }
 
 // crashRule returns the first rule that selects a crash record, or "".

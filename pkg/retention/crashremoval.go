@@ -12,23 +12,42 @@ import (
 	"example.io/coredump/pkg/storage/history"
 )
 
+// removeEach calls remove for each action until the first error, for several small directories at
+// the same time.
+func removeEach(ctx context.Context, actions []CrashAction, remove func(context.Context, CrashAction) error) error {
+	p := newPool(func() bool { return false })
+	for _, a := range actions {
+		if !p.start(&a.Crashes, func() error { return remove(ctx, a) }) {
+			break
+		}
+	}
+	return p.wait()
+}
+
+// count adds n to a field of the result.
+func (e *executor) count(field *Count, n Count) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	*field = field.plus(n)
+}
+
 // removeCrashes removes crash records in batches. It removes the first record of each crash before
 // the one that says what became of the core: the first one alone would claim that the core is still
 // expected. If the process is killed in between, the next run removes the rest.
 func (e *executor) removeCrashes(ctx context.Context, a CrashAction) error {
 	if needsHistory := a.Rule == RuleInHistory || a.thins(); needsHistory && len(a.Records) > 0 {
 		if err := e.keepUncounted(ctx, &a); err != nil {
-			for i := range a.Records {
-				e.result.FailedCrashes.add(int64(a.Records[i].bytes))
-			}
+			e.count(&e.result.FailedCrashes, CountCrashes([]CrashAction{a}))
 			return e.handle(ctx, err, len(a.Records))
 		}
 	}
 	removed, err := e.removeBatches(ctx, a, &e.result.FailedCrashes)
+	e.mu.Lock()
 	e.result.RemovedCrashes = e.result.RemovedCrashes.plus(removed)
 	if a.thins() {
 		e.result.Thinned += removed.N
 	}
+	e.mu.Unlock()
 	if removed.N > 0 {
 		klog.FromContext(ctx).Info("[coredump] Removed crash records from the bucket", "key", a.Dir(),
 			"records", removed.N, "bytes", removed.Bytes, "rule", a.Rule, "reason", e.policy.Reason(a.Rule, Key{Namespace: a.Namespace}))
@@ -47,6 +66,7 @@ func (e *executor) removeBatches(ctx context.Context, a CrashAction, failures *C
 			keys = append(keys, a.keys(&records[i]))
 		}
 		failed, err := deleteInOrder(ctx, e.bucket, keys)
+		e.mu.Lock()
 		for i, r := range records {
 			if failed[i] {
 				failures.add(int64(r.bytes))
@@ -57,6 +77,7 @@ func (e *executor) removeBatches(ctx context.Context, a CrashAction, failures *C
 				e.result.RemovedLogs++
 			}
 		}
+		e.mu.Unlock()
 		if err := e.handle(ctx, err, len(failed)); err != nil {
 			return removed, err
 		}

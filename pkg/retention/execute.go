@@ -6,6 +6,7 @@ package retention
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"k8s.io/klog/v2"
 
@@ -76,15 +77,11 @@ func (r *Result) Execute(ctx context.Context, b storage.Bucket, p *Plan) error {
 	if err := e.remove(ctx, pending); err != nil {
 		return err
 	}
-	for _, a := range p.Logs.Actions {
-		if err := e.removeLogs(ctx, a); err != nil {
-			return err
-		}
+	if err := removeEach(ctx, p.Logs.Actions, e.removeLogs); err != nil {
+		return err
 	}
-	for _, a := range p.Crashes.Actions {
-		if err := e.removeCrashes(ctx, a); err != nil {
-			return err
-		}
+	if err := removeEach(ctx, p.Crashes.Actions, e.removeCrashes); err != nil {
+		return err
 	}
 	for _, c := range p.Crashes.Histories {
 		if err := e.removeHistory(ctx, c); err != nil {
@@ -98,6 +95,7 @@ type executor struct {
 	bucket storage.Bucket
 	policy Policy
 	result *Result
+	mu     sync.Mutex // protects result in removeCrashes and removeLogs, which run concurrently
 }
 
 // remove removes the dumps of the actions.

@@ -23,8 +23,9 @@ type Inventory struct {
 	lacksRecords bool
 	// logsUnknown is true if directories without hasLogs can have logs too.
 	logsUnknown bool
-	// listed is the number of objects with crash records or logs that Scan has added.
-	listed int
+	// listed is the number of objects with crash records or logs that Scan has added, and largest the
+	// highest number of one directory.
+	listed, largest int
 	// Uploads contains the unfinished uploads of dumps, modules, crash records and logs.
 	Uploads []storage.Upload
 	// Unrelated counts all other objects, except those of gc and of nodes. gc does not remove them.
@@ -57,13 +58,20 @@ func (inv *Inventory) add(obj storage.Object) {
 	if k, object, ok := parseKey(obj.Key); ok {
 		inv.dump(k).add(object, obj)
 	} else if k, core, ok := storage.ParseCrashKey(obj.Key); ok {
-		inv.addCrash(k, core, obj)
+		inv.count(k).add(k, core, obj)
 	} else if k, ok := storage.ParseLogKey(obj.Key); ok {
-		inv.listed++
-		inv.crashes(k.Namespace, k.Owner).addLog(k, obj)
+		inv.count(k).addLog(k, obj)
 	} else {
 		inv.Unrelated.add(obj.Size)
 	}
+}
+
+// count counts an object with a crash record or a log, and returns its directory.
+func (inv *Inventory) count(k storage.CrashKey) *Crashes {
+	c := inv.crashes(k.Namespace, k.Owner)
+	inv.listed++
+	inv.largest = max(inv.largest, len(c.Records)+len(c.logs)+1)
+	return c
 }
 
 // dump returns the dump with the key, and creates it if necessary. Keys must come in sorted order,

@@ -5,6 +5,7 @@ package retention
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"runtime"
@@ -57,7 +58,7 @@ func (c crashLoops) List(context.Context, string, string) iter.Seq2[storage.Obje
 // The removal of a million dumps and a million crash records needs less than 400 MiB. The CronJob
 // in artifacts allows 512 MiB.
 func TestInventoryNeedsLittleMemory(t *testing.T) {
-	const n = maxListed / 2 // the most records with two objects that Scan keeps
+	const n = maxListedInDir / 2
 	policy := Policy{Limits: Limits{MaxAge: 1, MaxBytes: 1 << 30}, MaxTotalBytes: 1 << 40, MaxCrashAge: 1}
 	for name, c := range map[string]struct {
 		bucket storage.Bucket
@@ -88,4 +89,14 @@ func heap() int64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
+}
+
+func TestScanKeepsTheRecordsOfManyNamespacesUpToALimit(t *testing.T) {
+	const n = maxListedInDir/2 + 1 // each has two objects
+	for before, want := range map[int]error{maxListed - 2*n: nil, maxListed: errManyRecords} {
+		inv := &Inventory{byOwner: map[storage.CrashKey]*Crashes{}, listed: max(0, before)}
+		if err := inv.scan(t.Context(), crashLoops{n: n}, keyRange{}); !errors.Is(err, want) {
+			t.Errorf("after %d objects, the scan of %d more returns %v, want %v", before, 2*n, err, want)
+		}
+	}
 }

@@ -10,6 +10,9 @@ import (
 	"slices"
 )
 
+// maxOldest is the number of oldest logs that a logPlanner keeps for RuleMaxBytes.
+const maxOldest = 100_000
+
 // logPlanner selects the logs that are removed without their records. Call directory for each
 // directory, and then finish. Logs get the space that dumps and modules leave below the size
 // limits, so they never displace those.
@@ -42,14 +45,10 @@ func newLogPlanner(policy Policy, plan *Plan) *logPlanner {
 	return p
 }
 
-// directory applies all rules except RuleMaxBytes. removed contains the actions for the records of
-// the directory, which also remove their logs.
-func (p *logPlanner) directory(c *Crashes, removed []CrashAction) {
+// directory applies all rules except RuleMaxBytes. Call Crashes.leaveLogs first.
+func (p *logPlanner) directory(c *Crashes) {
 	var kept []keptLog
 	for _, log := range c.logs {
-		if slices.ContainsFunc(removed, func(a CrashAction) bool { return a.find(log.id) != nil }) {
-			continue
-		}
 		p.plan.Logs.Kept.add(int64(log.bytes))
 		p.used[c.Namespace] += int64(log.bytes)
 		entry := keptLog{log, c, log.Created().Unix()}
@@ -60,9 +59,9 @@ func (p *logPlanner) directory(c *Crashes, removed []CrashAction) {
 		}
 	}
 	kept = p.fit(RuleMaxBytesPerNamespace, kept, p.used[c.Namespace], p.limits(Key{Namespace: c.Namespace}).MaxBytes)
-	if p.oldest = append(p.oldest, kept...); len(p.oldest) > 2*maxListed {
+	if p.oldest = append(p.oldest, kept...); len(p.oldest) > 2*maxOldest {
 		slices.SortFunc(p.oldest, oldestFirst)
-		p.oldest = p.oldest[:maxListed]
+		p.oldest = p.oldest[:maxOldest]
 	}
 }
 
@@ -81,7 +80,7 @@ func (p *logPlanner) expired(c *Crashes, log CrashRecord) Rule {
 	switch {
 	case maxAge > 0 && p.age(log.Created()) > maxAge && !p.recentlyStored(c.Namespace, log.Stored()):
 		return RuleMaxAge
-	case p.OrphanGrace > 0 && p.age(log.Stored()) > p.OrphanGrace && !c.mayHaveRecord(log):
+	case p.OrphanGrace > 0 && p.age(log.Stored()) > p.OrphanGrace && log.surplus:
 		return RuleOrphan
 	}
 	return ""
@@ -119,7 +118,7 @@ func (p *logPlanner) removeLog(rule Rule, log keptLog) {
 	if !ok {
 		i = len(plan.Actions)
 		p.actions[logRule{rule, log.dir}] = i
-		plan.Actions = append(plan.Actions, CrashAction{Rule: rule, Crashes: Crashes{CrashKey: log.dir.CrashKey}})
+		plan.Actions = append(plan.Actions, CrashAction{Rule: rule, Crashes: Crashes{CrashKey: log.dir.CrashKey, small: log.dir.small}})
 	}
 	plan.Actions[i].Records = append(plan.Actions[i].Records, log.CrashRecord)
 }

@@ -45,6 +45,18 @@ func (c *Crashes) mayHaveRecord(log CrashRecord) bool {
 	return unknown || c.find(log.id) != nil
 }
 
+// leaveLogs forgets the records, and the logs that the actions remove with them. It marks the logs
+// without a record as surplus.
+func (c *Crashes) leaveLogs(removed []CrashAction) {
+	c.logs = slices.DeleteFunc(c.logs, func(log CrashRecord) bool {
+		return slices.ContainsFunc(removed, func(a CrashAction) bool { return a.find(log.id) != nil })
+	})
+	for i, log := range c.logs {
+		c.logs[i].surplus = !c.mayHaveRecord(log)
+	}
+	c.Records = nil
+}
+
 // listLogs adds the oldest logs after Crashes.list: at most maxLogs, and those that it can list in
 // a quarter of the time of ctx.
 func (c *Crashes) listLogs(ctx context.Context, b storage.Bucket) error {
@@ -66,7 +78,7 @@ func (e *executor) removeLogs(ctx context.Context, a CrashAction) error {
 	if a.Rule == RuleOrphan {
 		now := Crashes{CrashKey: a.CrashKey}
 		if err := now.list(ctx, e.bucket, maxSelected); err != nil {
-			e.result.FailedLogs = e.result.FailedLogs.plus(CountCrashes([]CrashAction{a}))
+			e.count(&e.result.FailedLogs, CountCrashes([]CrashAction{a}))
 			return e.handle(ctx, err, len(a.Records))
 		}
 		a.Records = slices.DeleteFunc(slices.Clone(a.Records), now.mayHaveRecord)

@@ -17,13 +17,13 @@
 //
 // Modules, the stored programs of crashed processes, follow the same rules with two exceptions.
 // Their age counts from the last time when a node stored them, and they are kept for
-// storage.ModuleRefresh longer than dumps. The limit for the dumps of a container is a fixed one
-// for the modules of a namespace.
+// storage.ModuleRefresh longer than dumps; modules.go has their order at a limit on size. The limit
+// for the dumps of a container is a fixed one for the modules of a namespace.
 //
-// Crash records are small and outlive the dumps. Sweep handles them after the dumps, one namespace
-// at a time. histories.go adds them to the history of their namespace, which remembers them much
-// longer. thinning.go limits their number in each group, crashplan.go selects them, and
-// crashremoval.go removes them.
+// Crash records are small and outlive the dumps. Sweep handles them after the dumps, for several
+// small namespaces at a time (parallel.go). histories.go adds them to the history of their
+// namespace, which remembers them much longer. thinning.go limits their number in each group,
+// crashplan.go selects them, and crashremoval.go removes them.
 //
 // The log of an exit is removed after its record. logplan.go selects it earlier by the limits of
 // dumps on age and size, and if it has no record. logs.go lists and removes it.

@@ -15,8 +15,9 @@ import (
 	"example.io/coredump/pkg/util/readahead"
 )
 
-// maxListed is the number of objects with crash records or logs that Scan keeps in memory.
-const maxListed = 100_000
+// maxListed is the number of objects with crash records or logs that Scan keeps in memory, and
+// maxListedInDir the number for one directory. A larger one needs that memory for its history.
+const maxListed, maxListedInDir = 1_000_000, 100_000
 
 const (
 	unknownDir     = storage.UnknownNamespace + "/"
@@ -62,7 +63,7 @@ func (inv *Inventory) scan(ctx context.Context, b storage.Bucket, keys keyRange)
 		if beyond := keys.before != "" && obj.Key >= keys.before; err != nil || beyond {
 			return err
 		}
-		if inv.add(obj); inv.listed > maxListed {
+		if inv.add(obj); inv.listed > maxListed || inv.largest > maxListedInDir {
 			return errManyRecords
 		}
 	}

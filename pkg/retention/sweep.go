@@ -9,6 +9,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -20,9 +21,12 @@ import (
 // maxSelected is the number of records that the plan of a Sweep keeps in memory.
 const maxSelected = 500_000
 
-// Sweep handles the crash records and logs of an inventory, one directory at a time: it lists them
-// unless Scan has done that, updates the history, and thins them out. It only plans the removals by
-// other rules, because Plan.Postpone needs the numbers of all directories.
+// Sweep handles the crash records and logs of an inventory by directory: it lists them unless Scan
+// has done that, updates the history, and thins them out. It only plans the removals by other
+// rules, because Plan.Postpone needs the numbers of all directories.
+//
+// It handles several small directories at the same time, but adds them to the plan in their order.
+// So the plan does not depend on which requests the store answers first.
 //
 // Call Begin, execute its plan, call Run, and execute its plans. Most dumps are thus removed before
 // any record is handled, so that no number of records can prevent their removal.
@@ -54,10 +58,15 @@ type Sweep struct {
 	since    time.Time                       // see history.Reader.Since
 	dumpPlan *Plan                           // the argument of Begin
 	waiting  []Action                        // see split
-	plan     *Plan                           // for the records and logs
 	dumpIDs  map[string]bool
-	selected int
-	logs     *logPlanner
+	executor *executor
+
+	mu        sync.Mutex             // protects Failed, Denied and the following fields during Run
+	unplanned []*Crashes             // the directories that plan lacks, in their order
+	handled   map[*Crashes]CrashPlan // those of them that wait for an earlier one
+	plan      *Plan                  // for the records and logs
+	selected  int
+	logs      *logPlanner
 }
 
 // Begin returns the part of the plan for the dumps of inv that does not have to wait for Run.
@@ -73,7 +82,7 @@ func (s *Sweep) Begin(ctx context.Context, inv *Inventory, dumps *Plan) *Plan {
 	return &Plan{Policy: dumps.Policy, Now: dumps.Now, Actions: s.split(ctx, dumps.Actions)}
 }
 
-// Run handles one directory after another, each for at most a quarter of the time of ctx. After two
+// Run handles the directories, each for at most a quarter of the time of ctx. After two
 // thirds of that time, it begins no further one. It returns a plan for the dumps that have waited,
 // and one for the records and logs. It returns an error if the store does not respond, or rejects
 // the credentials.
@@ -82,22 +91,21 @@ func (s *Sweep) Run(ctx context.Context) (dumps, records *Plan, _ error) {
 	s.dumpIDs = s.inv.dumpIDs()
 	s.logs = newLogPlanner(s.Policy, s.plan)
 	all := s.directories()
-	late := countdown(timeLeft(ctx) / 3 * 2)
+	s.unplanned = all
+	s.handled = map[*Crashes]CrashPlan{}
+	s.executor = &executor{bucket: s.Bucket, policy: s.Policy, result: s.Result}
+	p := newPool(countdown(timeLeft(ctx) / 3 * 2))
 	limit := timeLeft(ctx) / 4
-	for ; len(all) > 0 && !late(); all = all[1:] {
-		c := all[0]
-		switch _, err := within(ctx, limit, func(ctx context.Context) error { return s.directory(ctx, c) }); {
-		case err == nil:
-		case s.endsRun(ctx, err):
-			return nil, nil, err
-		case errors.Is(err, storage.ErrDenied): // perhaps only for one object
-			s.Denied = err
-		default:
-			klog.FromContext(ctx).Error(err, "[coredump] Failed to count or remove crash records; the next run continues", "key", c.Dir())
-			s.Failed++
+	for _, c := range all {
+		c.small = s.isSmall(c)
+		if !p.start(c, func() error { return s.handle(ctx, c, limit) }) {
+			break
 		}
 	}
-	s.leave(all)
+	if err := p.wait(); err != nil {
+		return nil, nil, err
+	}
+	s.leave(s.unplanned)
 	s.logs.finish()
 	return &Plan{Policy: s.dumpPlan.Policy, Now: s.dumpPlan.Now, Actions: s.unblocked()}, s.plan, nil
 }
@@ -121,18 +129,36 @@ func (s *Sweep) leave(unreached []*Crashes) {
 	}
 }
 
+// handle handles a directory within a time. It returns only an error that ends the run.
+func (s *Sweep) handle(ctx context.Context, c *Crashes, limit time.Duration) error {
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	plan, err := s.directory(limited, c)
+	if err != nil && s.endsRun(ctx, err) {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if errors.Is(err, storage.ErrDenied) { // perhaps only for one object
+		s.Denied = err
+	} else if err != nil {
+		klog.FromContext(ctx).Error(err, "[coredump] Failed to count or remove crash records; the next run continues", "key", c.Dir())
+		s.Failed++
+	}
+	s.handled[c] = plan
+	s.planHandled()
+	return nil
+}
+
 // endsRun reports whether an error concerns all namespaces.
 func (s *Sweep) endsRun(ctx context.Context, err error) bool {
 	down := errors.Is(err, storage.ErrUnavailable) && s.Bucket.Ping(ctx) != nil
 	return down || ctx.Err() != nil || errors.Is(err, storage.ErrCredentials)
 }
 
-// directory handles the oldest records of a directory, as many as fit into a history.
-func (s *Sweep) directory(ctx context.Context, c *Crashes) error {
-	defer func() {
-		c.Records = nil
-		c.logs = nil
-	}()
+// directory handles the oldest records of a directory, as many as fit into a history. It returns
+// their plan even after an error, and leaves only the logs that this plan keeps in c.
+func (s *Sweep) directory(ctx context.Context, c *Crashes) (CrashPlan, error) {
 	ns := s.existing[c.CrashKey]
 	err := s.list(ctx, c)
 	listed := err == nil
@@ -143,20 +169,41 @@ func (s *Sweep) directory(ctx context.Context, c *Crashes) error {
 		s.keepDumps(ns, nil)
 	}
 	if !listed { // without the list of logs, thinning could remove the only record with one
-		return err
+		c.Records = nil
+		c.logs = nil
+		return CrashPlan{}, err
 	}
-	actions := (&planner{Policy: s.Policy, cluster: s.Cluster, plan: s.plan}).crashes(c, s.dumpIDs)
-	s.logs.directory(c, actions)
-	c.Records = nil // frees memory for the next read of the history
-	for i := range actions {
-		if a := &actions[i]; a.thins() {
+	plan := (&planner{Policy: s.Policy, cluster: s.Cluster, plan: s.plan}).crashes(c, s.dumpIDs)
+	c.leaveLogs(plan.Actions) // frees memory for the next read of the history
+	for i := range plan.Actions {
+		if a := &plan.Actions[i]; a.thins() {
 			err = errors.Join(err, s.thin(ctx, a))
-		} else {
-			s.capSelected(a)
 		}
 	}
-	s.plan.Crashes.Actions = slices.DeleteFunc(s.plan.Crashes.Actions, CrashAction.empty)
-	return err
+	return plan, err
+}
+
+// planHandled adds the directories to the plan, up to the first one that is still being handled.
+// The caller holds mu.
+func (s *Sweep) planHandled() {
+	all := &s.plan.Crashes
+	for ; len(s.unplanned) > 0; s.unplanned = s.unplanned[1:] {
+		c := s.unplanned[0]
+		plan, ok := s.handled[c]
+		if !ok {
+			return
+		}
+		delete(s.handled, c)
+		all.Kept = all.Kept.plus(plan.Kept)
+		all.Histories = append(all.Histories, plan.Histories...)
+		for _, a := range plan.Actions {
+			if s.capSelected(&a); !a.empty() {
+				all.Actions = append(all.Actions, a)
+			}
+		}
+		s.logs.directory(c)
+		c.logs = nil
+	}
 }
 
 // list lists the records and the logs of a directory, unless Scan has done that.
@@ -174,7 +221,7 @@ func (s *Sweep) list(ctx context.Context, c *Crashes) error {
 // thin executes an action, and leaves only the number of its records in the plan.
 func (s *Sweep) thin(ctx context.Context, a *CrashAction) (err error) {
 	if !s.DryRun {
-		err = (&executor{bucket: s.Bucket, policy: s.Policy, result: s.Result}).removeCrashes(ctx, *a)
+		err = s.executor.removeCrashes(ctx, *a)
 	}
 	a.omitted = CountCrashes([]CrashAction{*a})
 	a.Records = nil

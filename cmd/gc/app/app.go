@@ -78,8 +78,8 @@ Each run adds the new crashes to the history. That needs the permissions to list
 records and to write below _gc/. A history has space for the IDs of a million crashes. Newer records
 then wait until gc has removed older ones.
 
-gc removes dumps first, and then handles the records of one namespace at a time, each in a part of
---timeout. It adds a dump without a crash record to the history before it removes the dump. After a
+gc removes dumps first, and then handles the records of one large or 16 small namespaces at a time,
+each in a part of --timeout. It adds a dump without a crash record to the history before it removes the dump. After a
 temporary error of the history, such a dump stays for up to 3 days.
 
 gc compares its clock with the store's clock. If they differ by more than an hour, or if the store

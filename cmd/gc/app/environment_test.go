@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -89,11 +90,23 @@ func (e *environment) runContext(ctx context.Context, args ...string) int {
 		Client: func(string) (kubernetes.Interface, error) { return e.client, nil },
 		Now:    func() time.Time { return e.now },
 	}
-	ctx = klog.NewContext(ctx, textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&log))))
+	ctx = klog.NewContext(ctx, textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&lockedWriter{to: &log}))))
 	code := a.Run(ctx, args)
 	e.out = out.String()
 	e.log = log.String()
 	return code
+}
+
+// lockedWriter lets several goroutines log into a buffer.
+type lockedWriter struct {
+	mu sync.Mutex
+	to *bytes.Buffer
+}
+
+func (w *lockedWriter) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.to.Write(p)
 }
 
 // resetLogs allows the next run of gc to configure klog. klog's periodic flush must not run

@@ -72,7 +72,7 @@ func (e *environment) runHanging(b hanging, args ...string) (code int) {
 	a := &App{Out: &out, Now: time.Now, Client: func(string) (kubernetes.Interface, error) { return e.client, nil }}
 	synctest.Test(e.t, func(t *testing.T) {
 		time.Sleep(time.Until(e.now))
-		ctx := klog.NewContext(t.Context(), textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&log))))
+		ctx := klog.NewContext(t.Context(), textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&lockedWriter{to: &log}))))
 		code = a.run(ctx, opts, opts.policy(&problems{}), b, nil)
 	})
 	e.now = e.now.Add(time.Hour)
@@ -241,4 +241,25 @@ func TestBucketWithManyRecordsIsHandledByNamespace(t *testing.T) {
 	e.want(e.run("--max-age=30d"), exitDone)
 	e.contains(e.log, "of each namespace separately")
 	e.contains(e.log, "keptCrashRecords=100001")
+}
+
+// No namespace alone has enough records for the protection, and each loses all of them or none.
+func TestProtectionOfRecordsCountsAllNamespacesTogether(t *testing.T) {
+	var namespaces []string
+	for i := range 40 {
+		namespaces = append(namespaces, fmt.Sprint("team-", i))
+	}
+	for _, tc := range []struct{ expired, code, left int }{{20, exitDone, 0}, {21, exitIncomplete, 1}} {
+		e := newEnvironment(t, namespaces...)
+		for _, name := range namespaces[:tc.expired] {
+			e.crash(name, name, 10*day)
+		}
+		for _, name := range namespaces[tc.expired:] {
+			e.crash(name, name, day)
+		}
+		e.want(e.run("--max-crash-age=5d"), tc.code)
+		for _, name := range namespaces[:tc.expired] {
+			e.wantRecords(name, tc.left)
+		}
+	}
 }
