@@ -11,6 +11,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
+	"example.io/coredump/pkg/util/budget"
 )
 
 const (
@@ -43,7 +44,11 @@ func (r *Reader) compute(ctx context.Context, scope storage.Scope, ns namespaceI
 	if err != nil {
 		return nil, err
 	}
-	p := part{ns, scope.Workload}
+	return r.computeListed(ctx, part{ns, scope.Workload}, l, t, memory)
+}
+
+// computeListed is the part of compute after the list. memory is the reservation of l.
+func (r *Reader) computeListed(ctx context.Context, p part, l *history.Listing, t claimTimes, memory *budget.Reservation) (*computed, error) {
 	version := l.Version()
 	claimed := t.now.String() + t.since.String()
 	if known, _ := r.cache.Get(p); known.isCurrent(version, claimed) {

@@ -27,7 +27,10 @@ import (
 const (
 	// maxAhead is the number of namespaces that a list reads ahead, at the same time.
 	// Most of the time, it waits for the bucket.
-	maxAhead = 16
+	maxAhead = 64
+	// maxCounted is the number of those whose crashes it counts at the same time. That needs much more
+	// memory and many more requests than their keys.
+	maxCounted = 16
 	// manyGroups is the number of groups of a large namespace. A page of a list first reads only as
 	// many namespaces as it then needs.
 	manyGroups = 100
@@ -110,35 +113,66 @@ func (r *Reader) inScope(
 	}
 	list := func(ctx context.Context) iter.Seq2[namespaceID, error] { return r.namespaces(ctx, scope, first) }
 	times := sync.OnceValues(func() (claimTimes, error) { return r.claimTimes(ctx, false) })
+	counting := make(chan struct{}, maxCounted)
 	return readahead.Map(ctx, list, func(ctx context.Context, ns namespaceID) (*computed, error) {
 		t, err := times()
 		if err != nil {
 			return nil, err
 		}
-		return r.computeOrSkip(ctx, scope, ns, t)
+		return r.computeOrSkip(ctx, scope, ns, t, counting)
 	}, ahead)
 }
 
-// computeOrSkip is compute, but skips a namespace that must not hide the others: one with a damaged
-// history, and in a partial list one that is too large or too slow.
-func (r *Reader) computeOrSkip(ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes) (*computed, error) {
-	partial := scope.Omit.IsPartial()
-	limited := ctx
-	if partial {
-		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, storage.SlowNamespace)
-		defer cancel()
-	}
-	c, err := r.compute(limited, scope, ns, t, false)
+// computeOrSkip is computeInTurn, but skips a namespace that must not hide the others: one with a
+// damaged history, and in a partial list one that is too large or too slow.
+func (r *Reader) computeOrSkip(
+	ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes, counting chan struct{},
+) (*computed, error) {
+	c, err := r.computeInTurn(ctx, scope, ns, t, counting)
 	if err == nil || scope.Namespace != "" || ctx.Err() != nil {
 		return c, err
 	}
-	err = cmp.Or(limited.Err(), err)
-	overLimit := partial && apistatus.WhySkipped(err) != ""
+	overLimit := scope.Omit.IsPartial() && apistatus.WhySkipped(err) != ""
 	if overLimit || errors.Is(err, storage.ErrCorrupt) {
 		return skipped(ns, err), nil
 	}
 	return nil, fmt.Errorf("namespace %s: %w", ns.name, err)
+}
+
+// computeInTurn is compute, but waits for the semaphore counting after the list. In a partial list,
+// it takes at most storage.SlowNamespace, without that wait for other namespaces.
+func (r *Reader) computeInTurn(
+	ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes, counting chan struct{},
+) (*computed, error) {
+	memory := r.budget.Begin(scope.Namespace)
+	defer memory.Release()
+	begin := time.Now()
+	l, err := limited(ctx, scope, storage.SlowNamespace, func(ctx context.Context) (*history.Listing, error) {
+		return r.history.WithMemory(memory).List(ctx, ns.name, ns.uid)
+	})
+	if err != nil {
+		return nil, err
+	}
+	left := storage.SlowNamespace - time.Since(begin)
+	counting <- struct{}{} // the others end with ctx
+	defer func() { <-counting }()
+	return limited(ctx, scope, left, func(ctx context.Context) (*computed, error) {
+		return r.computeListed(ctx, part{ns, scope.Workload}, l, t, memory)
+	})
+}
+
+// limited calls f, in a partial list with a timeout. The timeout then replaces the error of f.
+func limited[T any](ctx context.Context, scope storage.Scope, d time.Duration, f func(context.Context) (T, error)) (T, error) {
+	if !scope.Omit.IsPartial() {
+		return f(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	result, err := f(ctx)
+	if err != nil {
+		err = cmp.Or(ctx.Err(), err)
+	}
+	return result, err
 }
 
 // namespaces yields the current namespaces in scope, sorted by name, without those before first.
