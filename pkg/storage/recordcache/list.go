@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 )
 
 // blockLength is the number of items that are compressed together.
@@ -22,6 +23,13 @@ var listCompressor = sync.OnceValue(newCompressor)
 type List[T any] struct {
 	blocks []block[T]
 	rest   []T // not compressed yet
+	// open is the block that was read last. Most searches come in the order of the list.
+	open atomic.Pointer[openBlock[T]]
+}
+
+type openBlock[T any] struct {
+	index int
+	items []T
 }
 
 type block[T any] struct {
@@ -44,6 +52,9 @@ func (l *List[T]) Len() int { return len(l.blocks)*blockLength + len(l.rest) }
 // Size returns the approximate memory in bytes.
 func (l *List[T]) Size() int64 {
 	size := (len(l.blocks) + cap(l.rest)) * overhead
+	if len(l.blocks) > 0 {
+		size += blockLength * overhead // for l.open
+	}
 	for _, b := range l.blocks {
 		size += cap(b.data)
 	}
@@ -65,14 +76,18 @@ func (l *List[T]) From(reached func(T) bool) iter.Seq[T] {
 	}
 }
 
-// block returns the items of a block, or those after the last block.
+// block returns the items of a block, or those after the last block. They are shared.
 func (l *List[T]) block(i int) (items []T) {
 	if i == len(l.blocks) {
 		return l.rest
 	}
+	if open := l.open.Load(); open != nil && open.index == i {
+		return open.items
+	}
 	if err := listCompressor().decompress(l.blocks[i].data, &items); err != nil {
 		panic(err) // Add has compressed the data
 	}
+	l.open.Store(&openBlock[T]{i, items})
 	return items
 }
 

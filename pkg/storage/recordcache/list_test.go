@@ -42,3 +42,16 @@ func TestMergedListsYieldTheirItemsFromAnyPosition(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchesInOneBlockDecompressItOnce(t *testing.T) {
+	var l List[int]
+	for i := range 2 * blockLength {
+		l.Add(i)
+	}
+	for _, i := range []int{0, 1, 0} {
+		first := l.block(i)
+		if shared := &l.block(i)[0] == &first[0]; !shared || first[0] != i*blockLength {
+			t.Errorf("block %d begins with %d, and a second read shares it: %t; want %d and true", i, first[0], shared, i*blockLength)
+		}
+	}
+}
