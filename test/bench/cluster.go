@@ -38,9 +38,9 @@ const clusterNodes = 1000
 // have their own result, because they depend on clusterNodes and not on the crashes.
 //
 // Three benchmarks check that an overload does no harm: no program may reach its memory limit, and
-// gc must remove the old dumps. cluster_10l is ten times the supported size. cluster_unthinned has
-// that size without retention.maxRecordsPerGroup, which is 8.6 million records. cluster_recovery
-// adds the setting to that bucket.
+// gc must remove the old dumps. cluster_10l is ten times cluster_l, and has further steps; see
+// largest. cluster_unthinned is cluster_l without retention.maxRecordsPerGroup, which is 8.6
+// million records. cluster_recovery adds the setting to that bucket.
 func clusterBenchmarks() []benchmark {
 	thinning := []string{scale.Thinning}
 	l := scale.Sized(1000, 1000, 200)
@@ -51,18 +51,19 @@ func clusterBenchmarks() []benchmark {
 	}
 	supported = append(supported,
 		result{name: "_rss_apiserver_mib", Unit: "MiB", most: 400}, result{name: "_rss_gc_mib", Unit: "MiB", most: 300},
-		result{name: "_gc_s", Unit: "s", most: 600}, result{name: "_dollars_per_month", Unit: "$", most: 45},
+		result{name: "_gc_s", Unit: "s", most: 40}, result{name: "_dollars_per_month", Unit: "$", most: 45},
 		result{name: "_checks_dollars_per_month", Unit: "$", most: 4})
 	supported = append(supported, notifyResults...)
 	gc := result{name: "_rss_gc_mib", Unit: "MiB", most: 512}
 	overloaded := []result{{name: "_rss_apiserver_mib", Unit: "MiB", most: 512}, {name: "_small_namespace_s", Unit: "s"}, gc}
+	largest := slices.Concat(overloaded, largestResults)
 	recovered := []result{{name: "_runs", Unit: "runs", most: recoveryRuns}, gc}
 	return []benchmark{
 		youngLoops(), hourlyCrashes(),
 		clusterPart{name: "cluster_m", size: scale.Sized(150, 60, 10), chartValues: thinning, measure: (*model).supported}.with(supported),
 		clusterPart{name: "cluster_l", size: l, chartValues: thinning, measure: (*model).supported}.with(supported),
 		clusterPart{name: "cluster_l_cronjobs", size: l.WithCronJobs(100), chartValues: thinning, measure: (*model).supported}.with(supported),
-		clusterPart{name: "cluster_10l", size: scale.Sized(10_000, 10_000, 2000), chartValues: thinning, measure: (*model).overloaded}.with(overloaded),
+		clusterPart{name: "cluster_10l", size: scale.Sized(10_000, 10_000, 2000), chartValues: thinning, measure: (*model).largest}.with(largest),
 		clusterPart{name: "cluster_unthinned", size: l, unthinned: true, measure: (*model).overloaded}.with(overloaded),
 		clusterPart{name: "cluster_recovery", size: l, unthinned: true, chartValues: thinning, measure: (*model).recovery}.with(recovered),
 	}
@@ -81,16 +82,8 @@ func (p clusterPart) with(results []result) benchmark {
 func (m *model) supported(ctx context.Context) error {
 	big := m.size.Namespaces[0]
 	for _, c := range clusterCommands {
-		if err := m.restart(ctx); err != nil {
+		if err := m.firstAndRepeated(ctx, c); err != nil {
 			return err
-		}
-		for _, suffix := range []string{"_first_s", "_repeated_s"} {
-			m.s3.Take()
-			took, err := c.run(m, ctx, big)
-			m.check(c.name[1:], err)
-			requests, _ := m.s3.Take()
-			progress("         %+v", requests)
-			m.report(c.name+suffix, took.Seconds())
 		}
 	}
 	m.underLoad(ctx, false, func() {
@@ -99,24 +92,44 @@ func (m *model) supported(ctx context.Context) error {
 			m.check(c.name[1:]+" under load", err)
 		}
 	})
-	nodes := m.bucket.MonthOfNodes(ctx)
-	took, requests := m.runGC(ctx, 1)
-	m.report("_gc_s", took.Seconds())
-	m.report("_dollars_per_month", nodes+requests.MonthOfGC())
-	m.report("_checks_dollars_per_month", scale.MonthOfChecks(clusterNodes))
-	if err := m.countAgain(ctx, scale.Big); err != nil {
+	m.gcAndCost(ctx, clusterNodes)
+	if err := m.countAgain(ctx, ""); err != nil {
 		return err
 	}
 	return m.notify(ctx)
 }
 
-// overloaded measures a cluster in which only the requests for a small namespace must succeed.
-func (m *model) overloaded(ctx context.Context) error {
+// firstAndRepeated measures a command twice, as the only client of a new server.
+func (m *model) firstAndRepeated(ctx context.Context, c clusterCommand) error {
 	if err := m.restart(ctx); err != nil {
 		return err
 	}
+	for _, suffix := range []string{"_first_s", "_repeated_s"} {
+		m.s3.Take()
+		took, err := c.run(m, ctx, m.size.Namespaces[0])
+		m.check(c.name[1:], err)
+		requests, _ := m.s3.Take()
+		progress("         %+v", requests)
+		m.report(c.name+suffix, took.Seconds())
+	}
+	return nil
+}
+
+// overloaded measures a cluster in which only the requests for a small namespace must succeed.
+func (m *model) overloaded(ctx context.Context) error {
 	small := m.size.Namespaces[1]
-	m.underLoad(ctx, true, func() { m.besideLargeRequests(ctx, small) })
+	if err := m.overload(ctx, small); err != nil {
+		return err
+	}
 	m.runGC(ctx, gcSpeed)
 	return m.countAgain(ctx, small.Name)
+}
+
+// overload sends all requests to a new server at once.
+func (m *model) overload(ctx context.Context, small scale.Namespace) error {
+	if err := m.restart(ctx); err != nil {
+		return err
+	}
+	m.underLoad(ctx, true, func() { m.besideLargeRequests(ctx, small) })
+	return nil
 }

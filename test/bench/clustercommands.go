@@ -31,7 +31,8 @@ var (
 		{"_info", 3, 2, (*model).info}, {"_first_rows", 3, 2, (*model).firstRows},
 		{"_gate", 10, 3, (*model).gate}, {"_groups", 10, 3, (*model).groups},
 	}
-	clusterCommands = append(namespaceCommands, clusterCommand{"_all_groups", 60, 15, (*model).allGroups})
+	allGroupsCommand = clusterCommand{"_all_groups", 60, 15, (*model).allGroups}
+	clusterCommands  = append(namespaceCommands, allGroupsCommand)
 )
 
 func (m *model) command(ctx context.Context, args ...string) *exec.Cmd {

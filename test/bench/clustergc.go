@@ -35,6 +35,15 @@ func (m *model) recovery(ctx context.Context) error {
 	return m.countAgain(ctx, "")
 }
 
+// gcAndCost measures a run of gc with the full delay, and the cost of a month.
+func (m *model) gcAndCost(ctx context.Context, nodes int) {
+	writes := m.bucket.MonthOfNodes(ctx)
+	took, requests := m.runGC(ctx, 1)
+	m.report("_gc_s", took.Seconds())
+	m.report("_dollars_per_month", writes+requests.MonthOfGC())
+	m.report("_checks_dollars_per_month", scale.MonthOfChecks(nodes))
+}
+
 // runGC stops the API server, runs gc, and checks that it has removed the old dumps. It divides the
 // delay of the store and the timeout of gc by speed. Only a shortened run may be incomplete.
 func (m *model) runGC(ctx context.Context, speed time.Duration) (time.Duration, scale.Requests) {

@@ -37,12 +37,7 @@ func (m *model) notify(ctx context.Context) error {
 	if err := m.restart(ctx); err != nil {
 		return err
 	}
-	var posted atomic.Value
-	posted.Store("")
-	alertmanager := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		posted.Store(string(body))
-	}))
+	alertmanager := newAlertmanager()
 	defer alertmanager.Close()
 	p, err := m.startNotify(alertmanager.URL)
 	if err != nil {
@@ -68,10 +63,31 @@ func (m *model) notify(ctx context.Context) error {
 	if err := m.bucket.NewBug(ctx, crashed); err != nil {
 		return err
 	}
+	return m.awaitAlert(ctx, p, alertmanager, crashed)
+}
+
+// alertReceiver is an Alertmanager that keeps the last request.
+type alertReceiver struct {
+	*httptest.Server
+	posted atomic.Value
+}
+
+func newAlertmanager() *alertReceiver {
+	a := &alertReceiver{}
+	a.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		a.posted.Store(string(body))
+	}))
+	return a
+}
+
+// awaitAlert reports the time until notify has sent the alert for scale.Bucket.NewBug, and its
+// memory.
+func (m *model) awaitAlert(ctx context.Context, p *cluster.Process, a *alertReceiver, crashed time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()
-	err = p.WaitFor(ctx, func(context.Context) error {
-		alerts := fmt.Sprint(posted.Load())
+	err := p.WaitFor(ctx, func(context.Context) error {
+		alerts := fmt.Sprint(a.posted.Load())
 		if !strings.Contains(alerts, "deployment/"+scale.Healthy) || strings.Contains(alerts, "deployment/web") {
 			return fmt.Errorf("the alerts are %.700s, want one for %s, and none for an old bug", alerts, scale.Healthy)
 		}
@@ -117,9 +133,7 @@ func notifyCost(p clusterPart, d time.Duration, most float64) benchmark {
 		if err := m.restart(ctx); err != nil {
 			return err
 		}
-		alertmanager := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			_, _ = io.Copy(io.Discard, r.Body) // an unread body can reset the connection
-		}))
+		alertmanager := newAlertmanager()
 		defer alertmanager.Close()
 		process, err := m.startNotify(alertmanager.URL)
 		if err != nil {
