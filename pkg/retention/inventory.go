@@ -23,8 +23,8 @@ type Inventory struct {
 	lacksRecords bool
 	// logsUnknown is true if directories without hasLogs can have logs too.
 	logsUnknown bool
-	// listed is the number of objects with crash records or logs that Scan has added, and largest the
-	// highest number of one directory.
+	// listed is the number of objects with crash records or logs that Scan has added. largest is
+	// the highest number of one directory.
 	listed, largest int
 	// Uploads contains the unfinished uploads of dumps, modules, crash records and logs.
 	Uploads []storage.Upload

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// workers is the number of small directories that gc handles at the same time. Most of the time,
-	// each waits for the store.
+	// workers is the number of small directories that gc handles at the same time. Each mostly
+	// waits for the store.
 	workers = 16
 	// smallCrashes limits the records and dumps of a small directory. smallRecords and
 	// smallHistories limit the bytes that gc may have to read for it.

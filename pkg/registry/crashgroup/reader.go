@@ -28,7 +28,7 @@ const (
 	// maxAhead is the number of namespaces that a list reads ahead, at the same time.
 	// Most of the time, it waits for the bucket.
 	maxAhead = 64
-	// maxCounted is the number of those whose crashes it counts at the same time. That needs much more
+	// maxCounted is the number of namespaces that it counts at the same time. That needs much more
 	// memory and many more requests than their keys.
 	maxCounted = 16
 	// manyGroups is the number of groups of a large namespace. A page of a list first reads only as
