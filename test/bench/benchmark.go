@@ -31,7 +31,7 @@ var errSkipped = errors.New("skipped")
 type values map[string]float64
 
 var benchmarks = append([]benchmark{
-	uploads, heapDumps, downloads, sparseGzip, ordinaryGzip, remoteCores, plantedBugs, watches,
+	uploads, heapDumps, downloads, network, sparseGzip, ordinaryGzip, remoteCores, plantedBugs, watches,
 	holds, untouchedHolds, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
 	snapshots, largeSnapshots, idleExits, demo, pythonHeaps, holders, largeHolders, overviews,
 	idleVolumes, completedPods,

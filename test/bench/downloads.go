@@ -53,19 +53,19 @@ func measureDownloads(ctx context.Context, b *bench) (v values, err error) {
 		return nil, err
 	}
 	env := "KUBECONFIG=" + c.Admin
-	plugin := fmt.Sprintf("kubectl coredump download -n %s %s", namespace, names[0])
+	plugin := pluginDownload(names[0])
 	ours, err := b.download(ctx, plugin, core, env)
 	if err != nil {
 		return nil, err
 	}
 	// The format tar.gz needs the most memory, because the server decompresses zstd and compresses
 	// with gzip for each client. The plugin verifies the SHA-256, so tar's output is hashed, too.
-	raw := rawDownload(names[0], "tar.gz")
+	raw := rawDownload(names[0], "proxy", "tar.gz")
 	_, unpacked, err := b.shell(ctx, raw+" | tar -xz; find . -type f -size +1M -exec sha256sum {} +", env)
 	if err != nil {
 		return nil, err
 	}
-	rate, err := b.compareWithConstant(ctx, c, rawDownload(names[0], "tar.zst"))
+	rate, err := b.compareWithConstant(ctx, c, rawDownload(names[0], "proxy", "tar.zst"))
 	if err != nil {
 		return nil, err
 	}
@@ -74,14 +74,7 @@ func measureDownloads(ctx context.Context, b *bench) (v values, err error) {
 		return nil, err
 	}
 	start := time.Now()
-	group, crowd := errgroup.WithContext(ctx)
-	for range downloaders {
-		group.Go(func() error {
-			_, _, err := b.shell(crowd, raw+" >/dev/null", env)
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
+	if err := b.downloadTogether(ctx, c, raw); err != nil {
 		return nil, err
 	}
 	took := time.Since(start)
@@ -97,10 +90,27 @@ func measureDownloads(ctx context.Context, b *bench) (v values, err error) {
 	}, err
 }
 
+// downloadTogether runs a raw download for all downloaders at the same time.
+func (b *bench) downloadTogether(ctx context.Context, c *control, raw string) error {
+	group, ctx := errgroup.WithContext(ctx)
+	for range downloaders {
+		group.Go(func() error {
+			_, _, err := b.shell(ctx, raw+" >/dev/null", "KUBECONFIG="+c.Admin)
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+// pluginDownload returns the command that downloads a dump with the plugin.
+func pluginDownload(name string) string {
+	return fmt.Sprintf("kubectl coredump download -n %s %s", namespace, name)
+}
+
 // rawDownload returns the command that downloads a dump without the plugin.
-func rawDownload(name, format string) string {
-	return fmt.Sprintf("kubectl get --raw '/apis/coredump.example.io/v1alpha1/namespaces/%s/coredumps/%s/proxy?format=%s'",
-		namespace, name, format)
+func rawDownload(name, subresource, format string) string {
+	return fmt.Sprintf("kubectl get --raw '/apis/coredump.example.io/v1alpha1/namespaces/%s/coredumps/%s/%s?format=%s'",
+		namespace, name, subresource, format)
 }
 
 // download returns the duration of a download with the plugin, and then compares it with the core.
@@ -190,13 +200,19 @@ func (b *bench) startWithDumps(ctx context.Context, cores ...string) (c *control
 	if _, c.handlerMiB, err = b.upload(ctx, c, cores...); err != nil {
 		return c, nil, err
 	}
+	names, err = c.serveDumps(ctx, len(cores))
+	return c, names, err
+}
+
+// serveDumps starts apiserver, and returns the names of the dumps, of which there must be n.
+func (c *control) serveDumps(ctx context.Context, n int) (names []string, err error) {
 	if c.server, err = c.system.StartAPIServer(ctx); err != nil {
-		return c, nil, err
+		return nil, err
 	}
 	out, err := c.Kubectl(ctx, c.Admin, "get", "coredumps", "-n", namespace, "-o", "jsonpath={.items[*].metadata.name}")
 	names = strings.Fields(string(out))
-	if err == nil && len(names) != len(cores) {
-		err = fmt.Errorf("there are dumps %v, want %d", names, len(cores))
+	if err == nil && len(names) != n {
+		err = fmt.Errorf("there are dumps %v, want %d", names, n)
 	}
-	return c, names, err
+	return names, err
 }

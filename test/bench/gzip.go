@@ -80,7 +80,7 @@ func (b *bench) gzipCPU(ctx context.Context, c *control, name string) (time.Dura
 	if err != nil {
 		return 0, err
 	}
-	if _, _, err := b.shell(ctx, rawDownload(name, "tar.gz")+" >/dev/null", "KUBECONFIG="+c.Admin); err != nil {
+	if _, _, err := b.shell(ctx, rawDownload(name, "proxy", "tar.gz")+" >/dev/null", "KUBECONFIG="+c.Admin); err != nil {
 		return 0, err
 	}
 	after, err := processCPU(c.server.PID())

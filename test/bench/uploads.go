@@ -42,16 +42,15 @@ func measureUploads(ctx context.Context, b *bench) (values, error) {
 	if err != nil {
 		return nil, err
 	}
-	env := append(b.store.RootEnv(), "AWS_DEFAULT_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true", "RCLONE_CONFIG=/dev/null")
-	_, aws, err := b.shell(ctx, fmt.Sprintf("/usr/bin/aws --endpoint-url=%s s3 cp --only-show-errors %s s3://%s/aws/core", b.store.Endpoint, core, cluster.Bucket), env...)
-	if err := errors.Join(err, b.emptyStore()); err != nil {
+	aws, err := b.awsUpload(ctx, b.store, core)
+	if err != nil {
 		return nil, err
 	}
 	// Two defaults of rclone do not fit this S3 server. The server does not answer "100 Continue",
 	// so rclone waits a second for each part. And the server lists the parts in an extended
 	// attribute of ext4, which is too small for parts of 5 MiB. The other tools use 8 MiB.
 	_, rclone, err := b.shell(ctx, fmt.Sprintf("/usr/bin/rclone copyto --expect-continue-timeout=0 --s3-chunk-size=8Mi %s \":s3,provider=Other,env_auth=true,region=us-east-1,endpoint='%s':%s/rclone/core\"",
-		core, b.store.Endpoint, cluster.Bucket), env...)
+		core, b.store.Endpoint, cluster.Bucket), append(peerEnv(b.store), "RCLONE_CONFIG=/dev/null")...)
 	if err := errors.Join(err, b.emptyStore()); err != nil {
 		return nil, err
 	}
@@ -67,6 +66,22 @@ func measureUploads(ctx context.Context, b *bench) (values, error) {
 		"upload_vs_rclone":    rclone.Seconds() / ours.Seconds(),
 		"upload_mib_s":        float64(size>>20) / ours.Seconds(),
 	}, errors.Join(err, b.emptyStore())
+}
+
+// peerEnv returns the environment with which other tools use a store, and no other server.
+func peerEnv(store *cluster.Store) []string {
+	return append(store.RootEnv(), "AWS_DEFAULT_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true")
+}
+
+// awsS3 runs "aws s3" for a store, and returns its output and duration.
+func (b *bench) awsS3(ctx context.Context, store *cluster.Store, args string) (string, time.Duration, error) {
+	return b.shell(ctx, fmt.Sprintf("/usr/bin/aws --endpoint-url=%s s3 %s", store.Endpoint, args), peerEnv(store)...)
+}
+
+// awsUpload returns the duration of an upload with the AWS CLI, and then empties the store.
+func (b *bench) awsUpload(ctx context.Context, store *cluster.Store, core string) (time.Duration, error) {
+	_, took, err := b.awsS3(ctx, store, fmt.Sprintf("cp --only-show-errors %s s3://%s/aws/core", core, cluster.Bucket))
+	return took, errors.Join(err, b.emptyStore())
 }
 
 // core returns the path of a core with size bytes, which it creates at the first call.
