@@ -47,6 +47,9 @@ type Config struct {
 	StallTimeout time.Duration
 	// CompressWorkers is the number of goroutines that compress a download.
 	CompressWorkers int
+	// ReadAheadMemory is the number of bytes that all downloads together can read ahead with further
+	// connections to the object store. It is not a part of Memory.
+	ReadAheadMemory int64
 	// PresignTTL is the time after which presigned URLs expire. 0 disables them. Other values
 	// require a bucket that implements storage.Presigner.
 	PresignTTL time.Duration
@@ -94,6 +97,7 @@ func New(c Config) (*genericapiserver.GenericAPIServer, error) {
 	dumps := storage.NewDumps(withPresigner(bucket, c.Bucket))
 	dumps.LimitCache(c.RecordCacheSize)
 	dumps.SetBudget(c.Memory)
+	dumps.SetReadAhead(c.ReadAheadMemory)
 	group.VersionedResourcesStorageMap[v1alpha1.SchemeGroupVersion.Version] = c.resources(dumps.Identified(), index, storage.NewModules(bucket))
 	if err := server.InstallAPIGroup(&group); err != nil {
 		return nil, err

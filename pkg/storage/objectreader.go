@@ -59,23 +59,28 @@ func (r *ObjectReader) Read(p []byte) (int, error) {
 		return 0, nil
 	}
 	for r.err == nil {
-		if r.next == r.end {
-			r.err = io.EOF
-			break
-		}
-		n, err := r.read(p)
-		r.next += int64(n)
-		if n > 0 {
-			r.failures = 0
-		}
-		if err != nil && r.next < r.end {
-			r.recover(err)
-		}
-		if n > 0 {
+		if n := r.attempt(p); n > 0 {
 			return n, nil
 		}
 	}
 	return 0, r.err
+}
+
+// attempt reads once. It sets r.err at the end, and after a final error.
+func (r *ObjectReader) attempt(p []byte) int {
+	if r.next == r.end {
+		r.err = io.EOF
+		return 0
+	}
+	n, err := r.read(p)
+	r.next += int64(n)
+	if n > 0 {
+		r.failures = 0
+	}
+	if err != nil && r.next < r.end {
+		r.recover(err)
+	}
+	return n
 }
 
 func (r *ObjectReader) read(p []byte) (int, error) {

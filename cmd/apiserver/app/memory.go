@@ -15,7 +15,13 @@ const (
 	defaultHeap = 400 << 20
 	// minBudget is sufficient for pages of lists, and for watches of a few thousand records.
 	minBudget = 32 << 20
+	// maxReadAhead is sufficient for two downloads.
+	maxReadAhead = 48 << 20
 )
+
+// readAheadMemory returns the size of the pool for downloads. It is a part of the heap that the
+// budget leaves, so it shrinks with a heap limit below the default.
+func readAheadMemory(heap int64) int64 { return min(heap/8, maxReadAhead) }
 
 // wastesMemory reports whether a heap limit leaves much of the memory limit unused. Releases up to
 // 5eb836a2 set GOMEMLIMIT by default, and upgrades can keep that.

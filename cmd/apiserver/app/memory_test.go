@@ -28,3 +28,11 @@ func TestBudgetFollowsTheMemoryLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestReadAheadShrinksWithTheHeapLimit(t *testing.T) {
+	for heap, want := range map[int64]int64{math.MaxInt64: 48 << 20, defaultHeap: 48 << 20, 200 << 20: 25 << 20} {
+		if got := readAheadMemory(heap); got != want {
+			t.Errorf("readAheadMemory(%d) = %d, want %d", heap, got, want)
+		}
+	}
+}
