@@ -15,7 +15,7 @@ const (
 	maxPiece   = 16 << 20
 	maxBuffers = 64 << 20
 	// pieceTime is the duration of a request at which pieces no longer grow.
-	pieceTime = time.Second
+	pieceTime = 2 * time.Second
 )
 
 // pieceSizer chooses the sizes of one worker's pieces, and owns their buffer.
