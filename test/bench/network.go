@@ -22,7 +22,7 @@ const (
 	connectionRate = 70_000_000
 	// slowdown multiplies storeDelay and divides connectionRate, so that two cores are not the limit.
 	// The times in the results are divided by it, so they apply to a machine that is as much faster.
-	slowdown = 5
+	slowdown = 8
 	// networkRounds is the number of times that each download is measured.
 	networkRounds = 3
 )
