@@ -20,8 +20,8 @@ import (
 const (
 	// connectionRate is the number of bytes per second that a connection to Amazon S3 transfers.
 	connectionRate = 70_000_000
-	// slowdown multiplies storeDelay and divides connectionRate, so that two cores are not the limit.
-	// The times in the results are divided by it, so they apply to a machine that is as much faster.
+	// slowdown multiplies storeDelay and divides connectionRate, so that two cores are not the
+	// limit. The times in the results are divided by it, including their CPU time.
 	slowdown = 8
 	// networkRounds is the number of times that each download is measured.
 	networkRounds = 3
@@ -74,6 +74,9 @@ func measureNetwork(ctx context.Context, b *bench) (_ values, err error) {
 	r.control, err = b.startControl(ctx)
 	defer r.stop()
 	if err != nil {
+		return nil, err
+	}
+	if err := r.RestartAPIServer(ctx, time.Minute*slowdown); err != nil { // the timeout of dump
 		return nil, err
 	}
 	r.system.Store = &cluster.Store{Endpoint: proxy.URL}
