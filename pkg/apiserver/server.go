@@ -47,8 +47,8 @@ type Config struct {
 	StallTimeout time.Duration
 	// CompressWorkers is the number of goroutines that compress a download.
 	CompressWorkers int
-	// ReadAheadMemory is the number of bytes that all downloads together can read ahead with further
-	// connections to the object store. It is not a part of Memory.
+	// ReadAheadMemory is the number of bytes that all downloads together can read ahead with
+	// further connections to the object store. It is not a part of Memory.
 	ReadAheadMemory int64
 	// PresignTTL is the time after which presigned URLs expire. 0 disables them. Other values
 	// require a bucket that implements storage.Presigner.

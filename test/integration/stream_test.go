@@ -50,7 +50,8 @@ func TestFailuresOfTheStoreInterruptDownloads(t *testing.T) {
 	ns := f.namespace(t, "breaks")
 	config := f.user(t, "alice", ns, "coredump-downloader")
 	alice := f.curl(t, "alice")
-	c := core{namespace: ns, pod: "web-0", container: "app", seed: 1, size: largeCore}
+	const readAhead = 24 << 20 // of apiserver, if the store is slow
+	c := core{namespace: ns, pod: "web-0", container: "app", seed: 1, size: largeCore + readAhead}
 	d := f.dump(t, c)
 
 	t.Run("the store is killed", func(t *testing.T) {
