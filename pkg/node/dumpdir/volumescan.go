@@ -60,9 +60,12 @@ func (v *Volume) Scan(s Selection) (names int, denied error) {
 	v.selection = s
 	due, denied := v.update(root, list)
 	slices.SortFunc(due, func(a, b string) int { return v.closed[b].state.changed().Compare(v.closed[a].state.changed()) })
+	if len(due) > 0 {
+		v.observeWriters()
+	}
 	for _, name := range due {
-		if c := v.closed[name]; c.selected && !v.mayHavePlaceFor(c) {
-			continue
+		if c := v.closed[name]; c.selected && len(v.held) == maxHeld && v.displacedBy(c, false) == nil {
+			continue // even without a writer, it would get no place
 		}
 		switch f, err := root.Open(name); { // after an error, the next scan tries again
 		case errors.Is(err, fs.ErrPermission):
@@ -135,12 +138,13 @@ func (v *Volume) hold(f *File) bool {
 		v.closed[f.base] = closedFile{state: stateOf(&f.stat), unselected: true}
 		return false
 	}
+	d.observeWriter()
 	if len(v.held) == maxHeld {
 		c := v.closed[f.base]
-		other := v.displacedBy(d, !c.wasHeld)
+		c.selected = true
+		c.isFile = isFile(d)
+		other := v.displacedBy(c, isUnfinishedFile(d))
 		if other == nil {
-			c.selected = true
-			c.isFile = isFile(d)
 			v.closed[f.base] = c
 			return false
 		}
@@ -151,37 +155,27 @@ func (v *Volume) hold(f *File) bool {
 	return true
 }
 
-// mayHavePlaceFor reports whether a place is free, or displacedBy can find one for a selected file.
-// It makes no system call.
-func (v *Volume) mayHavePlaceFor(c closedFile) bool {
-	return len(v.held) < maxHeld || slices.ContainsFunc(v.held, func(d *VolumeFile) bool {
-		if isFile(d) {
-			return !c.isFile || d.seen.writer == writerOpen
-		}
-		return !c.isFile && !c.wasHeld && !d.seen.complete
-	})
-}
-
-// displacedBy returns the open dump that must be closed for d, or nil. It then waits for a free
-// place.
+// displacedBy returns the open dump that must be closed for a selected file, or nil. That dump then
+// waits for a free place. unfinished is isUnfinishedFile for c. displacedBy makes no system call,
+// and never returns a dump that is being copied.
 //
 //   - A file that is open for writing, such as a log, is closed for all but other such files.
-//   - Other files are closed for cores and heap dumps, unless they are being copied.
+//   - Other files are closed for cores and heap dumps.
 //   - The incomplete core or heap dump that has been unchanged longest is closed for a new one.
-func (v *Volume) displacedBy(d *VolumeFile, isNew bool) *VolumeFile {
-	if i := slices.IndexFunc(v.held, isUnfinishedFile); i >= 0 && !isUnfinishedFile(d) {
+func (v *Volume) displacedBy(c closedFile, unfinished bool) *VolumeFile {
+	if i := slices.IndexFunc(v.held, isUnfinishedFile); i >= 0 && !unfinished {
 		return v.held[i]
 	}
-	if isFile(d) {
+	if c.isFile {
 		return nil
 	}
 	if i := slices.IndexFunc(v.held, isDisplaceable); i >= 0 {
 		return v.held[i]
 	}
 	incomplete := slices.DeleteFunc(slices.Clone(v.held), func(d *VolumeFile) bool {
-		return isFile(d) || d.seen.complete || d.seen.since.IsZero() // not yet observed
+		return d.scan != nil || d.seen.complete || d.seen.since.IsZero() // not yet observed
 	})
-	if !isNew || len(incomplete) == 0 {
+	if c.wasHeld || len(incomplete) == 0 {
 		return nil
 	}
 	return slices.MinFunc(incomplete, byTime)
