@@ -73,26 +73,28 @@ func (c *CRI) lastOf(ctx context.Context, runs []Run, name string) (last []insta
 		if r.Name != name || len(last) == 2 {
 			continue
 		}
-		finished, err := c.endOf(ctx, r)
+		end, err := c.endOf(ctx, r)
 		if err != nil {
 			break // the kubelet removes the older run first
 		}
 		_, scheme := c.get()
 		start := RunStart{ID: scheme + "://" + r.ContainerID, Started: r.Created, Restarted: r.Restarted}
-		last = append(last, instance{RunStart: start, Finished: finished})
+		last = append(last, instance{
+			RunStart: start, Finished: createdAt(end.GetFinishedAt()),
+			failed: isFailure(end.GetExitCode(), end.GetReason(), r.Created),
+		})
 	}
 	return last
 }
 
-// endOf returns the end of a run, or zero while it continues. It sends a request only if neither
+// endOf returns the status of a run, or nil while it is running. It sends a request only if neither
 // the list nor an earlier status has the answer.
-func (c *CRI) endOf(ctx context.Context, r Run) (time.Time, error) {
+func (c *CRI) endOf(ctx context.Context, r Run) (*runtimeapi.ContainerStatus, error) {
 	if r.State == runtimeapi.ContainerState_CONTAINER_RUNNING {
-		return time.Time{}, nil
+		return nil, nil
 	}
 	if known, ok := c.ended.Get(r.ContainerID); ok {
-		return createdAt(known.(*runtimeapi.ContainerStatus).FinishedAt), nil
+		return known.(*runtimeapi.ContainerStatus), nil
 	}
-	status, err := c.Status(ctx, r.ContainerID)
-	return createdAt(status.GetFinishedAt()), err
+	return c.Status(ctx, r.ContainerID)
 }

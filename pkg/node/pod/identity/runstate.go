@@ -7,6 +7,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"example.io/coredump/pkg/crash/podexit"
 )
 
 // runStateTimeout limits the requests to the runtime for RunStates. It is short because the volume
@@ -34,6 +36,39 @@ type RunStates func(at time.Time) RunState
 // VolumeRunStates returns the current states for the files of a valid request. It prefers the
 // runtime, because the status of a pod can show an end only after the next run has begun.
 func (s *Sources) VolumeRunStates(ctx context.Context, r *VolumeRequest) RunStates {
+	return s.writersOf(ctx, r).stateAt
+}
+
+// RunEnd describes the end of a run. The zero value stands for an unknown run.
+type RunEnd struct {
+	// Pending is true while the run continues. The other fields are then zero.
+	Pending bool
+	// Time can be up to a second late.
+	Time time.Time
+	// Failed is true if the exit code is known, and is not 0.
+	Failed bool
+}
+
+// VolumeRunEnds returns the ends of the last two runs of each container that can write to the
+// volume of a valid request, by RunStart.ID. It has the same sources as VolumeRunStates.
+func (s *Sources) VolumeRunEnds(ctx context.Context, r *VolumeRequest) map[string]RunEnd {
+	ends := map[string]RunEnd{}
+	for _, w := range s.writersOf(ctx, r) {
+		for _, run := range w.runs {
+			pending := run.Finished.IsZero()
+			ends[run.ID] = RunEnd{Pending: pending, Time: run.Finished, Failed: run.failed && !pending}
+		}
+	}
+	return ends
+}
+
+// isFailure reports whether the runtime has seen a run exit with a code other than 0.
+func isFailure(code int32, reason string, started time.Time) bool {
+	return code != 0 && !podexit.NewRun(code, reason, "", started, time.Time{}).Unseen
+}
+
+// writersOf returns the containers that can write to the volume of a request.
+func (s *Sources) writersOf(ctx context.Context, r *VolumeRequest) writers {
 	ctx, cancel := context.WithTimeout(ctx, runStateTimeout)
 	defer cancel()
 	listed := s.CRI.runsOfPod(ctx, r.Pod.PodUID)
@@ -45,7 +80,7 @@ func (s *Sources) VolumeRunStates(ctx context.Context, r *VolumeRequest) RunStat
 			}
 		}
 	}
-	return all.stateAt
+	return all
 }
 
 // writer is a container that can write to a volume.

@@ -76,3 +76,35 @@ func TestStateOfTheRunOfAFile(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAKnownExitCodeIsAFailure(t *testing.T) {
+	for _, test := range []struct {
+		code   int32
+		reason string
+		want   bool
+	}{{0, "Completed", false}, {1, "Error", true}, {137, "OOMKilled", true}, {255, "Unknown", false}, {137, "ContainerStatusUnknown", false}} {
+		runtime := newRuntime(t)
+		runtime.add("first", "team", "web-0", "pod-1", "app")
+		status := runtime.containers["first"]
+		status.CreatedAt = at(10).UnixNano()
+		status.FinishedAt = at(60).UnixNano()
+		status.ExitCode = test.code
+		status.Reason = test.reason
+		p := newPod("pod-1", at(5))
+		p.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "dumps"}
+		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		p.Spec.Containers = []corev1.Container{{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "dumps", MountPath: "/dumps"}}}}
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
+			ContainerID: "containerd://first", StartedAt: at(10), FinishedAt: at(59), ExitCode: test.code, Reason: test.reason,
+		}}}}
+		for source, cri := range map[string]*CRI{"runtime": runtime.client(t), "status": nil} {
+			s := newCluster(t, ns("ns-1", at(0)), p).sources(cri)
+			requests, _ := s.VolumeRequests()
+			run := s.VolumeRun(t.Context(), &requests[0], at(30).Time)
+			got := s.VolumeRunEnds(t.Context(), &requests[0])[run.ID]
+			if got.Failed != test.want || got.Pending || !got.Time.Equal(at(60).Time) {
+				t.Errorf("%s in the %s has the end %+v, want second 60 and Failed = %t", test.reason, source, got, test.want)
+			}
+		}
+	}
+}
