@@ -60,6 +60,7 @@ type node struct {
 	events      []string
 	// runs are the known runs of the container, oldest first.
 	runs          []identity.RunStart
+	failed        []string // IDs of runs
 	runRequests   int
 	stateRequests atomic.Int64
 }
@@ -74,7 +75,7 @@ func newNode(t *testing.T) *node {
 	n := &node{annotations: map[string]string{}}
 	n.Collector = &Collector{
 		Dir: required.MemoryDir(t), Settle: settle, Config: &config, Pods: n, Spool: s, Reporter: n,
-		Admitter: admission.New(limits), FileAdmitter: admission.New(limits),
+		Admitter: admission.New(limits), FileAdmitter: admission.New(limits), FailedRunAdmitter: admission.New(limits),
 		LacksCores: func() bool { return true }, RecordsExits: true, Collected: func() {},
 	}
 	n.dir = filepath.Join(n.Dir, "uid/volumes/kubernetes.io~empty-dir/dumps")
@@ -137,6 +138,20 @@ func (n *node) VolumeRunStates(context.Context, *identity.VolumeRequest) identit
 		}
 		return identity.RunEndedAlone
 	}
+}
+
+func (n *node) VolumeRunEnds(context.Context, *identity.VolumeRequest) map[string]identity.RunEnd {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stateRequests.Add(1)
+	ends := map[string]identity.RunEnd{}
+	for i, run := range n.runs {
+		ends[run.ID] = identity.RunEnd{Pending: true}
+		if i+1 < len(n.runs) {
+			ends[run.ID] = identity.RunEnd{Time: n.runs[i+1].Started, Failed: slices.Contains(n.failed, run.ID)}
+		}
+	}
+	return ends
 }
 
 func notEnded(time.Time) bool { return false }
@@ -513,7 +528,7 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 				request := new(n.request())
 				dump := n.describe(request, request.Pod, file, false)
 				if finished {
-					must(t, n.admit(t.Context(), &history{}, pastDump{}, dump, file))
+					must(t, n.admit(t.Context(), &watch{history: &history{}}, &pastDump{}, dump, file))
 				} else {
 					entry, err := capture.NewEntry(n.Spool, spool.Quota{}, dump.Meta)
 					must(t, err)

@@ -367,7 +367,7 @@ func TestHeapDumpIsOpenedWhileAFileIsCopied(t *testing.T) {
 		w.request.Store(r)
 		n.scan(w, r)
 		file := w.volume.Finished(notEnded)[0]
-		file.ScanWhileReading(n.scanner(w))
+		file.ScanWhileReading(n.scanner(t.Context(), w))
 		content, err := file.Content(t.Context())
 		must(t, err)
 		n.write(t, "a.hprof", hprof)

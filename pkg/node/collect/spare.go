@@ -17,10 +17,8 @@ import (
 // lastTry is the attempt with the whole hourly limits that the newest refused dump of a run gets
 // when that run ends. It is not saved: after a restart, the first retry finds the run again.
 type lastTry struct {
-	// awaited is the newest dump that was refused while its run continued, or zero. checked is the
-	// time of the last look at that run.
+	// awaited is the newest dump that was refused while its run continued, or zero.
 	awaited pastDump
-	checked time.Time
 	// version is the dump for which the attempt is due, or "".
 	version string
 }
@@ -67,14 +65,12 @@ func (w *watch) planRetries(h *history, d pastDump, retry time.Time) {
 	}
 }
 
-// checkEndOfRun makes the last attempt due if the awaited run no longer continues. It asks the
-// runtime at most once in podInterval.
+// checkEndOfRun makes the last attempt due if the awaited run no longer continues.
 func (w *watch) checkEndOfRun(h *history) {
 	awaited := h.lastTry.awaited
-	if awaited.Version == "" || time.Since(h.lastTry.checked) < podInterval {
+	if awaited.Version == "" {
 		return
 	}
-	h.lastTry.checked = time.Now()
 	for _, d := range slices.Backward(h.Dumps) { // the pod can have removed the awaited one
 		if d.Run.ID != awaited.Run.ID || !d.Refused.IsHourly() || !w.volume.Has(d.Version) {
 			continue

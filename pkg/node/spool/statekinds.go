@@ -11,6 +11,7 @@ var (
 	Pods         = kind("pods.json", large, synced)         // present and deleted pods (identity)
 	DumpCounts   = kind("judge.json", large, synced)        // dumps in this hour (admission)
 	FileCounts   = kind("file-counts.json", large, synced)  // the same for KindFile (admission)
+	FailedCounts = kind("failed-runs.json", large, synced)  // second count of files (admission)
 	ExitLedger   = kind("exits.json", large, synced)        // exits that are recorded (exits)
 	WaitingExits = kind("exits/", large, unsynced)          // exits not yet recorded (exits)
 	Records      = kind("records/", large, synced)          // records to upload (crashrecord)
