@@ -73,19 +73,20 @@ func kindOf(c *publish.Crash) string {
 // fileRefused returns the note of the Event CoreDumpFileRefused. The plugin reads the kind of the
 // dump at its beginning, and the words "reached its hourly limit".
 func fileRefused(c *publish.Crash, replaceable bool) string {
-	stays := "It stays there."
+	stays := "It stays there, and is lost when its pod ends."
 	if c.Meta.Collected.Format == string(v1alpha1.FormatHPROF) {
-		stays = "It stays there, and blocks the next heap dump of the JVM with this name."
+		stays += " It blocks the next heap dump of the JVM with this name."
 	}
 	next := "Remove it, or touch it to try again."
 	switch {
 	case replaceable:
-		next = "The node tries again later, but can remove the file if it also refuses the dump of a later run. " +
+		next = "While the pod runs, the node tries again, but can remove the file if it also refuses the dump of a later run. " +
 			"Rename the file to prevent that."
 	case c.Meta.Collected.Spare && c.Suppressed().IsHourly():
-		next = "The node tries again later. Retries get only half of that limit, as does collect-files while the container runs."
+		next = "While the pod runs, the node tries again. " +
+			"Retries get only half of that limit, as does collect-files while the container runs."
 	case c.Suppressed().RetryAfter() > 0:
-		next = "The node tries again later."
+		next = "While the pod runs, the node tries again."
 	}
 	return note(kindOf(c)+" "+describe(c)+" is not collected: "+c.Suppressed().FileText()+".", stays, next)
 }

@@ -128,17 +128,18 @@ func TestEventOfSnapshotBeginsWithTheHang(t *testing.T) {
 }
 
 func TestRefusalSaysWhatBecomesOfTheFile(t *testing.T) {
-	const retry = "The node tries again later"
+	const retry = "While the pod runs, the node tries again"
+	const stays = ". It stays there, and is lost when its pod ends. "
 	const hourly = " reached its hourly limit" // package explain recognizes such a refusal by these words
 	for _, test := range []struct {
 		reason      spool.Reason
 		replaceable bool
 		want        string
 	}{
-		{spool.ReasonRepeated, true, hourly + " for heap dumps of a crash loop. It stays there. " + retry + ", but can remove the file if it also refuses the dump of a later run. Rename the file to prevent that."},
-		{spool.ReasonRateLimit, false, hourly + ". It stays there. " + retry + "."},
+		{spool.ReasonRepeated, true, hourly + " for heap dumps of a crash loop" + stays + retry + ", but can remove the file if it also refuses the dump of a later run. Rename the file to prevent that."},
+		{spool.ReasonRateLimit, false, hourly + stays + retry + "."},
 		{spool.ReasonWriteError, false, retry + "."},
-		{spool.ReasonDamaged, false, "the compressed data is damaged. It stays there. Remove it, or touch it to try again."},
+		{spool.ReasonDamaged, false, "the compressed data is damaged" + stays + "Remove it, or touch it to try again."},
 	} {
 		r, events := newReporter()
 		c := newTestCrash()
