@@ -36,7 +36,7 @@ func TestRunWithoutADumpGetsTheNewestOneOfItsWorkload(t *testing.T) {
 	}{
 		"Java":              {fullJavaHeap, heap, "the newest heap dump" + age},
 		"no full heap":      {clustertest.OOMKill, heap, ""},
-		"file":              {clustertest.ExitCode, file, "erl_crash.dump, the newest file" + age},
+		"file":              {clustertest.ExitCode, file, "erl_crash.dump, the newest file" + age + " in another pod"},
 		"full heap of .NET": {traced(134, stacktrace.DotNet, "System.OutOfMemoryException"), createdump, ofDotNet},
 		"error of .NET":     {traced(134, stacktrace.DotNet, "System.FormatException"), createdump, ofDotNet},
 		"not .NET":          {fullJavaHeap, createdump, ""},
