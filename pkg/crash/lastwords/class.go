@@ -6,6 +6,7 @@ package lastwords
 import (
 	"regexp"
 	"slices"
+	"time"
 
 	"example.io/coredump/pkg/stacktrace/logline"
 )
@@ -18,6 +19,9 @@ type Class string
 const (
 	wrongProcessor       Class = "WrongProcessor"
 	missingSetting       Class = "MissingSetting"
+	missingModule        Class = "MissingModule"
+	authenticationFailed Class = "AuthenticationFailed"
+	invalidFlag          Class = "InvalidFlag"
 	commandNotFound      Class = "CommandNotFound"
 	permissionDenied     Class = "PermissionDenied"
 	timeout              Class = "Timeout"
@@ -32,7 +36,7 @@ var classes = []struct {
 	phrases logline.Phrases
 }{
 	{wrongProcessor, "wrong processor", logline.NewPhrases(`exec format error, wrong elf class, cpu does not support`)},
-	{"MissingModule", "missing module", logline.NewPhrases(`shared object file no such, error loading shared library,
+	{missingModule, "missing module", logline.NewPhrases(`shared object file no such, error loading shared library,
 		no module named, not|to import|find module|gem|package, not find or load main class, not load such file,
 		the module * was not found, not locate * in inc, failed opening required,
 		modulenotfounderror|module_not_found|err_module_not_found|classnotfoundexception`)},
@@ -42,7 +46,7 @@ var classes = []struct {
 	{"DiskFull", "disk full", logline.NewPhrases(`no space left, disk quota exceeded, disk is full, disk full,
 		with error 28`)},
 	{"TooManyOpenFiles", "too many open files", logline.NewPhrases(`too many open files, emfile`)},
-	{"AuthenticationFailed", "authentication failed", logline.NewPhrases(`authentication failed,
+	{authenticationFailed, "authentication failed", logline.NewPhrases(`authentication failed,
 		denied for user * using password,
 		wrongpass|noauth, 401 unauthorized, wrong|invalid|incorrect|bad password|credentials, denied publickey`)},
 	{permissionDenied, "permission denied", logline.NewPhrases(`permission denied, operation not permitted, is forbidden user,
@@ -65,7 +69,7 @@ var classes = []struct {
 		relation|table|column * already exists`)},
 	{"WrongUser", "wrong user", logline.NewPhrases(`not|never|refusing * run as root, not get uid, must be root,
 		must * run as root`)},
-	{"InvalidFlag", "invalid flag", logline.NewPhrases(`unknown|unrecognized|invalid flag, unknown long|short|shorthand flag,
+	{invalidFlag, "invalid flag", logline.NewPhrases(`unknown|unrecognized|invalid flag, unknown long|short|shorthand flag,
 		flag provided but not, unrecognized arguments`)},
 	{missingSetting, "missing setting", logline.NewPhrases(`unbound variable, parameter not set, parameter null or not set,
 		not resolve placeholder, must be set|specified, please specify|set, you must set|specify,
@@ -91,7 +95,7 @@ var shapes = []struct {
 	{missingSetting, logline.NewPhrases(`keyerror, not set, is required|missing`), regexp.MustCompile(
 		`(KeyError:|key not found:) ['"][A-Z]+_[A-Z_\d]+['"]|[A-Z]_[A-Z\d]+['"]? (is )?(not set|required|missing)`)},
 	{commandNotFound, logline.NewPhrases(`not found`), regexp.MustCompile(`^(\S+: (line )?\d+|\S*sh): (exec: )?(line \d+: )?\S+: not found$`)},
-	{"InvalidFlag", logline.NewPhrases(`unknown|unrecognized|invalid|illegal|bad|such option`),
+	{invalidFlag, logline.NewPhrases(`unknown|unrecognized|invalid|illegal|bad|such option`),
 		regexp.MustCompile(`option\W+-`)},
 }
 
@@ -150,3 +154,22 @@ func classOf(m *logline.Message) Class {
 
 // precise is false for the classes that are often only a symptom or a heading.
 func (c Class) precise() bool { return c != "" && c != timeout && c != invalidConfiguration }
+
+// IsSetup reports whether the class blames the image or the settings of a container. Unlike a
+// refused connection or a missing file, such an error rarely follows from another process's crash.
+func (c Class) IsSetup() bool {
+	return c == missingSetting || c == authenticationFailed || c == invalidFlag || c == missingModule
+}
+
+// SetupError returns the time of the last message with the class of an exit. It returns zero unless
+// the exit has failed, and IsSetup is true for the class.
+func SetupError(log []byte, class Class, code int32, end time.Time) time.Time {
+	if code != 0 && class.IsSetup() {
+		for _, m := range slices.Backward(logline.Messages(linesBefore(log, Window, end))) {
+			if classOf(m) == class {
+				return m.Time
+			}
+		}
+	}
+	return time.Time{}
+}

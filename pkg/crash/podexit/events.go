@@ -62,6 +62,8 @@ type Events struct {
 	// probe that has probably ended this run, or "".
 	FailedInRun bool   `json:"failedInRun,omitempty"`
 	Output      string `json:"output,omitempty"`
+	// Failing is true if the liveness probe has failed in the last minute of this run.
+	Failing bool `json:"failing,omitempty"`
 	// HookFailed is the second in which the postStart hook of this run has failed, or zero.
 	HookFailed time.Time `json:"hookFailed,omitzero"`
 	// Failure is Evicted or Deadline if the kubelet has stopped the pod for its own limit.
@@ -162,6 +164,7 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 				newest = e.LastTimestamp.Time
 				if now && probe.ending == v1alpha1.EndingLivenessProbe { // it begins when the startup probe has passed
 					afterStartup = probe.ending
+					found.Failing = r.Finished.Sub(newest) < time.Minute
 				}
 				if strings.TrimSpace(output) != "" {
 					outputs[probe.ending] = safetext.Line(oneLine(probe.unhealthy+output), maxMessage)

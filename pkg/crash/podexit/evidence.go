@@ -69,8 +69,10 @@ type Evidence struct {
 	// records exits.
 	Found         time.Time `json:"found"`
 	RecordedSince time.Time `json:"recordedSince,omitzero"`
-	// Dumped is true if the kernel has reported a crash in the container just before its end.
-	Dumped bool `json:"dumped,omitempty"`
+	// Dumped is true if the kernel has reported a crash in the container just before its end, and
+	// that crash can explain the end. DumpTime is the time of the last such dump, or zero.
+	Dumped   bool      `json:"dumped,omitempty"`
+	DumpTime time.Time `json:"dumpTime,omitzero"`
 	// NoCores is true if the kernel reports no crashes to the node.
 	NoCores bool `json:"noCores,omitempty"`
 	// OptedOut and Unidentified are the results of identifying the pod.
@@ -119,11 +121,12 @@ type Past struct {
 	Ending   v1alpha1.Ending `json:"ending,omitempty"`
 	Message  string          `json:"message,omitempty"`
 	Inferred bool            `json:"inferred,omitempty"`
+	Probe    v1alpha1.Ending `json:"probe,omitempty"`
 }
 
 // Past returns what the next run needs to know about an end with a verdict.
 func (e *Evidence) Past(v Verdict) Past {
-	return Past{e.Finished, e.Length(), e.Code, v.Needs != "", v.Ending, v.Message, v.Inferred}
+	return Past{e.Finished, e.Length(), e.Code, v.Needs != "", v.Ending, v.Message, v.Inferred, v.Probe}
 }
 
 // Log is what the log of a run shows.
@@ -132,6 +135,8 @@ type Log struct {
 	Trace *logtrace.Trace `json:"trace,omitempty"`
 	// Words are the lines that say why the program ended.
 	Words lastwords.Words `json:"words,omitzero"`
+	// SetupError is the result of lastwords.SetupError.
+	SetupError time.Time `json:"setupError,omitzero"`
 	// Last is its last line, or "".
 	Last string `json:"last,omitempty"`
 	// Removed is true if the kubelet had already removed the log.
@@ -141,6 +146,7 @@ type Log struct {
 // SetLog sets Log from the end of a log in the format of package lastwords, and from its trace.
 func (e *Evidence) SetLog(text []byte, trace *logtrace.Trace) {
 	e.Log = &Log{Trace: trace, Words: lastwords.OfExit(text, e.Code, e.Finished)}
+	e.Log.SetupError = lastwords.SetupError(text, e.Log.Words.Class, e.Code, e.Finished)
 	if end := lastwords.End(text); len(end) > 0 {
 		e.Log.Last = strings.Clone(end[len(end)-1][:min(len(end[len(end)-1]), maxMessage)])
 	}

@@ -96,6 +96,9 @@ type Verdict struct {
 	Ending   v1alpha1.Ending
 	Message  string
 	Inferred bool
+	// Probe is the probe after which the kubelet was stopping a program that then had an uncaught
+	// error, or "". Unlike Ending, it changes only the title. Inferred also applies to it.
+	Probe v1alpha1.Ending
 	// DuringStop is v1alpha1.ContainerExit.DuringStop.
 	DuringStop bool
 }
@@ -143,6 +146,8 @@ func (e *Evidence) judgeAlone(now time.Time) Verdict {
 		return stop
 	case e.hasBugAfterDeletion() && stop.Why == Stopped:
 		return Verdict{DuringStop: true}
+	case e.hasBug() && e.canBeProbeKill() && !e.outOfMemory() && !e.Status.Requested:
+		return e.judgeProbedBug(age)
 	case e.hasBug(), e.outOfMemory() && !e.mayHaveSurvived():
 		return Verdict{Ending: e.Ending}
 	case e.outOfMemory():

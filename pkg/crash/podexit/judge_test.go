@@ -30,6 +30,21 @@ func after(code int32, length time.Duration, ending v1alpha1.Ending) fact {
 	}
 }
 
+func afterProbedBug(code int32, length time.Duration) fact {
+	return func(e *Evidence) {
+		e.Others.Previous = Past{Time: e.Started, Length: length, Code: code, Probe: v1alpha1.EndingLivenessProbe}
+	}
+}
+
+// besideCore adds a dump a second before the end, and a line at some time after that dump.
+func besideCore(delay time.Duration, line string) fact {
+	return func(e *Evidence) {
+		e.Dumped = true
+		e.DumpTime = e.Finished.Add(-time.Second)
+		e.SetLog([]byte(e.DumpTime.Add(delay).UTC().Format(time.RFC3339Nano)+" stderr "+line+"\n"), nil)
+	}
+}
+
 // events are the result of one request. The run is from second 0 to second 60.
 func events(all ...corev1.Event) fact {
 	return func(e *Evidence) { e.Events = ReadEvents(&e.Run, "app", all) }
@@ -129,6 +144,24 @@ func TestJudge(t *testing.T) {
 		"unread Events after a core": {137, []fact{probed, seen, dumped}, 0, Verdict{Needs: NeedsEvents}},
 		"opt-out after a core":       {1, []fact{dumped, func(e *Evidence) { e.OptedOut = true }}, 0, Verdict{Why: OptedOut}},
 
+		"log after a core":      {1, []fact{service, seen, dumped, func(e *Evidence) { e.Log = nil }}, 0, Verdict{Needs: NeedsLog}},
+		"setting after a core":  {1, []fact{service, seen, besideCore(time.Millisecond, "FATAL: DB_URL is not set")}, 0, crashed},
+		"setting before a core": {1, []fact{service, seen, besideCore(-time.Millisecond, "FATAL: DB_URL is not set")}, 0, hasCore},
+		"setting and a fault":   {139, []fact{service, seen, besideCore(time.Second, "FATAL: DB_URL is not set")}, 0, hasCore},
+		"setting and a success": {0, []fact{job, seen, besideCore(time.Second, "FATAL: DB_URL is not set")}, 0, hasCore},
+		"password after a core": {1, []fact{job, seen, besideCore(time.Second, "FATAL: authentication failed")}, 0, crashed},
+		"refusal after a core":  {1, []fact{service, seen, besideCore(time.Second, "FATAL: connection refused")}, 0, hasCore},
+
+		"probed bug":                {2, []fact{probed, keyError}, 0, Verdict{Needs: NeedsEvents}},
+		"it does not wait":          {2, []fact{probed, keyError, events(eachStart)}, 0, crashed},
+		"bug after a probe":         {2, []fact{probed, keyError, events(unhealthy, killing)}, 0, Verdict{Probe: liveness.Ending}},
+		"its Event is late":         {2, []fact{probed, keyError, events(unhealthy)}, 0, waits},
+		"it has no Event":           {2, []fact{probed, keyError, events(unhealthy), askedTwice}, watchTime, crashed},
+		"its tenth run":             {2, []fact{probed, keyError, afterProbedBug(2, time.Minute), events(exhausted)}, 0, Verdict{Probe: liveness.Ending, Inferred: true}},
+		"its run with all Events":   {2, []fact{probed, keyError, afterProbedBug(2, time.Minute), events(restart)}, 0, crashed},
+		"its run of another length": {2, []fact{probed, keyError, afterProbedBug(2, time.Hour), events(exhausted)}, 0, crashed},
+		"its run with another code": {1, []fact{probed, keyError, afterProbedBug(2, time.Minute), events(exhausted)}, 0, crashed},
+
 		"success":                 {0, []fact{job}, 0, Verdict{Why: Succeeded}},
 		"loop with code 0":        {0, []fact{service, seen, short, after(0, time.Second, "")}, 0, crashed},
 		"planned restart":         {0, []fact{service, seen, after(0, time.Minute, "")}, 0, Verdict{Why: Succeeded}},
@@ -169,7 +202,7 @@ func TestJudge(t *testing.T) {
 		"abort during a stop":     {134, []fact{probed, deleted, stopping, keyError}, 0, crashed},
 		"bug and OOM in a stop":   {1, []fact{probed, deleted, stopping, keyError, oom}, 0, crashed},
 		"bug at a deadline":       {1, []fact{job, deleted, stopping, keyError, func(e *Evidence) { e.JobExpired = new(true) }}, 0, crashed},
-		"bug needs no Events":     {1, []fact{probed, keyError}, 0, crashed},
+		"bug needs no Events":     {1, []fact{service, keyError}, 0, crashed},
 		"OOM needs no Events":     {137, []fact{probed, oom}, 0, crashed},
 		"OOM during a stop":       {137, []fact{service, deleted, oom}, 0, crashed},
 		"stop after a worker OOM": {137, []fact{service, deleted, oom, survived}, 0, stop},

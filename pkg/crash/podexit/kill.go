@@ -17,7 +17,7 @@ import (
 // verdict from proving or refuting that.
 func (e *Evidence) MayHideKill(v Verdict) bool {
 	possible := e.canBeProbeKill() || e.canBeHookKill()
-	unproven := v.Ending == "" || v.Inferred
+	unproven := cmp.Or(v.Ending, v.Probe) == "" || v.Inferred
 	return possible && unproven && e.mayLackEvents()
 }
 
@@ -60,6 +60,27 @@ func (e *Evidence) judgeKill(age time.Duration) Verdict {
 		v.Message = cmp.Or(events.Output, v.Message)
 	}
 	return v
+}
+
+// judgeProbedBug returns the verdict about an uncaught error in a run that a probe can have ended.
+// The error can be faster than the Event of its kill, but waits for it only with a suspicion.
+func (e *Evidence) judgeProbedBug(age time.Duration) Verdict {
+	events := &e.Events
+	before := cmp.Or(e.Others.Previous.Probe, e.previousEnding())
+	repeats := before.ByProbe() && before != v1alpha1.EndingKubelet && e.repeatsCode() && e.repeatsLength()
+	suspected := events.Failing || repeats
+	awaited := suspected && events.Reads == 1 && !events.Restarted && !events.AtNormalLimit && !events.Forbidden
+	switch {
+	case events.Probe != "" && !events.Implied:
+		return Verdict{Probe: events.Probe}
+	case events.Reads == 0, awaited && age >= watchTime:
+		return Verdict{Needs: NeedsEvents}
+	case awaited:
+		return Verdict{Needs: NeedsTime}
+	case repeats && e.mayLackEvents():
+		return Verdict{Probe: before, Inferred: true}
+	}
+	return Verdict{}
 }
 
 // hookFailed reports whether the postStart hook has failed before the end. A hook also fails if the
@@ -115,7 +136,7 @@ func (e *Evidence) inferKill() v1alpha1.Ending {
 	before := e.previousEnding()
 	kill := e.lastKill()
 	signaled := lastwords.Signaled(e.Code)
-	sameLength := e.Length()/2 <= previous.Length && previous.Length/2 <= e.Length()
+	sameLength := e.repeatsLength()
 	// Without a verdict about the previous run, only the Events of the first kills show the loop.
 	unjudged := previous.Time.IsZero() || previous.Pending && e.repeatsCode()
 	// A single end of a container that had been ready can be a planned restart.
@@ -137,6 +158,11 @@ func (e *Evidence) inferKill() v1alpha1.Ending {
 		return v1alpha1.EndingKubelet
 	}
 	return ""
+}
+
+func (e *Evidence) repeatsLength() bool {
+	previous := e.Others.Previous.Length
+	return e.Length()/2 <= previous && previous/2 <= e.Length()
 }
 
 func (e *Evidence) wasReady() bool { return e.Status.Ran && !e.Status.NeverReady }

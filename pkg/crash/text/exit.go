@@ -50,7 +50,10 @@ func classText(e *v1alpha1.ContainerExit, w lastwords.Words) string {
 }
 
 // ExitTitle returns the title of Exit for a program with known last words.
-func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words) string {
+func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words) string { return ExitTitleAfter("", c, w) }
+
+// ExitTitleAfter is like ExitTitle, for an error during the stop after a failed probe, if any.
+func ExitTitleAfter(probe v1alpha1.Ending, c *v1alpha1.PodCrash, w lastwords.Words) string {
 	s := c.Status.Summary
 	e := c.Spec.Process.Exit
 	ending := endings[e.Ending]
@@ -71,6 +74,7 @@ func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words) string {
 	} else if remarks != "" {
 		title += " (" + remarks + ")"
 	}
+	title = join(", then ", endings[probe], title)
 	if e.Init {
 		title = "init container " + c.Spec.ContainerName + ": " + title
 	}

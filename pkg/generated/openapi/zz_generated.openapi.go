@@ -3029,6 +3029,13 @@ func schema_pkg_apis_coredump_v1alpha1_Process(ref common.ReferenceCallback) com
 							Format:      "",
 						},
 					},
+					"entered": {
+						SchemaProps: spec.SchemaProps{
+							Description: "entered is true if a probe, a hook or kubectl exec has started the crashed process. With repeats, it is true only if that holds for all of them. It is false where the node cannot be sure, as in a pod that shares its PID namespace, and in older records.",
+							Type:        []string{"boolean"},
+							Format:      "",
+						},
+					},
 					"podStopping": {
 						SchemaProps: spec.SchemaProps{
 							Description: "podStopping is true if the process crashed with a signal after the deletion of its pod had begun. With repeats, it is true only if that holds for all of them. Unlike exit.duringStop, it changes neither the group of the crash nor how it counts.",

@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/node/pod/memoryusage"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/util/duration"
 )
 
 // Exited returns the attempt for a container that has ended. It is the argument of
@@ -109,7 +110,8 @@ func (h *Handler) observe(ctx context.Context, j *job) (err error) {
 		return nil
 	}
 	if err == nil && !e.Dumped {
-		e.Dumped, err = h.hasDumped(e)
+		e.DumpTime, err = h.lastDump(e)
+		e.Dumped = !e.DumpTime.IsZero()
 	}
 	if err == nil {
 		err = h.opts.Exits.Observe(ctx, e)
@@ -126,7 +128,11 @@ func (h *Handler) noteCrash(ctx context.Context, j *job) error {
 		return nil
 	}
 	if id, at, ok := released(j.Crash); ok && !j.IsManual(j.pod.Exec) {
-		if err := h.opts.Exits.AddCrash(id.ContainerID, at); err != nil {
+		add := h.opts.Exits.AddCrash
+		if j.IsIncidental(j.pod.Exec) {
+			add = h.opts.Exits.AddIncidentalCrash
+		}
+		if err := add(id.ContainerID, at); err != nil {
 			klog.FromContext(ctx).Error(err, "[coredump] Failed to save a crash; its container may get a second record", "dump", j.Entry)
 		}
 	}
@@ -139,23 +145,25 @@ func released(c *publish.Crash) (id cgroup.ID, at time.Time, ok bool) {
 	id, err := cgroup.Parse(c.Meta.Cgroup)
 	at = time.Now()
 	if c.Outcome != nil {
-		at = c.Time().Add(time.Duration(c.Outcome.HoldMicros) * time.Microsecond)
+		at = duration.Later(c.ExactTime(), c.Time().Add(time.Duration(c.Outcome.HoldMicros)*time.Microsecond))
 	}
 	return id, at, err == nil && !c.Meta.Snapshot
 }
 
-// hasDumped reports whether the kernel has reported a crash in the container just before its end.
-// That crash has the record, which is hidden if the process was privileged. A process of kubectl
-// exec does not count.
-func (h *Handler) hasDumped(exit *exits.Exit) (dumped bool, err error) {
+// lastDump returns the time of the last dump in the container just before its end, or zero. That
+// crash has the record, which is hidden if the process was privileged. A process of kubectl exec
+// does not count, and another incidental one only if the exit code shows a core.
+func (h *Handler) lastDump(exit *exits.Exit) (last time.Time, err error) {
 	if exit.Ending == v1alpha1.EndingWorkerKilled {
-		return false, nil
+		return last, nil
 	}
 	recent := func(at time.Time) bool { return crash.SoonAfterDump(at, exit.Finished) }
+	bySignal := crash.ExitSignal(exit.Code).Fatal()
+	use := exit.Identity.Exec
 	// In this order, an entry cannot be missed: noteCrash precedes its removal.
 	names, err := h.opts.Spool.EntriesOf(exit.PodUID)
 	if err != nil {
-		return false, err
+		return last, err
 	}
 	for _, name := range names {
 		err := h.withEntry(name, func(e *spool.Entry) error {
@@ -163,16 +171,30 @@ func (h *Handler) hasDumped(exit *exits.Exit) (dumped bool, err error) {
 			if err != nil {
 				return err
 			}
-			if id, at, ok := released(c); ok && id == exit.ID && recent(at) && !c.IsManual(exit.Identity.Exec) {
-				dumped = true
+			if c.Meta.Signal == 0 { // in mode socket, only the core has it
+				c.Trace = publish.LoadStacks(e)
+			}
+			switch id, at, ok := released(c); {
+			case !ok, id != exit.ID, !recent(at), c.IsManual(use), c.IsIncidental(use) && !bySignal:
+			case c.Outcome == nil: // the time of the release is not saved yet
+				last = duration.Later(last, c.ExactTime())
+			default:
+				last = duration.Later(last, at)
 			}
 			return nil
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, spool.ErrRecord) {
-			return false, err
+			return time.Time{}, err
 		}
 	}
-	return dumped || recent(h.opts.Exits.LastCrash(exit.ContainerID)), nil
+	saved := h.opts.Exits.LastCause
+	if bySignal {
+		saved = h.opts.Exits.LastCrash
+	}
+	if at := saved(exit.ContainerID); recent(at) {
+		last = duration.Later(last, at)
+	}
+	return last, nil
 }
 
 // readKills adds what the cgroups show about OOM kills at an exit. They change while it waits.

@@ -176,6 +176,47 @@ func TestDeathWithACoreHasNoSecondRecord(t *testing.T) {
 	}
 }
 
+func TestIncidentalCoreDoesNotHideAnExit(t *testing.T) {
+	for name, test := range map[string]struct {
+		use          identity.ExecUse
+		entered      bool
+		signal, code int32
+		logged       string
+		want         int
+	}{
+		"probe":                {identity.ExecKubelet, true, 11, 1, "KeyError", 1},
+		"shared PID namespace": {"", true, 11, 1, "KeyError", 0},
+		"SIGQUIT of a child":   {identity.ExecUsers, false, 3, 1, "KeyError", 1},
+		"SIGQUIT below tini":   {identity.ExecUsers, false, 3, 131, "", 0},
+		"pool of Python":       {identity.ExecKubelet, false, 11, 1, "BrokenProcessPool", 0},
+	} {
+		for state, scan := range map[string]bool{"in the spool": false, "removed before a restart": true} {
+			t.Run(name+" "+state, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					f := newFixture(t)
+					r := &fakeRuntime{}
+					f.identity.result.Exec = test.use
+					f.identity.result.Restarts = true
+					f.recordExits(t, r, test.logged)
+					m := newMeta()
+					m.PID = 7
+					m.Entered = test.entered
+					m.Signal = test.signal
+					f.entryOf(t, m, spool.Outcome{Answered: true, Suppressed: spool.ReasonRateLimit})
+					r.end("shop", "app", test.code, "Error")
+					if scan {
+						f.scanOnce(t)
+						f.recordExits(t, r, test.logged)
+					}
+					if got := f.watch(t, promised); len(got) != test.want {
+						t.Errorf("the reported exits are %q, want %d", got, test.want)
+					}
+				})
+			})
+		}
+	}
+}
+
 func TestOOMKillAfterACoreHasItsOwnRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)

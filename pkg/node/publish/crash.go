@@ -71,6 +71,9 @@ type Crash struct {
 	LastSnapshot exits.Snapshot
 	// Copy is the result of the copy that the pod requests, or nil if there was no attempt.
 	Copy *podcopy.Result
+
+	// began is the result of spool.Entry.Began, or zero.
+	began time.Time
 }
 
 // Load reads a crash from its entry, except for Container and ClusterUID. It returns an error that
@@ -93,7 +96,7 @@ func LoadOutline(e *spool.Entry) (*Crash, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	return &Crash{Entry: e.Name(), Meta: meta, Outcome: outcome}, nil
+	return &Crash{Entry: e.Name(), Meta: meta, Outcome: outcome, began: e.Began()}, nil
 }
 
 // LoadRest reads what LoadOutline omits.
@@ -139,6 +142,14 @@ func (c *Crash) ID() string {
 
 // Time returns the time of the crash.
 func (c *Crash) Time() time.Time { return time.Unix(0, c.Meta.CrashTime).UTC() }
+
+// ExactTime is like Time, which is a whole second in mode pipe, but adds the fraction if it is known.
+func (c *Crash) ExactTime() time.Time {
+	if delay := c.began.Sub(c.Time()); 0 < delay && delay < 2*time.Second {
+		return c.began
+	}
+	return c.Time()
+}
 
 // Name returns the name of the CoreDump and the PodCrash, or "" if the pod is unknown.
 func (c *Crash) Name() string {

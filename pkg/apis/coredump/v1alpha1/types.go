@@ -156,6 +156,11 @@ type Process struct {
 	// it does not belong to the workload. It is false where the node cannot be sure of that.
 	// +optional
 	Manual bool `json:"manual,omitempty"`
+	// entered is true if a probe, a hook or kubectl exec has started the crashed process. With
+	// repeats, it is true only if that holds for all of them. It is false where the node cannot be
+	// sure, as in a pod that shares its PID namespace, and in older records.
+	// +optional
+	Entered bool `json:"entered,omitempty"`
 	// podStopping is true if the process crashed with a signal after the deletion of its pod had
 	// begun. With repeats, it is true only if that holds for all of them. Unlike exit.duringStop,
 	// it changes neither the group of the crash nor how it counts.

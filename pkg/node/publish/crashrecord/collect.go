@@ -111,6 +111,7 @@ func (f *file) add(repeat *file) {
 	first := &f.Crash.Spec.Process
 	next := &repeat.Crash.Spec.Process
 	first.PodStopping = first.PodStopping && next.PodStopping
+	first.Entered = first.Entered && next.Entered
 	first.DumpMilliseconds = max(first.DumpMilliseconds, next.DumpMilliseconds)
 	at := next.Time
 	all := status.Repeats

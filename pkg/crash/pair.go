@@ -1,0 +1,155 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package crash
+
+import (
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
+)
+
+// Pair contains the records of a run with two failures. The zero value means that there are none.
+type Pair struct {
+	Core, Exit *v1alpha1.PodCrash
+	// CoreLeads is true if the core explains the exit, which is then a kill by the kubelet.
+	CoreLeads bool
+	// Gap is the time from the crash to the end of the run.
+	Gap time.Duration
+	// Earlier is true if the records show both failures only for an earlier run. Nodes delay the
+	// repeats of each group separately.
+	Earlier bool
+
+	finished time.Time
+}
+
+// Lead returns the record that gives the run its title, or nil.
+func (p Pair) Lead() *v1alpha1.PodCrash {
+	if p.CoreLeads {
+		return p.Core
+	}
+	return p.Exit
+}
+
+// Other returns the core for an exit, and the exit for a core. It returns nil for the zero value.
+func (p Pair) Other(c *v1alpha1.PodCrash) *v1alpha1.PodCrash {
+	if c.Spec.Process.Exit != nil {
+		return p.Core
+	}
+	return p.Exit
+}
+
+// KillCutCore reports whether the core is truncated, and its dump has ended with the kubelet's
+// SIGKILL.
+func (p Pair) KillCutCore() bool {
+	if !p.CoreLeads || !IsTruncated(p.Core) || p.Exit.Spec.Process.Exit.Code != lastwords.Killed {
+		return false
+	}
+	return SoonAfterDump(endOfDump(&p.Core.Spec.Process, p.finished.Add(-p.Gap)), p.finished)
+}
+
+// FindPair returns the last run that has had the crash of a record and a second failure, until the
+// time of that record. records belong to its container. The result is zero if that second failure
+// has occurred alone after an earlier run.
+func FindPair(c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) (last Pair) {
+	for _, own := range slices.Insert(groupMembers(c, records), 0, c) {
+		for i := range records {
+			p := pairUntil(own, &records[i], c.LastTime())
+			explainsMore := p.finished.Equal(last.finished) && p.CoreLeads && !last.CoreLeads
+			if p.finished.After(last.finished) || explainsMore {
+				last = p
+			}
+		}
+	}
+	isLater := func(r *v1alpha1.PodCrash) bool { return r.LastTime().After(last.finished) }
+	last.Earlier = last.Core != nil && isLater(c)
+	if last.Earlier && slices.ContainsFunc(groupMembers(last.Other(c), records), isLater) {
+		return Pair{}
+	}
+	return last
+}
+
+// groupMembers returns the records that have the group of a crash.
+func groupMembers(c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) (members []*v1alpha1.PodCrash) {
+	group := GroupSignature(c)
+	for i := range records {
+		if r := &records[i]; r.Spec.Process.HasGroup() && GroupSignature(r) == group {
+			members = append(members, r)
+		}
+	}
+	return members
+}
+
+// pairUntil returns the last run that relates two records, with a crash until a time.
+func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
+	p := Pair{Core: a, Exit: b}
+	if a.Spec.Process.Exit != nil {
+		p = Pair{Core: b, Exit: a}
+	}
+	if process := &p.Core.Spec.Process; process.Exit != nil || !process.HasGroup() {
+		return Pair{}
+	}
+	ends := recordedEnds(p.Exit)
+	for _, at := range slices.Backward(crashTimes(p.Core)) {
+		i, _ := slices.BinarySearchFunc(ends, at, func(e End, at time.Time) int { return e.Finished.Compare(at) })
+		if i == len(ends) || at.After(until) {
+			continue
+		}
+		end := ends[i]
+		if i == 0 && !end.includesAt(p.Core, at) {
+			continue
+		}
+		join := end.joinInRun(p.Core, at)
+		p.CoreLeads = join == OwnRun && end.Kill != ""
+		// A node records a setup error soon after a core only if its line has followed that core.
+		if join == Beside || p.CoreLeads || !end.SetupError.IsZero() {
+			p.Gap = end.Finished.Sub(at)
+			p.finished = end.Finished
+			return p
+		}
+	}
+	return Pair{}
+}
+
+// includesAt reports whether the crash of a record at a time until the end belongs to the run.
+func (e End) includesAt(c *v1alpha1.PodCrash, at time.Time) bool {
+	if at.Equal(c.Spec.Process.Time.Time) && c.Spec.ContainerID != "" && e.ContainerID != "" {
+		return SameRun(c.Spec.ContainerID, e.ContainerID)
+	}
+	return !at.Before(e.Started)
+}
+
+// recordedEnds returns the ends of a record that can be in a Pair, oldest first. Repeats have only
+// a time, so they get the other facts of the first run.
+func recordedEnds(c *v1alpha1.PodCrash) (ends []End) {
+	exit := c.Spec.Process.Exit
+	if exit == nil || exit.StartTime == nil || ExitSignal(exit.Code).Fatal() || KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory {
+		return nil
+	}
+	length := c.Spec.Process.Time.Sub(exit.StartTime.Time)
+	for _, at := range crashTimes(c) {
+		e := End{Started: at.Add(-length), Finished: at, Code: exit.Code, Forced: exit.Ending != "", NeverReady: exit.NeverReady}
+		if exit.Ending.ByKubelet() {
+			e.Kill = exit.Ending
+		} else if lastwords.Class(exit.ErrorClass).IsSetup() {
+			e.SetupError = at
+		}
+		ends = append(ends, e)
+	}
+	ends[0].ContainerID = c.Spec.ContainerID
+	return ends
+}
+
+// crashTimes returns the known times of the crashes of a record, oldest first.
+func crashTimes(c *v1alpha1.PodCrash) []time.Time {
+	times := []time.Time{c.Spec.Process.Time.Time, c.LastTime()}
+	if r := c.Status.Repeats; r != nil {
+		for _, at := range r.Times {
+			times = append(times, at.Time)
+		}
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	return slices.CompactFunc(times, time.Time.Equal)
+}
