@@ -87,3 +87,16 @@ func TestGateComparesStrippedBuilds(t *testing.T) {
 	c.CrashStripped("checkout-v2-b", "v2", time.Minute, v2, "render")
 	c.Expect(8, []string{"1 of 3 new pods crashes in render (http.c:3), first seen"}, gate...)
 }
+
+func TestCauseOfAtMostThreeNewGroupsIsPrinted(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.RollOut(3)
+	for i, function := range []string{"parse", "render", "store", "route"} {
+		c.CrashVersion("checkout-v2-"+function, "v2", time.Minute)
+		c.Crashes[i].Status.Summary.Frames[0].Function = function
+		c.Expect(8, nil, "gate", "deployment/checkout")
+		if got := strings.Count(c.Out.String(), "Cause: "); got != min(i+1, 3) {
+			t.Errorf("with %d new groups, gate prints\n%swant the cause of each, and at most three", i+1, &c.Out)
+		}
+	}
+}

@@ -220,13 +220,18 @@ func (c *Crash) history() string {
 	return "; nodes saw no such crash in the " + observed + " before that"
 }
 
+// maxCauses limits the new groups for which the cause is printed.
+const maxCauses = 3
+
 func printResult(w io.Writer, r *Result, scope string) {
 	fmt.Fprintln(w, cli.Line(r.Message)+withHint(r.NotStartedReason, r.unreadyPod, scope))
 	if slices.ContainsFunc(r.Crashes, func(c Crash) bool { return c.Reason == timeline.DoubtUnnamed }) {
 		fmt.Fprintln(w, "To compare stripped programs, specify each build with --symbol-path, or set DEBUGINFOD_URLS.")
 	}
 	if r.Has(New, Unclear, Worse) {
-		fmt.Fprintln(w, "Cause: "+cli.Line(r.Crashes[0].cause))
+		for _, c := range r.Crashes[:min(max(r.count(New), 1), maxCauses)] {
+			fmt.Fprintln(w, "Cause: "+cli.Line(c.cause))
+		}
 		fmt.Fprintf(w, "For details, run kubectl coredump info group/%s %s\n", cli.Line(r.Crashes[0].Group), scope)
 	} else if unrecorded := loopsOf(r.Loops, ""); len(unrecorded) > 0 {
 		fmt.Fprintf(w, "For details, run kubectl coredump info %s %s\n", cli.Line(unrecorded[0].Pod), scope)
