@@ -109,8 +109,8 @@ func TestCoreDoesNotExplainAnUnrelatedExit(t *testing.T) {
 			r.end.ExitCode = 137
 			r.end.Reason = crash.OOMKilled
 		},
-		"failed probe": func(r scriptRun) {
-			r.crash(5)
+		"failed probe, much later": func(r scriptRun) {
+			r.crash(91)
 			r.pod.Spec.Containers[0].LivenessProbe = &corev1.Probe{}
 			r.Events = []corev1.Event{{
 				InvolvedObject: corev1.ObjectReference{UID: r.pod.UID, FieldPath: "spec.containers{app}"},

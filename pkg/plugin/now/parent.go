@@ -10,39 +10,72 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/inquiry"
 )
 
-// findChildCrash reports whether a workload fails because a parent has ended its container after a
-// core. It then sets State.child, and notes the exit code. log is the pod's log of that end.
-func (r *reader) findChildCrash(ctx context.Context, w *workload, log crashlog.Log) bool {
+// findChildCrash reports whether a core explains the run with which a workload fails, although the
+// exit code shows none. It sets State.child, and notes the failure that does not become the title.
+func (r *reader) findChildCrash(ctx context.Context, w *workload, run *inquiry.Run) bool {
 	hasCores := slices.ContainsFunc(r.groupsOf(w), func(g *v1alpha1.CrashGroup) bool { return crash.GroupExitKind(g) == "" })
 	if !hasCores && !r.single { // the state of a single workload has no groups
 		return false
 	}
-	end := w.finding.run
-	child, err := r.in(w.Namespace).ChildCrash(ctx, end)
+	child, err := r.in(w.Namespace).ChildCrashWithLog(ctx, w.finding.run, run.Log)
 	if hasCores { // otherwise, the API can be missing
 		r.Failed(cluster.PartRecords, err)
 	}
 	if child.Record == nil {
 		return false
 	}
+	w.child = child
+	if child.Explains() {
+		w.parentLog = run.Log
+	}
+	// The answer about a single workload describes the other failure from its record.
+	if onlyInPod := child.Explains() && child.Exit == nil; onlyInPod || !r.single {
+		w.Notes = append(w.Notes, otherFailure(child, run.Title, w.finding.run.Terminated.ExitCode))
+	}
+	return child.Explains()
+}
+
+// otherFailure returns the note of findChildCrash, for an end with a title and an exit code.
+func otherFailure(child cluster.ChildCrash, title string, code int32) string {
 	how := " after the crash"
 	if child.Join == crash.Repeat {
 		how = ", probably after the same crash"
 	}
-	w.Notes = append(w.Notes, fmt.Sprintf("The container last ended with exit code %d%s.", end.Terminated.ExitCode, how))
-	w.child = child
-	w.parentLog = log
-	return true
+	if child.Exit != nil { // late in a loop, only the record names the probe
+		title = explain.Title(child.Exit)
+	}
+	switch {
+	case !child.Explains():
+		return explain.AlsoCrashed(child.Record) + ": " + cli.Line(explain.Title(child.Record))
+	case child.Killed:
+		return "The kubelet killed the container" + how + ": " + cli.Line(title)
+	}
+	return fmt.Sprintf("The container last ended with exit code %d%s.", code, how)
+}
+
+// AlsoCrashes reports whether the failing container has the crash of a record, but ends for another
+// reason.
+func (s *State) AlsoCrashes(c *v1alpha1.PodCrash) bool {
+	if s.child.InGroupOf(c) {
+		return !s.child.Explains()
+	}
+	return s.Crashes && s.Container == c.Spec.ContainerName && crash.IsIncidental(&c.Spec.Process)
 }
 
 // ParentQuotes returns the error in the log of a container that has ended after the crash of a
 // child, without the lines that the log of that crash quotes. The log in a dump can end before the
 // parent writes them. They can contain secrets.
 func (s *State) ParentQuotes(ofCrash crashlog.Log) (quotes []string) {
+	if s.child.Exit != nil { // the explanation of the crash quotes that record
+		return nil
+	}
 	lines, _ := s.parentLog.Causes()
 	shown := ofCrash.Why()
 	if len(lines) == 0 {

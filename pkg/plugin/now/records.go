@@ -4,6 +4,7 @@
 package now
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -100,8 +101,9 @@ func (r *reader) checkWorkers(ctx context.Context, w *workload) {
 	crashes, err := r.GroupCrashes(ctx, g)
 	w.unchecked = r.Failed(cluster.PartRecords, err)
 	if i := slices.IndexFunc(crashes, func(c v1alpha1.PodCrash) bool { return w.lacksEndOf(&c) }); i >= 0 {
+		record := cmp.Or(r.Pair(ctx, &crashes[i]).Lead().DeepCopy(), &crashes[i])
 		w.Since = nil
-		w.set(finding{status: Failing, since: g.Status.FirstTime.Time, pod: w.finding.pod, run: w.finding.run, record: &crashes[i]})
+		w.set(finding{status: Failing, since: g.Status.FirstTime.Time, pod: w.finding.pod, run: w.finding.run, record: record})
 		return
 	}
 	var f finding
@@ -137,6 +139,9 @@ func runningPod(pods []*corev1.Pod, c *v1alpha1.PodCrash) *corev1.Pod {
 // recordOf returns the record of the end with which a workload fails, or nil. It knows more than
 // the pod, such as the stack of a core. log is the log that the pod has of that end.
 func (r *reader) recordOf(ctx context.Context, w *workload, log crashlog.Log) *v1alpha1.PodCrash {
+	if w.child.Exit != nil { // a core can be newer
+		return w.child.Exit.DeepCopy()
+	}
 	recorded := r.groupsOf(w) != nil
 	needsStoredLog := r.single && len(log.Text) == 0 // for the link
 	if !recorded && !needsStoredLog {
@@ -193,6 +198,16 @@ func byLastCrash(a, b *v1alpha1.CrashGroup) int {
 // isKill reports whether the kubelet has ended the run of a record because it had failed.
 func isKill(c *v1alpha1.PodCrash) bool {
 	return c.Spec.Process.Exit != nil && c.Spec.Process.Exit.Ending.ByKubelet()
+}
+
+// namesKill reports whether a record knows a kill that the Events no longer show for an end, which
+// can be nil. The record of an uncaught error has its probe only in the title, which it can lend to
+// any end in its group.
+func namesKill(record, end *v1alpha1.PodCrash) bool {
+	if end == nil || crash.KindOf("", record.Status.Summary) != v1alpha1.ErrorUncaught {
+		return isKill(record)
+	}
+	return crash.GroupIncludes(record, end) && record.Status.Summary.Title != end.Status.Summary.Title
 }
 
 // in returns the session for a namespace. It prints no warnings, because the notes have them.
