@@ -37,14 +37,15 @@ const (
 
 // images contains the functions that build images for load, by the names of the images.
 var images = map[string]func(*testing.T) image.Image{
-	shellImage:                             buildShell,
-	"registry.example.com/shell:2":         buildShell,
-	poolImage:                              buildPool,
-	adviceImage:                            buildAdvice,
-	runtimesImage:                          buildRuntimes,
-	toolImage:                              buildDebugger,
-	"registry.example.com/reports-base:1":  buildDebian,
-	"registry.example.com/user/cart:3.0.0": buildCart,
+	shellImage:                                 buildShell,
+	"registry.example.com/shell:2":             buildShell,
+	poolImage:                                  buildPool,
+	adviceImage:                                buildAdvice,
+	runtimesImage:                              buildRuntimes,
+	toolImage:                                  buildDebugger,
+	"registry.example.com/reports-base:1":      buildDebian,
+	"registry.example.com/faults:1":            buildFaults,
+	"registry.example.com/user/cart:3.0.0":     buildCart,
 	"registry.example.com/user/catalog:2.0.0":  buildCatalog,
 	"registry.example.com/user/checkout:1.0.0": buildCheckout,
 }
@@ -108,6 +109,27 @@ func buildDebian(t *testing.T) image.Image {
 		required.Missing(t, "the image needs the packages of Debian 12")
 	}
 	return image.Image{Archive: packages, Files: map[string]string{"usr/local/bin/nginx": imageFiles + "nginx"}}
+}
+
+// buildFaults adds the programs of testdata/images/faults to /opt in the image of buildDebian.
+func buildFaults(t *testing.T) image.Image {
+	const sources = imageFiles + "faults/"
+	i := buildDebian(t)
+	dir := t.TempDir()
+	add := func(name string) string {
+		i.Files["opt/"+name] = filepath.Join(dir, name)
+		return i.Files["opt/"+name]
+	}
+	stacktest.Run(t, "gcc", "-g", "-o", add("gpucheck"), sources+"gpucheck.c")
+	stacktest.Run(t, "gcc", "-O1", "-o", add("faults"), sources+"faults.c")
+	stacktest.Run(t, "gcc", "-O1", "-s", "-o", add("stripped"), sources+"faults.c")
+	stacktest.Run(t, "g++", "-O2", "-o", add("proxy"), sources+"proxy.cc")
+	for _, name := range []string{"agent", "controller", "rates"} {
+		file := add(name)
+		copyFile(t, sources+name+".go.txt", file+".go")
+		stacktest.Run(t, "go", "build", "-o", file, file+".go")
+	}
+	return i
 }
 
 func buildRuntimes(t *testing.T) image.Image {
