@@ -52,8 +52,8 @@ func TestIncidentOnTheFirstDay(t *testing.T) {
 	q.expect(t, scene{
 		crashes: crashes, code: 8, gate: `3 of 3 new pods crash in duty \(quotes\.c:\d+\), first seen .* ago, only in 1\.1\.0`,
 		list: row + `active +new, only in 1\.1\.0$`,
-		groups: `9 crashes in 1 group .* Crashing now null pointer.* in duty .* only in 1\.1\.0|` +
-			`fails now.* null pointer.* in duty .* 9 crashes, .* only in 1\.1\.0`,
+		groups: `9 crashes in 1 group .* Recent null pointer.* in duty .* only in version 1\.1\.0|` +
+			`fails now.* null pointer.* in duty .* 9 crashes, .* only in version 1\.1\.0`,
 		group: `First seen .* ago, only in 1\.1\.0\..* Version 1\.1\.0 runs now`,
 	})
 
@@ -69,7 +69,7 @@ func TestIncidentOnTheFirstDay(t *testing.T) {
 	ended := scene{
 		crashes: crashes, gate: passes,
 		list:   row + `ended +1\.1\.0 has no pods`,
-		groups: `9 crashes in 1 group .* Ended null pointer.* in duty .* only in 1\.1\.0`,
+		groups: `9 crashes in 1 group .* Ended null pointer.* in duty .* only in version 1\.1\.0`,
 		group:  `only in 1\.1\.0\..* 1\.1\.0 has no pods any more\. Version 1\.0\.0 runs now.* rollback to 1\.0\.0`,
 	}
 	q.expect(t, ended)

@@ -71,9 +71,9 @@ func TestPicturesOfPages(t *testing.T) {
 	deploy("shop", "checkout", 3, "registry.example.com/shop/checkout:1.14.2", "[/app/checkout]")
 
 	address := browser.Serve(t, f.pluginCommand(context.WithoutCancel(t.Context()), f.cluster.Admin, "ui", "--no-browser", "-A"))
-	for _, want := range []string{"new in 1.14.2", "ledger", "indexer", "missing setting"} {
+	for _, want := range []string{"new in version 1.14.2", "ledger", "indexer", "missing setting"} {
 		await(t, func(context.Context) error {
-			if !strings.Contains(browser.Open(t, address).HTML, want) {
+			if !strings.Contains(browser.Open(t, address).Text(), want) {
 				return errors.New("the page lacks " + want)
 			}
 			return nil

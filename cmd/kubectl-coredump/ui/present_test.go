@@ -42,7 +42,7 @@ func TestFirstPageBeginsWithWhatFailsNow(t *testing.T) {
 	page := firstPage(c)
 	rest := page
 	for _, text := range []string{
-		"3 of 4 workloads in shop fail now", ">statefulset/warehouse</a>", "These fail to reach it", "in &lt;module&gt;", "Crashing now",
+		"3 of 4 workloads in shop fail now", ">statefulset/warehouse</a>", "These fail to reach it", "in &lt;module&gt;", ">Recent<",
 	} {
 		var found bool
 		if _, rest, found = strings.Cut(rest, text); !found {
@@ -51,26 +51,26 @@ func TestFirstPageBeginsWithWhatFailsNow(t *testing.T) {
 	}
 }
 
-func TestCrashingNowOmitsAWorkloadThatHasRecovered(t *testing.T) {
+func TestSectionRecentOmitsAWorkloadThatHasRecovered(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Replay("over")
 	activeGroup(c, "cart")
-	if page := firstPage(c); strings.Contains(page, "Crashing now") || !strings.Contains(page, "cart-0123456789") {
-		t.Errorf("the page must have the group in another section than Crashing now:\n%s", page)
+	if page := firstPage(c); strings.Contains(page, ">Recent<") || !strings.Contains(page, "cart-0123456789") {
+		t.Errorf("the page must have the group in another section than Recent:\n%s", page)
 	}
 	c.Denied["pods"] = true
-	if page := firstPage(c); !strings.Contains(page, "Crashing now") || !strings.Contains(page, "What fails now is unknown") {
-		t.Errorf("without the pods, the page must say so, and keep the section Crashing now:\n%s", page)
+	if page := firstPage(c); !strings.Contains(page, ">Recent<") || !strings.Contains(page, "What fails now is unknown") {
+		t.Errorf("without the pods, the page must say so, and keep the section Recent:\n%s", page)
 	}
 }
 
-func TestCrashingNowHasARecentCrashOfAWorkloadThatLooksHealthy(t *testing.T) {
+func TestSectionRecentHasARecentCrashOfAWorkloadThatLooksHealthy(t *testing.T) {
 	c := clustertest.New(t, Command)
 	incident := c.Replay("over")
 	activeGroup(c, "cart")
 	c.Groups[0].Status.LastTime.Time = incident.Time.Add(-18 * time.Second)
-	if page := firstPage(c); !strings.Contains(page, "Crashing now") {
-		t.Errorf("the page must have the group in the section Crashing now:\n%s", page)
+	if page := firstPage(c); !strings.Contains(page, ">Recent<") {
+		t.Errorf("the page must have the group in the section Recent:\n%s", page)
 	}
 }
 
@@ -101,7 +101,7 @@ func TestFirstPageShowsAFailureOnce(t *testing.T) {
 	activeGroup(c, "billing")
 	c.Groups[0].Status.Frames = nil
 	c.Groups[0].Status.Text = "exit code 1: connection refused"
-	if page := firstPage(c); strings.Contains(page, "Crashing now") || strings.Count(page, "billing-0123456789") != 1 {
+	if page := firstPage(c); strings.Contains(page, ">Recent<") || strings.Count(page, "billing-0123456789") != 1 {
 		t.Errorf("the overview must lead to the group, and no row may repeat it:\n%s", page)
 	}
 	for name, text := range map[string]string{"billing-plain": "exit code 1", "billing-memory": "out of memory"} {
@@ -110,7 +110,7 @@ func TestFirstPageShowsAFailureOnce(t *testing.T) {
 		other.Status.Text = text
 		c.Groups = append(c.Groups, *other)
 	}
-	overview, rows, _ := strings.Cut(firstPage(c), "Crashing now")
+	overview, rows, _ := strings.Cut(firstPage(c), ">Recent<")
 	for name, fails := range map[string]bool{"billing-0123456789": true, "billing-plain": false, "billing-memory": false} {
 		if strings.Contains(overview, name) != fails || strings.Contains(rows, name) == fails {
 			t.Errorf("want the group %s in the overview: %t, and otherwise in a row:\n%s%s", name, fails, overview, rows)
@@ -130,7 +130,7 @@ func TestFirstPageShowsTheCallerOfAHelperOnce(t *testing.T) {
 	trace.Frames[0].Role = string(v1alpha1.FrameHelper)
 	record := clustertest.Death{Code: end.ExitCode, Trace: trace}.Record(c.Exit("pay-0", time.Minute, ""))
 	page := firstPage(c)
-	if strings.Contains(page, "insist") || strings.Contains(page, "Crashing now") || strings.Count(page, crashgroup.Name(record)) != 1 {
+	if strings.Contains(page, "insist") || strings.Contains(page, ">Recent<") || strings.Count(page, crashgroup.Name(record)) != 1 {
 		t.Errorf("the overview must blame load_rates and lead to its group, and no row may repeat it:\n%s", page)
 	}
 }

@@ -54,13 +54,14 @@ func (v View) Group(e explain.Explanation, g *v1alpha1.CrashGroup, crashes []v1a
 			threads = otherThreads(summary)
 		}
 	}
+	e.Location = withoutSignal(e.Location, g.Spec.SignalName)
 	return v.page(e.Heading+" - "+name(g.Spec.Workload),
-		top(&e, g.Namespace, tag(a.state, a.label), fact("Unusual", sentences(a.text))),
+		top(&e, g.Namespace, badge(a.state, v.isActive(a)), a.text),
 		class("div", "columns", el("div", nil,
-			part("Stack of a typical crash", trace, source), explainMemory(e.Memory),
-			part("Debug", debug), v.downloads(&e, g.Namespace), endOfLog(e.Log),
+			part("Stack of a typical crash", trace, source), symbols(&e), explainMemory(e.Memory),
+			endOfLog(e.Log), v.downloads(&e, g.Namespace), part("Debug", debug),
 			part("Newest crashes", v.newest(crashes)), sample(g, crashes), threads), el("div", nil,
-			v.overTime(g, crashes, versions).node(),
+			part("History", sentences(e.Extent...)), v.overTime(g, crashes, versions).node(),
 			part("What these crashes have in common", findings(common(g, crashes, groups)), v.comparison(g)),
 			part("Versions", v.versionTable(versions)),
 			part("Nodes", nodeTable(g.Status.Nodes)))))

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
@@ -38,13 +39,15 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 	crashes := int64(0)
 	found := 0
 	totals := table.Totals{}
-	v.firstDay = !slices.ContainsFunc(groups, func(g assessedGroup) bool { return v.Now.Sub(g.Status.FirstTime.Time) >= day })
+	var namespaces []string
 	for _, g := range groups {
+		v.age = max(v.age, v.Now.Sub(g.Status.FirstTime.Time))
 		if !matches(g, filter) {
 			continue
 		}
 		crashes += g.Status.Count
 		found++
+		namespaces = append(namespaces, g.Namespace)
 		totals.Add(g.CrashGroup, g.assessment)
 		if slices.Contains(inOverview, g.CrashGroup) {
 			continue
@@ -54,7 +57,7 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 		if g.state == onOneNode {
 			i = slices.IndexFunc(*rows, func(r row) bool { return r.groups[0].node == g.node })
 		} else if g.assessment.Active && !v.current.recovered(g) {
-			rows = &sections[crashesNow]
+			rows = &sections[isRecent]
 		}
 		if i >= 0 {
 			(*rows)[i].groups = append((*rows)[i].groups, g)
@@ -70,12 +73,17 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 		summary = "at least " + summary
 	}
 	snapshots = snapshots.matching(filter)
+	summary = join(", ", summary, snapshots.counts())
+	for i := range snapshots.Items {
+		namespaces = append(namespaces, snapshots.Items[i].Namespace)
+	}
+	if len(slices.Compact(namespaces)) == 1 {
+		v.namespace = namespaces[0]
+		summary += " (namespace " + v.namespace + ")"
+	}
 	var crashTable node
 	if found > len(inOverview) || found+len(snapshots.Items) == 0 {
 		crashTable = v.sections(sections, found, filter)
-	}
-	if len(snapshots.Items) > 0 {
-		summary += ", " + words.Count(len(snapshots.Items), "snapshot")
 	}
 	return v.page("Crashes",
 		el("h1", attributes{"class", "hidden"}, text("Crashes")), overview,
@@ -111,25 +119,37 @@ func (v View) sections(sections [states][]row, found int, filter string) node {
 			bodies[state] = v.section(state, shown, len(rows)-len(shown))
 		}
 	}
-	period := "Last 14 days"
-	if v.firstDay {
-		period = "First to last crash in 24 hours"
-	}
-	headings := []string{"Error", "Workload", "History", period, "Since yesterday", "Total", "Last crash"}
-	return class("table", "crashes", el("thead", nil, el("tr", nil, each(headings, func(s string) node {
-		return el("th", attributes{"scope", "col"}, text(s))
+	return class("table", "crashes", el("thead", nil, el("tr", nil, each(v.columns(), func(c column) node {
+		return el("th", attributes{"scope", "col", "class", c.class}, text(c.title))
 	}))), all(bodies...))
+}
+
+// column is a column of the table of groups.
+type column struct{ class, title string }
+
+// columns returns the columns that can differ between rows. If all crashes are from the last hour,
+// all charts and both counts would be equal.
+func (v View) columns() []column {
+	columns := []column{{"error", "Error"}, {"workload", "Workload"}, {"history", "History"}}
+	if v.age >= time.Hour {
+		period := "Last 14 days"
+		if v.age < day {
+			period = "First to last crash in 24 hours"
+		}
+		columns = append(columns, column{"spark", period}, column{"recent", "Since yesterday"})
+	}
+	return append(columns, column{"total", "Total"}, column{"last", "Last crash"})
 }
 
 // section returns a part of the table. more is the number of rows that are left out.
 func (v View) section(s int, rows []row, more int) node {
 	var rest node
 	if more > 0 {
-		rest = el("tr", nil, el("td", attributes{"colspan", 7, "class", "dim"},
+		rest = el("tr", nil, el("td", attributes{"colspan", len(v.columns()), "class", "dim"},
 			text(words.Number(more)+" more. Use the filter to find them.")))
 	}
-	return el("tbody", attributes{"class", fmt.Sprint("s", s)},
-		el("tr", nil, el("th", attributes{"colspan", 7, "scope", "rowgroup"}, el("h2", nil, text(titles[s])))),
+	return el("tbody", nil,
+		el("tr", nil, el("th", attributes{"colspan", len(v.columns()), "scope", "rowgroup"}, el("h2", nil, text(titles[s])))),
 		each(rows, v.row), rest)
 }
 
@@ -137,8 +157,7 @@ func (v View) section(s int, rows []row, more int) node {
 type row struct{ groups []assessedGroup }
 
 func (v View) row(r row) node {
-	g := r.groups[0]
-	last := g.Status.LastTime.Time
+	var last time.Time
 	recent := int64(0)
 	total := int64(0)
 	var days []v1alpha1.CrashDay
@@ -151,26 +170,50 @@ func (v View) row(r row) node {
 		}
 	}
 	overTime := v.sparkline(days)
-	if v.firstDay {
+	if v.age < day {
 		overTime = v.hours(r.groups)
 	}
-	numbers := all(cell(overTime), cell(text(words.Number(recent))), cell(text(words.Number(total))), cell(text(table.Age(last, v.Now))))
+	cells := v.describe(r)
+	cells["spark"] = overTime
+	cells["recent"] = text(words.Number(recent))
+	cells["total"] = text(words.Number(total))
+	cells["last"] = text(table.Age(last, v.Now))
+	return el("tr", nil, each(v.columns(), func(c column) node { return class("td", c.class, cells[c.class]) }))
+}
+
+// describe returns the cells of a row that contain words, by the class of their column.
+func (v View) describe(r row) map[string]node {
+	g := r.groups[0]
+	state := badge(g.state, slices.ContainsFunc(r.groups, v.isActive))
 	if g.state == onOneNode {
 		crashes := el("small", nil, text("Suspect the machine, not the programs. These functions crash on no other node: "), v.links(r.groups))
-		return el("tr", nil, cell(el("b", nil, text(g.node)), crashes), cell(text("several")),
-			cell(tag(g.state, words.Count(len(r.groups), "function"))), numbers)
+		return map[string]node{
+			"error":    all(el("b", nil, text(g.node)), crashes),
+			"workload": text("several"),
+			"history":  all(state, text(" "+words.Count(len(r.groups), "function"))),
+		}
 	}
-	title, details := explain.GroupHeading(g.CrashGroup)
-	details = cmp.Or(details, v.logLines[GroupPath(g.Namespace, g.Name)])
+	title, location := explain.GroupHeading(g.CrashGroup)
+	subtitle := cmp.Or(withoutSignal(location, g.Spec.SignalName), v.logLines[GroupPath(g.Namespace, g.Name)])
+	details, firstSeen := v.history(g)
 	var first node
 	shortLived := g.state == hasEnded && v.Now.Sub(g.Status.FirstTime.Time) < 7*day
 	if g.state == isNew || shortLived {
-		first = el("small", nil, text(shorten(crashgroup.FirstSeen(g.CrashGroup, v.Now))))
+		first = el("small", nil, text(shorten(firstSeen)))
 	}
-	return el("tr", nil,
-		cell(v.link(GroupPath(g.Namespace, g.Name), shorten(title)), el("small", nil, text(shorten(details)))),
-		cell(text(shorten(name(g.Spec.Workload))), el("small", nil, text(g.Namespace))),
-		cell(tag(g.state, shorten(g.label)), first), numbers)
+	return map[string]node{
+		"error":    all(v.link(GroupPath(g.Namespace, g.Name), shorten(title)), el("small", nil, text(shorten(subtitle)))),
+		"workload": v.qualified(name(g.Spec.Workload), g.Namespace),
+		"history":  all(state, text(" "+shorten(details)), first),
+	}
+}
+
+// qualified returns the name in a row, with its namespace unless all rows share that.
+func (v View) qualified(name, namespace string) node {
+	if namespace == v.namespace {
+		return text(shorten(name))
+	}
+	return all(text(shorten(name)), el("small", nil, text(namespace)))
 }
 
 // links returns links to the groups of a suspicious node.
@@ -195,9 +238,6 @@ func (v View) links(groups []assessedGroup) node {
 	return all(links...)
 }
 
-// tag returns a short text in the color of a state.
-func tag(s state, label string) node { return class("span", fmt.Sprint("tag t", int(s)), text(label)) }
-
 // name returns the name of a workload without its kind.
 func name(workload string) string { return workload[strings.IndexByte(workload, '/')+1:] }
 
@@ -213,7 +253,10 @@ func matches(g assessedGroup, filter string) bool {
 	if filter == "" {
 		return true
 	}
-	texts := []string{g.Namespace, g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title, g.label, titles[g.state]}
+	texts := []string{
+		g.Namespace, g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title,
+		g.label, g.assessment.Label, titles[g.state],
+	}
 	for _, f := range g.Status.Frames {
 		texts = append(texts, f.Function, f.File)
 	}

@@ -12,17 +12,12 @@ import (
 	"example.io/coredump/pkg/crash/memory"
 )
 
-// explainMemory returns a section, or nil if e is nil.
+// explainMemory returns a section without the next step, or nil if e has nothing else or is nil.
 func explainMemory(e *memory.Explanation) node {
 	if e == nil {
 		return nil
 	}
-	var next node
-	if e.Next != "" {
-		next = el("p", nil, el("b", nil, text("Next step: ")), text(e.Next))
-	}
-	sentences := el("p", nil, text(strings.Join(e.Sentences, " ")))
-	return all(heading("Memory"), memoryChart(e.Curve, e.Limit), sentences, holders(e.Holders), next)
+	return part("Memory", memoryChart(e.Curve, e.Limit), sentences(strings.Join(e.Sentences, " ")), holders(e.Holders))
 }
 
 // heapHolders describes the objects in a heap dump, or returns nil if e is nil.

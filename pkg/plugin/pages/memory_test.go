@@ -28,7 +28,7 @@ func TestPageShowsTheMemoryBeforeAKill(t *testing.T) {
 	}
 	memory.Set(c, usage)
 	page := save(t, "memory.html", v.crashPage(c, nil, nil))
-	contains(t, page, "limit: 512 MiB", "32 seconds before", "a leak, or the limit is too low", "example.com/cache.Put (cache.go:41)", "main.&lt;b&gt;", "raise the limit of 512Mi")
+	contains(t, page, "raise the limit of 512Mi", "limit: 512 MiB", "32 seconds before", "a leak, or the limit is too low", "example.com/cache.Put (cache.go:41)", "main.&lt;b&gt;")
 	if want := `d="M0 100H0.00V93.8H3.12V90.8`; !strings.Contains(page, want) {
 		t.Errorf("the chart must begin with 32 and 47 of 512 MiB (%s):\n%s", want, page)
 	}
@@ -36,5 +36,5 @@ func TestPageShowsTheMemoryBeforeAKill(t *testing.T) {
 		Count: 2, FirstTime: c.Spec.Process.Time, LastTime: c.Spec.Process.Time, Reason: crash.OutOfMemory, Frames: c.Status.Summary.Frames,
 	}}
 	page = save(t, "memory-group.html", v.groupPage(g, []v1alpha1.PodCrash{*c, *c}, nil))
-	contains(t, page, "limit: 512 MiB", "based on 2 records", "example.com/cache.Put (cache.go:41)", "Next step")
+	contains(t, page, "Advice", "limit: 512 MiB", "based on 2 records", "example.com/cache.Put (cache.go:41)")
 }

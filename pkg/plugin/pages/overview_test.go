@@ -39,6 +39,25 @@ func TestFirstDayShowsHours(t *testing.T) {
 	contains(t, string(groupsPage(groups, Snapshots{}, "")), "Last 14 days")
 }
 
+func TestFirstPageOmitsWhatAllRowsShare(t *testing.T) {
+	groups := slices.Concat(newCluster(bugs[0]).groups, newCluster(bugs[0]).groups)
+	expect := func(when string, want bool) {
+		t.Helper()
+		page := string(groupsPage(groups, Snapshots{Items: snapshots(1)}, ""))
+		for _, part := range []string{"<svg", "Since yesterday", "<small>shop<"} {
+			if got := strings.Contains(page, part); got != want {
+				t.Errorf("%s, the page contains %q: %t, want %t", when, part, got, want)
+			}
+		}
+	}
+	groups[0].Status.FirstTime.Time = now.Add(-59 * time.Minute)
+	groups[1].Status.FirstTime = groups[0].Status.FirstTime
+	expect("in the first hour of one namespace", false)
+	groups[1].Namespace = "search"
+	groups[1].Status.FirstTime.Time = now.Add(-time.Hour)
+	expect("with an older group of another namespace", true)
+}
+
 func TestLabelsOfANarrowChartDoNotCollide(t *testing.T) {
 	c := chart{scale: fineScales[3], begin: now.Truncate(day).Add(-60 * time.Hour), counts: make([]int64, 60)}
 	c.now = c.time(60)

@@ -76,7 +76,12 @@ func sentences(texts ...string) node {
 	if strings.Join(texts, "") == "" {
 		return nil
 	}
-	return each(texts, func(s string) node { return el("p", nil, text(s)) })
+	return each(texts, func(s string) node {
+		if s == "" {
+			return nil
+		}
+		return el("p", nil, text(s))
+	})
 }
 
 func copyButton(label, s string) node { return el("button", attributes{"data-copy", s}, text(label)) }

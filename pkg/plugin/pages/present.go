@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/words"
 )
@@ -103,7 +102,8 @@ func (v View) failureWithGroup(l PresentLine, g *assessedGroup) node {
 		rest += "; " + heading
 	}
 	before, after, _ := strings.Cut(rest, heading)
-	history := join(", ", words.Count(g.Status.Count, "crash"), crashgroup.FirstSeen(g.CrashGroup, v.Now))
+	details, firstSeen := v.history(*g)
+	history := join(", ", shorten(details), words.Count(g.Status.Count, "crash"), shorten(firstSeen))
 	return all(el("b", nil, text(l.Workload)), text(before), v.link(GroupPath(g.Namespace, g.Name), heading), text(after),
-		el("small", nil, tag(g.state, shorten(g.label)), text(" "+shorten(history))))
+		el("small", nil, badge(g.state, true), text(" "+history)))
 }

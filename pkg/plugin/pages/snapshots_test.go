@@ -42,6 +42,23 @@ func (c withSnapshots) Snapshots(context.Context) ([]v1alpha1.PodCrash, error) {
 	return c.found.Items, c.found.Err
 }
 
+func TestHeapDumpsAreNotCalledSnapshots(t *testing.T) {
+	found := Snapshots{Items: snapshots(4)}
+	holders := []v1alpha1.HeapVariable{{Name: "Audit.entries", Type: "LinkedList", Bytes: 40 << 20}}
+	for i, dump := range []*v1alpha1.JavaDump{
+		{OutOfMemory: true, ObjectBytes: 45 << 20, Variables: holders}, {ObjectBytes: 45 << 20, Variables: holders}, nil,
+	} {
+		c := &found.Items[i]
+		c.Spec.Capture = v1alpha1.Capture{Format: "hprof", File: "java.hprof", Volume: "dumps"}
+		c.Spec.JavaHeapLimit = 48 << 20
+		c.Status.Summary = &v1alpha1.CrashSummary{Heap: &v1alpha1.HeapProfile{JavaDump: dump}}
+	}
+	contains(t, save(t, "heapdumps.html", groupsPage(nil, found, "")), "3 heap dumps, 1 snapshot",
+		">heap dump: the JVM had an OutOfMemoryError<", ">40 of 48 MiB in Audit.entries (LinkedList)<",
+		">heap dump (hprof)<", ">largest holder: 40 MiB in Audit.entries", ">java.hprof from the volume dumps<")
+	contains(t, string(groupsPage(nil, found, "audit")), ">2 heap dumps<")
+}
+
 func TestFirstPageListsSnapshots(t *testing.T) {
 	page := func(found Snapshots, query string) string {
 		s := newServer(withSnapshots{&cluster{}, found})
@@ -55,5 +72,5 @@ func TestFirstPageListsSnapshots(t *testing.T) {
 	}
 	contains(t, page(many, "?filter=deadlock+bank-22"), "1 snapshot<", "bank-22")
 	contains(t, page(many, "?filter=other"), "No crash matches the filter.")
-	contains(t, page(Snapshots{Err: errors.New("no answer")}, ""), "Snapshots are not shown: no answer.")
+	contains(t, page(Snapshots{Err: errors.New("no answer")}, ""), "Snapshots and heap dumps are not shown: no answer.")
 }

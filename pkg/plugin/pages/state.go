@@ -19,8 +19,8 @@ import (
 type state int
 
 const (
-	// crashesNow is only a section of the first page. Its groups keep their own states.
-	crashesNow state = iota
+	// isRecent is only a section of the first page. Its groups keep their own states.
+	isRecent state = iota
 	isNew
 	getsWorse
 	onOneNode
@@ -30,7 +30,7 @@ const (
 )
 
 // titles are the headings of the sections on the first page.
-var titles = [states]string{"Crashing now", "New", "Getting worse", "Suspicious node", "Continuing", "Ended"}
+var titles = [states]string{"Recent", "New", "Getting worse", "Suspicious node", "Continuing", "Ended"}
 
 const day = 24 * time.Hour
 
@@ -39,8 +39,8 @@ type assessedGroup struct {
 	*v1alpha1.CrashGroup
 	state      state
 	assessment crashgroup.Assessment
-	// label explains the state in a few words. text adds a sentence to the result of
-	// crashgroup.Describe, if the state is getsWorse or onOneNode.
+	// If the state is getsWorse or onOneNode, label replaces the label of the assessment, and text
+	// adds a sentence to the result of crashgroup.Describe.
 	label, text string
 	// node is the suspicious node, in the state onOneNode.
 	node string
@@ -73,7 +73,7 @@ func (v View) assess(groups []v1alpha1.CrashGroup) []assessedGroup {
 
 func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
 	assessment := crashgroup.Assess(g, v.Now)
-	a := assessedGroup{CrashGroup: g, assessment: assessment, state: continues, label: assessment.Label}
+	a := assessedGroup{CrashGroup: g, assessment: assessment, state: continues}
 	trend := crashgroup.TrendOf(&g.Status, v.Now)
 	a.recent = trend.Recent
 	switch {

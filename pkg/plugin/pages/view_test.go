@@ -60,12 +60,12 @@ func TestCrashesAreSortedByUrgency(t *testing.T) {
 	c := shop()
 	page := save(t, "groups.html", groupsPage(c.groups, Snapshots{}, ""))
 	contains(t, page, "1,857 crashes in 19 groups",
-		">Crashing now<", ">null pointer, field at offset 24 in shop::Cart::total<", "cart.cpp:118", "checkout", "new in 1.14.2", "359",
+		">Recent<", ">null pointer, field at offset 24 in shop::Cart::total<", "cart.cpp:118", "checkout", "new</span> in version 1.14.2", "359",
 		"index::Segment::merge", "8 × more",
-		">New<", "score_average", "new in 7.1",
+		">New<", "score_average", "new</span> in version 7.1",
 		">Suspicious node<", "worker-09", "route_match", "10 functions",
 		">Continuing<", "scale_avx512", "for 11 days", "dnsd+0x1f2c",
-		">Ended<", "main.(*Account).Post", "ended with 2.8.0")
+		">Ended<", "main.(*Account).Post", "ended</span> with version 2.8.0")
 
 	filtered := string(groupsPage(c.groups, Snapshots{}, "CHECKOUT session"))
 	contains(t, filtered, "45 crashes in 1 group of 19", "tls::Session::resume")
@@ -100,11 +100,11 @@ func TestGroup(t *testing.T) {
 	c := shop()
 	for function, want := range map[string][]string{
 		"shop::Cart::total": {
-			"deployment/checkout in namespace shop", "null pointer, field at offset 24", "new in 1.14.2",
-			"New in version 1.14.2. First seen 2 hours ago, only in 1.14.2.",
-			"Version 1.14.2 runs now.",
+			"deployment/checkout in namespace shop", "null pointer, field at offset 24", ">new<",
 			"To return to version 1.14.0:", "kubectl rollout undo deployment/checkout -n shop --to-revision=3",
-			"2 calls that start the thread", "kubectl coredump debug checkout-", "Newest crashes", "Crashes per 5 minutes", "Fault address 0x18", "kubectl coredump compare group/checkout-", "1.14.0", "no crash",
+			"2 calls that start the thread", "kubectl coredump debug checkout-", "Newest crashes",
+			"New in version 1.14.2. First seen 2 hours ago, only in 1.14.2.", "Version 1.14.2 runs now.",
+			"Crashes per 5 minutes", "Fault address 0x18", "kubectl coredump compare group/checkout-", "1.14.0", "no crash",
 		},
 		"scale_avx512":                {"invalid instruction", "Crashes per day", "0.9.5", "Node worker-17"},
 		"agent::rotate::next_segment": {"Rust panic: index out of bounds", "Between 02:00 and 03:00 UTC"},
@@ -148,9 +148,9 @@ func TestCrash(t *testing.T) {
 	c := newCluster(bugs[0])
 	g, crashes := c.find(t, "shop::Cart::total")
 	crash := &crashes[0]
-	contains(t, save(t, "crash.html", view.Crash(c.ExplainCrash(t.Context(), crash), crash, c.context[1:], nil)), "null pointer", "7 minutes ago in pod "+crash.Spec.PodName,
-		view.Base+GroupPath(g.Namespace, g.Name), "cart.cpp:118",
-		"41 earlier lines", "cart 81723 has no currency", "pod.json", "7 threads in ", "ThreadPool::next", "kubectl coredump debug "+crash.Name, "-n shop",
+	contains(t, save(t, "crash.html", view.Crash(c.ExplainCrash(t.Context(), crash), crash, c.context[1:], nil)), "null pointer", "cart.cpp:118",
+		"Whole log, 61 lines", "cart 81723 has no currency", "kubectl coredump debug "+crash.Name, "-n shop", "pod.json",
+		"7 threads in ", "ThreadPool::next", "7 minutes ago in pod "+crash.Spec.PodName, view.Base+GroupPath(g.Namespace, g.Name),
 		"checkout:1.14.2")
 
 	forbidden := apierrors.NewForbidden(v1alpha1.Resource("coredumps/dump"), crash.Name, errors.New("no"))
@@ -162,6 +162,27 @@ func TestCrash(t *testing.T) {
 	if strings.Contains(page, "kubectl") {
 		t.Error("the page shows a command for a dump that does not exist")
 	}
+}
+
+func TestAdviceFollowsTheCauseAndHistoryTheStack(t *testing.T) {
+	g, crashes := newCluster(bugs[0]).find(t, "shop::Cart::total")
+	e := explain.OfGroup(g, crashes, now)
+	e.Log.Words.Lines = []string{"FATAL: no currency"}
+	e.Advice = []string{"Set a currency."}
+	e.Symbols = "use --symbols"
+	for _, page := range [][]byte{view.Group(e, g, crashes, nil), view.Crash(e, &crashes[0], nil, nil)} {
+		contains(t, string(page), "</h1>", "FATAL", "Set a currency.", ">Stack of ", e.Symbols, ">History<", e.Extent[0])
+	}
+}
+
+func TestLastSignalIsNotInASubtitle(t *testing.T) {
+	c := newCluster(bugs[0])
+	g, crashes := c.find(t, "shop::Cart::total")
+	g.Status.Reason = "abort"
+	crashes[0].Status.Summary.Reason = "abort"
+	contains(t, string(groupsPage(c.groups, Snapshots{}, "")), ">abort in ", "<small>cart.cpp:118<")
+	contains(t, string(view.groupPage(g, nil, nil)), ">abort in ", `"lead">cart.cpp:118 <`)
+	contains(t, string(view.crashPage(&crashes[0], nil, nil)), ">abort in ", `"lead">cart.cpp:118 <`, "Last signal", "SIGSEGV")
 }
 
 func TestInvalidNamesAreNotInCommands(t *testing.T) {
