@@ -11,6 +11,8 @@
 //   - Modules contains the executables and libraries of crashed processes: Module. Documents and
 //     logs call them programs.
 //
+// This package uses "record" for both JSON objects. Documents call that of a dump its description.
+//
 // Bucket is the interface of the drivers, which package drivers lists. This package does not depend
 // on the API server or on a driver.
 //
