@@ -58,6 +58,14 @@ func TestFirstPageOmitsWhatAllRowsShare(t *testing.T) {
 	expect("with an older group of another namespace", true)
 }
 
+func TestOnlyRelatedFailuresShareABox(t *testing.T) {
+	v := view
+	v.current.Lines = []PresentLine{
+		{Text: "3 workloads fail now."}, {Workload: "db", Text: "db"}, {Workload: "pay", Text: "pay", Depth: 2}, {Workload: "mail", Text: "mail"},
+	}
+	contains(t, string(v.firstPage(nil, Snapshots{}, "")), "db</b></p><p", `pay</b></p></div><div class="failure">`, "mail")
+}
+
 func TestLabelsOfANarrowChartDoNotCollide(t *testing.T) {
 	c := chart{scale: fineScales[3], begin: now.Truncate(day).Add(-60 * time.Hour), counts: make([]int64, 60)}
 	c.now = c.time(60)

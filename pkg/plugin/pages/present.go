@@ -55,6 +55,12 @@ func (v View) present(p Present, groups []assessedGroup) (overview node, shown [
 	var items, item []node
 	kind := "note"
 	for _, l := range append(lines, PresentLine{}) {
+		unrelated := l.Workload != "" && l.Depth == 0 // a long overview has no empty line before it
+		if ends := l.Text == "" || unrelated; ends && item != nil {
+			items = append(items, class("div", kind, item...))
+			item = nil
+			kind = "note"
+		}
 		switch {
 		case l.Workload != "":
 			kind = "failure"
@@ -66,10 +72,6 @@ func (v View) present(p Present, groups []assessedGroup) (overview node, shown [
 			item = append(item, class("p", fmt.Sprint("d", min(l.Depth, 6)), content))
 		case l.Text != "":
 			item = append(item, class("p", fmt.Sprint("dim d", min(l.Depth, 6)), text(l.Text)))
-		case item != nil:
-			items = append(items, class("div", kind, item...))
-			item = nil
-			kind = "note"
 		}
 	}
 	return class("section", "present", el("h2", nil, text(p.Lines[0].Text)), all(items...)), shown

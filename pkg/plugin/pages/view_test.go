@@ -169,9 +169,8 @@ func TestAdviceFollowsTheCauseAndHistoryTheStack(t *testing.T) {
 	e := explain.OfGroup(g, crashes, now)
 	e.Log.Words.Lines = []string{"FATAL: no currency"}
 	e.Advice = []string{"Set a currency."}
-	e.Symbols = "use --symbols"
 	for _, page := range [][]byte{view.Group(e, g, crashes, nil), view.Crash(e, &crashes[0], nil, nil)} {
-		contains(t, string(page), "</h1>", "FATAL", "Set a currency.", ">Stack of ", e.Symbols, ">History<", e.Extent[0])
+		contains(t, string(page), "</h1>", "FATAL", "Set a currency.", ">Stack of ", ">History<", e.Extent[0])
 	}
 }
 
