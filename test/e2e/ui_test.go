@@ -83,7 +83,7 @@ func TestPicturesOfPages(t *testing.T) {
 	group := crashes.Follow(t, "group", "shop::Cart::total")
 	kill := crashes.Follow(t, "group", "out of memory").Follow(t, "crash", "")
 	images := filepath.Join(f.repo, "docs", "images")
-	crashes.Draw(t, filepath.Join(images, "ui-groups.png"), "1100,1000")
-	group.Draw(t, filepath.Join(images, "ui-group.png"), "1100,720")
-	kill.Draw(t, filepath.Join(images, "ui-crash.png"), "1100,720")
+	crashes.Draw(t, filepath.Join(images, "ui-groups.png"), "1100,1030")
+	group.Draw(t, filepath.Join(images, "ui-group.png"), "1100,860")
+	kill.Draw(t, filepath.Join(images, "ui-crash.png"), "1100,860")
 }
