@@ -90,7 +90,7 @@ func TestHeapDumpLeadsToItsCrash(t *testing.T) {
 	fullJavaHeap.Record(c.Crash("orders", time.Minute, clustertest.Limited))
 	heap := c.HeapDump("orders", time.Hour+time.Second, nil).Name
 	c.Expect(0, []string{"To see its crash, run kubectl coredump info " + crash}, "info", heap)
-	if c.Run("report", heap); !strings.Contains(c.Out.String(), "<dt>Its crash</dt><dd><b>"+crash) {
+	if c.Run("report", heap); !strings.Contains(c.Out.String(), "Its crash: <b>"+crash) {
 		t.Errorf("the page must name the crash %s:\n%s", crash, &c.Out)
 	}
 }

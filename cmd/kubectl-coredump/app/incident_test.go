@@ -160,7 +160,7 @@ func TestPageOfShortIncident(t *testing.T) {
 		mark := []string{">rollback to 1.0.0</text>", ">rollback to 1.0.0 (time estimated)</text>"}[i]
 		c.Run("report", c.group)
 		page := c.Out.String()
-		for _, want := range []string{"Crashes per minute", ">1.1.0</text>", mark, "Version " + running + " runs now", "<td>7 crashes</td>"} {
+		for _, want := range []string{"Crashes per minute", ">version 1.1.0</text>", mark, "Version " + running + " runs now", "<td>7 crashes</td>"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("with %s: want %q on the page", running, want)
 			}
