@@ -101,6 +101,10 @@ func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
 		if i == 0 && !end.includesAt(p.Core, at) {
 			continue
 		}
+		// A crash of the first process ends its run, which can lie between two repeats of the exit.
+		if process := &p.Core.Spec.Process; i > 0 && process.PID == 1 && !SoonAfterDump(endOfDump(process, at), end.Finished) {
+			continue
+		}
 		join := end.joinInRun(p.Core, at)
 		p.CoreLeads = join == OwnRun && end.Kill != ""
 		// A node records a setup error soon after a core only if its line has followed that core.
