@@ -133,6 +133,7 @@ func TestAnyHandlerCanReportItsFault(t *testing.T) {
 		"*** Caught signal (Aborted) **":                           "SIGABRT",
 		"critical Caught Bus error, suspect faulting address 0x0":  "SIGBUS",
 		"Received signal 11 SEGV_MAPERR 000000000000":              "SIGSEGV",
+		"[train-worker-0:12:0:12] Caught signal 11":                "SIGSEGV", // UCX
 		"Got signal: 4 (Illegal instruction).":                     "SIGILL",
 		"Got a SIGSEGV while executing native code.":               "SIGSEGV",
 		"Program received signal SIGFPE: Floating-point exception": "SIGFPE", // Fortran
@@ -146,6 +147,8 @@ func TestAnyHandlerCanReportItsFault(t *testing.T) {
 		"WARN exited: app (terminated by SIGSEGV; not expected)":                    "",
 		"child 7 got signal 11":                                                     "",
 		"received signal 15":                                                        "",
+		"INFO Received segmentation request 17":                                     "",
+		"ERROR got a segmentation mask of the wrong size":                           "",
 		"received 11 messages":                                                      "",
 		"the transaction got aborted":                                               "",
 		"caught SIGSEGV\nFATAL: connection refused":                                 "",

@@ -37,14 +37,15 @@ var (
 	// its name, or a description. "Aborted" needs the word signal, since requests get aborted too.
 	caughtSignal = regexp.MustCompile(`\b(?:caught|received|got):? (?:(?:an?|fatal|deadly|unexpected) )*(?:` +
 		`signal(?: number)?\W{1,3}(\d+|aborted)|(?:signal)?\W{0,3}(sig[a-z]+|` +
-		`segmentation|segfault|bus error|illegal instruction|floating point exception))\b`)
+		`segmentation (?:fault|violation)|segfault|bus error|illegal instruction|floating point exception))\b`)
 	// describedSignals has the signals by the first word of their description; see strsignal(3).
 	describedSignals = map[string]string{
 		"segmentation": "SIGSEGV", "segfault": "SIGSEGV", "bus": "SIGBUS", "illegal": "SIGILL",
 		"floating": "SIGFPE", "aborted": "SIGABRT",
 	}
-	// aboutChild matches such a line of a supervisor or of gdb, in lower case.
-	aboutChild = regexp.MustCompile(`\b(?:child|worker|subprocess)\b|received signal sig[a-z]+, [a-z /]+\.$`)
+	// aboutChild matches such a line of a supervisor or of gdb, in lower case. It does not match a
+	// part of a pod's name.
+	aboutChild = regexp.MustCompile(`(?:^|[^\w-])(?:child|worker|subprocess)\b|received signal sig[a-z]+, [a-z /]+\.$`)
 )
 
 // ownSignal returns the name of the fatal signal that a program has reported just before its exit,
