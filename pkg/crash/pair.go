@@ -50,9 +50,9 @@ func (p Pair) KillCutCore() bool {
 	return SoonAfterDump(endOfDump(&p.Core.Spec.Process, p.finished.Add(-p.Gap)), p.finished)
 }
 
-// FindPair returns the last run that has had the crash of a record and a second failure, until the
-// time of that record. records belong to its container. The result is zero if that second failure
-// has occurred alone after an earlier run.
+// FindPair returns the last run that has had both a crash of c's group and a second failure. It
+// ignores cores that are newer than c. records belong to c's container. If that run is older than
+// c, and the second failure has occurred alone since then, the result is zero.
 func FindPair(c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) (last Pair) {
 	for _, own := range slices.Insert(groupMembers(c, records), 0, c) {
 		for i := range records {
@@ -82,13 +82,13 @@ func groupMembers(c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) (members []
 	return members
 }
 
-// pairUntil returns the last run that relates two records, with a crash until a time.
+// pairUntil returns the last run that relates two records. It ignores cores after until.
 func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
 	p := Pair{Core: a, Exit: b}
 	if a.Spec.Process.Exit != nil {
 		p = Pair{Core: b, Exit: a}
 	}
-	if process := &p.Core.Spec.Process; process.Exit != nil || !process.HasGroup() {
+	if !IsCoreCrash(p.Core) {
 		return Pair{}
 	}
 	ends := recordedEnds(p.Exit)
@@ -117,7 +117,8 @@ func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
 	return Pair{}
 }
 
-// includesAt reports whether the crash of a record at a time until the end belongs to the run.
+// includesAt reports whether one crash of a record belongs to the run. at is its time, and is not
+// after the end.
 func (e End) includesAt(c *v1alpha1.PodCrash, at time.Time) bool {
 	if at.Equal(c.Spec.Process.Time.Time) && c.Spec.ContainerID != "" && e.ContainerID != "" {
 		return SameRun(c.Spec.ContainerID, e.ContainerID)

@@ -63,7 +63,8 @@ func (e *Evidence) judgeKill(age time.Duration) Verdict {
 }
 
 // judgeProbedBug returns the verdict about an uncaught error in a run that a probe can have ended.
-// The error can be faster than the Event of its kill, but waits for it only with a suspicion.
+// The Event of the kill can be late. The verdict waits for it only if the probe was failing, or has
+// ended the previous run.
 func (e *Evidence) judgeProbedBug(age time.Duration) Verdict {
 	events := &e.Events
 	before := cmp.Or(e.Others.Previous.Probe, e.previousEnding())

@@ -54,5 +54,5 @@ func (e *Explanation) graceAdvice() string {
 	if !e.pair.KillCutCore() {
 		return ""
 	}
-	return "The kill has cut the core. For a whole one, raise terminationGracePeriodSeconds."
+	return "The kill has truncated the core. For a whole one, raise terminationGracePeriodSeconds."
 }

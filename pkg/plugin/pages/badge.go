@@ -25,6 +25,7 @@ func badge(s state, active bool) node {
 }
 
 // isActive reports whether a group has just crashed in a version that is known to have pods.
+// Assessment.Active is also true if the pods are unknown.
 func (v View) isActive(g assessedGroup) bool {
 	return g.assessment.Activity() == "active" && !v.current.recovered(g)
 }
