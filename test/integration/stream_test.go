@@ -99,7 +99,8 @@ func TestFailuresOfTheStoreInterruptDownloads(t *testing.T) {
 		}
 	})
 	t.Run("the stored object is truncated", func(t *testing.T) {
-		shell(t, f.store.Data(), "", "truncate -s -1000 "+ns+"/web-0/app/*.core.zst")
+		// More than the seek table, which the server has cached.
+		shell(t, f.store.Data(), "", "truncate -s -100000 "+ns+"/web-0/app/*.core.zst")
 		if _, err := f.kubectl(t, config, "get", "--raw", dumpPath(ns, "web-0", "")); err == nil {
 			t.Error("kubectl exited 0 with a truncated object")
 		}
