@@ -25,7 +25,7 @@ type Pair struct {
 	finished time.Time
 }
 
-// Lead returns the record that gives the run its title, or nil.
+// Lead returns the record with the title of the run, or nil.
 func (p Pair) Lead() *v1alpha1.PodCrash {
 	if p.CoreLeads {
 		return p.Core

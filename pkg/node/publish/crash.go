@@ -143,7 +143,7 @@ func (c *Crash) ID() string {
 // Time returns the time of the crash.
 func (c *Crash) Time() time.Time { return time.Unix(0, c.Meta.CrashTime).UTC() }
 
-// ExactTime is like Time, which is a whole second in mode pipe, but adds the fraction if it is known.
+// ExactTime is like Time, which is a whole second in mode pipe, but adds a known fraction.
 func (c *Crash) ExactTime() time.Time {
 	if delay := c.began.Sub(c.Time()); 0 < delay && delay < 2*time.Second {
 		return c.began

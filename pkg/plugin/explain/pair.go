@@ -9,7 +9,7 @@ import (
 	"example.io/coredump/pkg/plugin/crashlog"
 )
 
-// AlsoCrashed returns the words before the title of a core that does not explain the end of its run.
+// AlsoCrashed returns the words before the title of a core that does not explain its run's end.
 func AlsoCrashed(core *v1alpha1.PodCrash) string {
 	if core.Spec.Process.Entered {
 		return "A probe, hook or exec also crashed"
