@@ -22,7 +22,7 @@ const (
 	connectionRate = 70_000_000
 	// slowdown multiplies storeDelay and divides connectionRate, so that two cores are not the
 	// limit. The times in the results are divided by it, including their CPU time.
-	slowdown = 8
+	slowdown = 16
 	// networkRounds is the number of times that each download is measured.
 	networkRounds = 3
 )
