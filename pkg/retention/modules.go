@@ -5,7 +5,7 @@ package retention
 
 import (
 	"slices"
-	"time"
+	"sort"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -14,37 +14,38 @@ import (
 // number of libraries, which must not displace all cores.
 const moduleShare = 10
 
-// favorModules changes the order of removal, in which the oldest dump is first. A core can need a
+// favorModules returns the order of removal for dumps, whose oldest is first. A core can need a
 // module that was stored storage.ModuleRefresh earlier. So the newest modules that fit into the
-// given bytes count as that much younger, but as older than the newest core of their namespace.
-// Without such a core, a module keeps its age.
-func favorModules(dumps []*Dump, bytes int64) {
-	newestCore := map[string]time.Time{}
-	for _, d := range dumps {
+// given bytes count as that much younger, but still precede the newest core of their namespace.
+// Without such a core, a module keeps its age. The result reuses the memory of dumps.
+func favorModules(dumps []*Dump, bytes int64) []*Dump {
+	newestCore := map[string]int{}
+	for i, d := range dumps {
 		if !d.Module && !d.echo && !d.file {
-			newestCore[d.Namespace] = d.Created()
+			newestCore[d.Namespace] = i
 		}
 	}
-	favored := map[*Dump]time.Time{}
-	for _, d := range slices.Backward(dumps) {
+	// Positions, unlike times, also distinguish the cores of one second.
+	favored := map[int][]*Dump{} // by the position that they precede, the newest first
+	others := slices.Clone(dumps)
+	for i, d := range slices.Backward(dumps) {
 		core, hasCore := newestCore[d.Namespace]
 		if !d.Module || !hasCore || d.Bytes > bytes {
 			continue
 		}
 		bytes -= d.Bytes
-		favored[d] = d.Created().Add(storage.ModuleRefresh)
-		if !favored[d].Before(core) {
-			favored[d] = core.Add(-time.Nanosecond)
+		younger := d.Created().Add(storage.ModuleRefresh)
+		next := sort.Search(core, func(j int) bool { return !dumps[j].echo && !dumps[j].Created().Before(younger) })
+		favored[next] = append(favored[next], d)
+		others[i] = nil
+	}
+	dumps = dumps[:0]
+	for i, d := range others {
+		slices.Reverse(favored[i])
+		dumps = append(dumps, favored[i]...)
+		if d != nil {
+			dumps = append(dumps, d)
 		}
 	}
-	rank := func(d *Dump) time.Time {
-		if t, ok := favored[d]; ok {
-			return t
-		}
-		return d.Created()
-	}
-	for len(dumps) > 0 && dumps[0].echo { // they stay first
-		dumps = dumps[1:]
-	}
-	slices.SortStableFunc(dumps, func(a, b *Dump) int { return rank(a).Compare(rank(b)) })
+	return dumps
 }
