@@ -16,7 +16,7 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// lagging is a bucket whose large responses are so slow at first that the server requests pieces.
+// lagging is a bucket that begins large responses so slowly that the server requests pieces.
 type lagging struct {
 	storage.Bucket
 	pieces  atomic.Int32

@@ -14,7 +14,7 @@ import (
 // number of libraries, which must not displace all cores.
 const moduleShare = 10
 
-// favorModules returns the order of removal for dumps, whose oldest is first. A core can need a
+// favorModules returns the order of removal for dumps sorted oldest first. A core can need a
 // module that was stored storage.ModuleRefresh earlier. So the newest modules that fit into the
 // given bytes count as that much younger, but still precede the newest core of their namespace.
 // Without such a core, a module keeps its age. The result reuses the memory of dumps.

@@ -51,7 +51,7 @@ var network = benchmark{
 	measure: measureNetwork,
 }
 
-// remote is a control plane whose programs reach the store through a slowLink.
+// remote is a control plane with programs that reach the store through a slowLink.
 type remote struct {
 	*control
 	bench  *bench

@@ -39,7 +39,7 @@ var changes = map[string]struct {
 	// apply reports whether the change applies, which it does to a number of deaths.
 	apply  func(*situation) bool
 	deaths int
-	// retitles is true if the change gives the record another title.
+	// retitles is true if the change replaces the title of the record.
 	retitles bool
 }{
 	"late":                {apply: (*situation).continueLoop, deaths: 15},

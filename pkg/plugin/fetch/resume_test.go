@@ -14,7 +14,7 @@ import (
 
 // lost is the maximum number of bytes that an interrupted call has received in vain: the requests
 // in progress, the frames that are being decompressed, and the seek table. It applies to objects
-// below 48 MiB, whose pieces stay at basePiece.
+// below 48 MiB, where pieces stay at basePiece.
 func lost(o Options, frameSize int) int64 {
 	return int64(o.Workers*basePiece + (o.Workers+1)*frameSize + 64<<10)
 }
