@@ -3,7 +3,10 @@
 
 package fetch
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // A piece is the data of one request. Larger pieces spend less of their time waiting for the
 // response, but they need memory, and the unwritten ones are lost when the process is killed.
@@ -14,8 +17,10 @@ const (
 	// maxPiece limits larger pieces, and maxBuffers their sum for all workers.
 	maxPiece   = 16 << 20
 	maxBuffers = 64 << 20
-	// pieceTime is the duration of a request at which pieces no longer grow.
-	pieceTime = 2 * time.Second
+	// Pieces no longer grow if a request takes pieceTime, and pieceDelays times the delay of the
+	// link. A request then waits for its response for only a small part of its time.
+	pieceTime   = time.Second
+	pieceDelays = 5
 )
 
 // pieceSizer chooses the sizes of one worker's pieces, and owns their buffer.
@@ -23,6 +28,8 @@ type pieceSizer struct {
 	size, limit int64
 	workers     int
 	memory      []byte
+	// delay is the shortest wait for a response. Longer ones can include the data of other workers.
+	delay time.Duration
 }
 
 // newPieceSizer returns a pieceSizer for a range of length bytes. Pieces above basePiece have at
@@ -41,13 +48,15 @@ func (p *pieceSizer) buffer(n int64) []byte {
 	return p.memory[:n]
 }
 
-// adapt sets the next size from the times for reading and writing the last piece. The size at most
-// doubles, so a kill loses about as much as the call has written, or less.
-func (p *pieceSizer) adapt(read, write time.Duration) {
+// adapt sets the next size from the times of the last piece. read includes the wait for the
+// response. The size at most doubles, so a kill loses about as much as the call has written, or
+// less.
+func (p *pieceSizer) adapt(wait, read, write time.Duration) {
+	p.delay = min(wait, cmp.Or(p.delay, wait))
 	// A larger piece gains nothing if the other workers keep the output busy during a request.
 	outputWaits := read > time.Duration(p.workers-1)*write
 	switch {
-	case read >= pieceTime:
+	case read >= max(pieceTime, pieceDelays*p.delay):
 		p.size = max(p.size/2, minPiece)
 	case p.size < basePiece || outputWaits:
 		p.size = min(2*p.size, p.limit)

@@ -14,29 +14,32 @@ import (
 )
 
 func TestPiecesGrowOnlyAsFarAsItHelps(t *testing.T) {
+	const usual = 60 * time.Millisecond
 	for name, test := range map[string]struct {
 		length       int64
 		workers      int
+		delay        time.Duration
 		link, output time.Duration // bytes per second
 		want         int64
 	}{
-		"fast link":    {1 << 30, 4, 70e6, 1e9, 16 << 20},
-		"one worker":   {1 << 30, 1, 70e6, 1e9, 16 << 20},
-		"many workers": {1 << 30, 16, 70e6, 1e10, 4 << 20},
-		"medium range": {80 << 20, 4, 70e6, 1e9, 5 << 20},
-		"short range":  {16 << 20, 4, 70e6, 1e9, 2 << 20},
-		"slow link":    {1 << 30, 4, 100e3, 1e9, 256 << 10},
-		"slow output":  {1 << 30, 4, 70e6, 20e6, 2 << 20},
+		"fast link":    {1 << 30, 4, usual, 70e6, 1e9, 16 << 20},
+		"one worker":   {1 << 30, 1, usual, 70e6, 1e9, 16 << 20},
+		"many workers": {1 << 30, 16, usual, 70e6, 1e10, 4 << 20},
+		"medium range": {80 << 20, 4, usual, 70e6, 1e9, 5 << 20},
+		"short range":  {16 << 20, 4, usual, 70e6, 1e9, 2 << 20},
+		"slow link":    {1 << 30, 4, usual, 100e3, 1e9, 256 << 10},
+		"slow output":  {1 << 30, 4, usual, 70e6, 20e6, 2 << 20},
+		"long delay":   {1 << 30, 4, 2 * time.Second, 4e6, 1e9, 16 << 20},
 	} {
 		p := newPieceSizer(test.length, test.workers)
 		for range 10 {
 			n := time.Duration(p.size) * time.Second
-			p.adapt(60*time.Millisecond+n/test.link, n/test.output)
+			p.adapt(test.delay, test.delay+n/test.link, n/test.output)
 		}
 		if p.size != test.want {
 			t.Errorf("%s: the pieces have %d bytes, want %d", name, p.size, test.want)
 		}
-		p.adapt(time.Minute, 0)
+		p.adapt(time.Minute, time.Minute, 0) // as behind the data of other workers
 		if want := max(test.want/2, minPiece); p.size != want {
 			t.Errorf("%s: after a slow request, the pieces have %d bytes, want %d", name, p.size, want)
 		}

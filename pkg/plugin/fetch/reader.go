@@ -128,7 +128,8 @@ func (r *Reader) Prefetch(offsets []int64) {
 func (r *Reader) request(ctx context.Context, number, count int64) ([]byte, error) {
 	start := number * blockSize
 	data := make([]byte, min(count*blockSize, r.size-start))
-	return data, r.source.read(ctx, data, start)
+	_, err := r.source.read(ctx, data, start)
+	return data, err
 }
 
 // block returns the block with a number. If necessary, it requests at least count blocks from this
