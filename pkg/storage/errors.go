@@ -50,6 +50,9 @@ var (
 	ErrInvalid = errors.New("invalid")
 )
 
+// IsOutage reports whether err is an ErrUnavailable that can end without a change of the store.
+func IsOutage(err error) bool { return errors.Is(err, ErrUnavailable) && !errors.Is(err, ErrRefused) }
+
 // MissingCredentialsError is an ErrCredentials of a driver that has found no credentials.
 type MissingCredentialsError struct {
 	// Expected lists the places where the driver looks for them.

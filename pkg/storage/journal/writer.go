@@ -133,7 +133,7 @@ func (w *Writer) Flush(ctx context.Context) {
 		klog.FromContext(ctx).Error(err, "[coredump] Failed to write the journal of new records; clients that watch receive them later")
 	}
 	w.failed = err != nil
-	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, storage.ErrUnavailable) && !errors.Is(err, storage.ErrRefused) {
+	if errors.Is(err, context.DeadlineExceeded) || storage.IsOutage(err) {
 		w.schedule(ctx)
 	}
 }
