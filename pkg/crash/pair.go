@@ -117,15 +117,6 @@ func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
 	return Pair{}
 }
 
-// includesAt reports whether one crash of a record belongs to the run. at is its time, and is not
-// after the end.
-func (e End) includesAt(c *v1alpha1.PodCrash, at time.Time) bool {
-	if at.Equal(c.Spec.Process.Time.Time) && c.Spec.ContainerID != "" && e.ContainerID != "" {
-		return SameRun(c.Spec.ContainerID, e.ContainerID)
-	}
-	return !at.Before(e.Started)
-}
-
 // recordedEnds returns the ends of a record that can be in a Pair, oldest first. Repeats have only
 // a time, so they get the other facts of the first run.
 func recordedEnds(c *v1alpha1.PodCrash) (ends []End) {

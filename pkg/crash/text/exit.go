@@ -37,7 +37,7 @@ func Exit(c *v1alpha1.PodCrash) (title, stored string) {
 	if s.ErrorKind != v1alpha1.ErrorUncaught {
 		stored = join(": ", s.Code, endings[e.Ending], classText(e, lastwords.Words{}))
 	}
-	return ExitTitle(c, lastwords.Words{}), stored
+	return ExitTitle(c, lastwords.Words{}, ""), stored
 }
 
 // classText returns the wording of the class of an exit, or else the reason of a failed start.
@@ -49,11 +49,9 @@ func classText(e *v1alpha1.ContainerExit, w lastwords.Words) string {
 	return class
 }
 
-// ExitTitle returns the title of Exit for a program with known last words.
-func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words) string { return ExitTitleAfter("", c, w) }
-
-// ExitTitleAfter is like ExitTitle, for an error during the stop after a failed probe, if any.
-func ExitTitleAfter(probe v1alpha1.Ending, c *v1alpha1.PodCrash, w lastwords.Words) string {
+// ExitTitle returns the title of Exit for a program with known last words. probe is the probe after
+// which the kubelet was stopping the program when it had its error, or "".
+func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words, probe v1alpha1.Ending) string {
 	s := c.Status.Summary
 	e := c.Spec.Process.Exit
 	ending := endings[e.Ending]
