@@ -113,15 +113,15 @@ func (c *incident) expect(row string, sentences ...string) {
 }
 
 func TestFirstDayNeedsNoProof(t *testing.T) {
-	const first = "First seen 29 minutes ago, only in 1.1.0."
+	const first = "First seen 29 minutes ago, only in version 1.1.0."
 	c := newIncident(t)
 	c.expect("18 29m 4m35s active new, only in 1.1.0", first, "Version 1.1.0 runs now.", "Earlier crashes may be unknown.")
 	c.rollOut("1.0.0", 4*time.Minute)
-	c.expect("ended 1.1.0 has no pods", first, "1.1.0 has no pods any more.", "Version 1.0.0 runs now.")
+	c.expect("ended 1.1.0 has no pods", first, "Version 1.1.0 has no pods any more.", "Version 1.0.0 runs now.")
 	c.rollOut("1.1.1", time.Minute)
-	c.expect("ended 1.1.0 has no pods", first, "1.1.0 has no pods any more.", "Version 1.1.1 runs now.")
+	c.expect("ended 1.1.0 has no pods", first, "Version 1.1.0 has no pods any more.", "Version 1.1.1 runs now.")
 	c.remove()
-	c.expect("ended workload deleted", first, "1.1.0 has no pods any more.", "The workload has been deleted.")
+	c.expect("ended workload deleted", first, "Version 1.1.0 has no pods any more.", "The workload has been deleted.")
 }
 
 func TestFixKeepsClaims(t *testing.T) {
@@ -149,7 +149,7 @@ func TestSecondAttemptIsNew(t *testing.T) {
 	}
 	c.group = "group/" + crashgroup.Name(&c.Crashes[0])
 	c.Expect(8, []string{"first seen 2 days ago in 1.1.0"}, "gate", "deployment/checkout")
-	c.expect("active new", "First seen 2 days ago in 1.1.0.")
+	c.expect("active new", "First seen 2 days ago in version 1.1.0.")
 }
 
 func TestPageOfShortIncident(t *testing.T) {
@@ -157,7 +157,7 @@ func TestPageOfShortIncident(t *testing.T) {
 	c.Crashes[17].Status.Repeats = &v1alpha1.CrashRepeats{Count: 6, LastTime: c.Crashes[17].Spec.Process.Time}
 	c.rollOut("1.0.0", 4*time.Minute)
 	for i, running := range []string{"1.0.0", "1.1.1"} {
-		mark := []string{">rollback to 1.0.0</text>", ">rollback to 1.0.0 (time estimated)</text>"}[i]
+		mark := []string{">rollback to version 1.0.0</text>", ">rollback to version 1.0.0 (time estimated)</text>"}[i]
 		c.Run("report", c.group)
 		page := c.Out.String()
 		for _, want := range []string{"Crashes per minute", ">version 1.1.0</text>", mark, "Version " + running + " runs now", "<td>7 crashes</td>"} {

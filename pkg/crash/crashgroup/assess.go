@@ -43,6 +43,9 @@ type Assessment struct {
 	Active bool
 	// Label explains the state in a few words, such as "new, only in 1.1.0".
 	Label string
+	// Details can follow the name of the state, as "in version 1.1.0" follows "new". They are empty
+	// if they would repeat FirstSeen, which is like the result of that function.
+	Details, FirstSeen string
 
 	podsKnown bool
 }
@@ -66,49 +69,55 @@ func (a Assessment) Activity() string {
 // facts.
 func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 	s := &g.Status
-	if label := whyEnded(s, now); label != "" {
-		return Assessment{State: Ended, Label: label}
-	}
-	recent := now.Sub(s.LastTime.Time) < crash.LoopEndsAfter || RepeatsWait(s.RepeatsDueTime, now)
-	a := Assessment{State: New, Active: recent && withoutPods(s) == ""}
-	a.podsKnown = len(runningVersions(s)) > 0
-	age := now.Sub(s.FirstTime.Time)
-	isNew := countsAsNew(g, now)
-	switch {
-	case isNew && withoutPods(s) != "":
-		a.Label = "new, " + withoutPods(s)
-	case isNew && s.NewIn != "":
-		a.Label = "new in " + NewIn(s)
-	case isNew && onlyIn(s) != "":
-		a.Label = "new, only in " + onlyIn(s)
-	case isNew:
-		a.Label = "new"
-	case s.PastUncertain:
-		a.State = Continuing
-		a.Label = "uncertain"
-	case s.NewIn != "":
-		a.State = Continuing
-		a.Label = "since " + NewIn(s)
-	case predatesRecords(g):
-		a.State = Continuing
-		a.Label = "for at least " + duration.Words(age)
-	default:
-		a.State = Continuing
-		a.Label = "for " + duration.Words(age)
+	state, beginning, details := stateOf(g, now, bare)
+	a := Assessment{State: state, Label: beginning + details, FirstSeen: firstSeen(g, now, timeline.WithNoun)}
+	_, _, a.Details = stateOf(g, now, timeline.WithNoun)
+	if state != Ended {
+		recent := now.Sub(s.LastTime.Time) < crash.LoopEndsAfter || RepeatsWait(s.RepeatsDueTime, now)
+		a.Active = recent && !lacksPods(s)
+		a.podsKnown = len(runningVersions(s)) > 0
 	}
 	return a
 }
 
-// whyEnded returns the label of a group that has ended, or else "".
-func whyEnded(s *v1alpha1.CrashGroupStatus, now time.Time) string {
+// stateOf returns the state of a group, and its label in two parts. details is Assessment.Details.
+func stateOf(g *v1alpha1.CrashGroup, now time.Time, name naming) (_ State, beginning, details string) {
+	s := &g.Status
+	age := now.Sub(s.FirstTime.Time)
+	isNew := countsAsNew(g, now)
+	switch why := whyEnded(s, now, name); {
+	case s.EndedWith != "":
+		return Ended, "ended ", why
+	case why != "":
+		return Ended, "", why
+	case isNew && lacksPods(s):
+		return New, "new, ", withoutPods(s, name)
+	case isNew && s.NewIn != "":
+		return New, "new ", "in " + name(NewIn(s))
+	case isNew && onlyIn(s) != "":
+		return New, "new, only in " + name(onlyIn(s)), ""
+	case isNew:
+		return New, "new", ""
+	case s.PastUncertain:
+		return Continuing, "", "uncertain"
+	case s.NewIn != "":
+		return Continuing, "", "since " + name(NewIn(s))
+	case predatesRecords(g):
+		return Continuing, "", "for at least " + duration.Words(age)
+	}
+	return Continuing, "", "for " + duration.Words(age)
+}
+
+// whyEnded returns Assessment.Details of a group that has ended, or else "".
+func whyEnded(s *v1alpha1.CrashGroupStatus, now time.Time, name naming) string {
 	quiet := now.Sub(s.LastTime.Time)
 	switch {
 	case s.EndedWith != "":
-		return "ended with " + EndedWith(s)
+		return "with " + name(EndedWith(s))
 	case s.Workload != nil && s.Workload.Deleted:
 		return "workload deleted"
-	case s.Workload != nil && s.Workload.RolledBack && withoutPods(s) != "": // a newer version can still have the bug
-		return withoutPods(s)
+	case s.Workload != nil && s.Workload.RolledBack && lacksPods(s): // a newer version can still have the bug
+		return withoutPods(s, name)
 	case quiet > quietFor && quiet > 3*s.LastTime.Sub(s.FirstTime.Time)/time.Duration(max(1, s.Incidents-1)):
 		return "quiet for " + duration.Words(quiet)
 	}
@@ -119,11 +128,12 @@ func whyEnded(s *v1alpha1.CrashGroupStatus, now time.Time) string {
 // that run now. They contain data of the pods.
 func Describe(g *v1alpha1.CrashGroup, now time.Time) (beginning, present string) {
 	s := &g.Status
+	name := timeline.WithNoun
 	var first, last []string
 	if s.NewIn != "" {
-		first = append(first, "New in version "+NewIn(s)+".")
+		first = append(first, "New in "+name(NewIn(s))+".")
 	}
-	first = append(first, "F"+FirstSeen(g, now)[1:]+".")
+	first = append(first, sentence(firstSeen(g, now, name)))
 	if s.NewIn == "" && (s.ObservedTime == nil || s.FirstTime.Sub(s.ObservedTime.Time) < day) {
 		first = append(first, "Earlier crashes may be unknown.")
 	}
@@ -131,21 +141,24 @@ func Describe(g *v1alpha1.CrashGroup, now time.Time) (beginning, present string)
 		first = append(first, "That is uncertain: earlier records do not distinguish this bug from others.")
 	}
 	if s.EndedWith != "" {
-		last = append(last, "Ended with version "+EndedWith(s)+".")
+		last = append(last, "Ended with "+name(EndedWith(s))+".")
 	}
-	if text := withoutPods(s); text != "" {
-		last = append(last, text+" any more.")
+	if lacksPods(s) {
+		last = append(last, sentence(withoutPods(s, name)+" any more"))
 	}
 	switch running := runningVersions(s); {
 	case s.Workload != nil && s.Workload.Deleted:
 		last = append(last, "The workload has been deleted.")
 	case len(running) == 1:
-		last = append(last, "Version "+running[0]+" runs now.")
+		last = append(last, sentence(name(running[0])+" runs now"))
 	case len(running) > 1:
-		last = append(last, listed(running)+" run now.")
+		last = append(last, sentence(listed(running, name)+" run now"))
 	}
 	return strings.Join(first, " "), strings.Join(last, " ")
 }
+
+// sentence adds a capital letter and a period to a text that begins with an ASCII character.
+func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] + "." }
 
 // blamed reports whether the timeline proves that a recent version has introduced a bug.
 func blamed(s *v1alpha1.CrashGroupStatus, now time.Time) bool {

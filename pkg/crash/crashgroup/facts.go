@@ -6,7 +6,6 @@ package crashgroup
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -16,15 +15,23 @@ import (
 	"example.io/coredump/pkg/util/words"
 )
 
+// naming formats the display name of a version. It is bare or timeline.WithNoun.
+type naming func(name string) string
+
+// bare is the naming for tables and for gate, which lack the space for a noun.
+func bare(name string) string { return name }
+
 // FirstSeen says when and in which version a group began, for example "first seen 3 minutes ago,
 // only in 1.1.0". It contains data of the pods.
-func FirstSeen(g *v1alpha1.CrashGroup, now time.Time) string {
+func FirstSeen(g *v1alpha1.CrashGroup, now time.Time) string { return firstSeen(g, now, bare) }
+
+func firstSeen(g *v1alpha1.CrashGroup, now time.Time, name naming) string {
 	text := "first seen " + duration.Words(now.Sub(g.Status.FirstTime.Time)) + " ago"
 	if only := onlyIn(&g.Status); only != "" {
-		return text + ", only in " + only
+		return text + ", only in " + name(only)
 	}
 	if crashed := crashedVersions(&g.Status); len(crashed) > 0 {
-		return text + " in " + crashed[0]
+		return text + " in " + name(crashed[0])
 	}
 	return text
 }
@@ -95,27 +102,28 @@ func runningVersions(s *v1alpha1.CrashGroupStatus) (names []string) {
 	return names
 }
 
-// withoutPods says that the versions that crashed have no pods, as in "1.1.0 has no pods". It
-// returns "" if they have some, or if that is unknown.
-func withoutPods(s *v1alpha1.CrashGroupStatus) string {
+// lacksPods reports whether the versions that crashed are known to have no pods.
+func lacksPods(s *v1alpha1.CrashGroupStatus) bool {
 	mayRun := func(v v1alpha1.CrashVersion) bool {
 		known := workloadVersion(s, &v)
 		return v.Revision == "" || known != nil && known.Running
 	}
 	unknown := s.Workload == nil || len(s.Workload.Versions) == 0 && !s.Workload.Deleted
-	if unknown || len(s.Versions) == 0 || slices.ContainsFunc(s.Versions, mayRun) {
-		return ""
-	}
+	return !unknown && len(s.Versions) > 0 && !slices.ContainsFunc(s.Versions, mayRun)
+}
+
+// withoutPods returns a text such as "1.1.0 has no pods". lacksPods must be true.
+func withoutPods(s *v1alpha1.CrashGroupStatus, name naming) string {
 	if names := crashedVersions(s); len(names) > 1 {
-		return listed(names) + " have no pods"
+		return listed(names, name) + " have no pods"
 	}
-	return NameOf(s, &s.Versions[0]) + " has no pods"
+	return name(NameOf(s, &s.Versions[0])) + " has no pods"
 }
 
 // listed joins the names of several versions, or counts them if they are many.
-func listed(names []string) string {
+func listed(names []string, name naming) string {
 	if len(names) > 2 {
 		return words.Count(len(names), "version")
 	}
-	return strings.Join(names, " and ")
+	return name(names[0]) + " and " + name(names[1])
 }

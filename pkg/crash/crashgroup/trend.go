@@ -111,7 +111,7 @@ func QuietBefore(s *v1alpha1.CrashGroupStatus) time.Duration {
 	past := v1alpha1.CrashGroupStatus{FirstTime: s.FirstTime, Incidents: s.Incidents - 1}
 	past.LastTime = metav1.NewTime(previous.Add(day))
 	today := s.LastTime.Truncate(day)
-	if err != nil || whyEnded(&past, today) == "" {
+	if err != nil || whyEnded(&past, today, bare) == "" {
 		return 0
 	}
 	return today.Sub(past.LastTime.Time)

@@ -8,9 +8,23 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
+
+// revisionPrefix begins the display name of a version that has only a number. No tag or label
+// contains a space.
+const revisionPrefix = "revision "
+
+// WithNoun returns a display name for a sentence, as in "version 1" or "revision 3", or "" for "".
+// A tag such as 1 or latest is unclear without that noun.
+func WithNoun(name string) string {
+	if name == "" || strings.HasPrefix(name, revisionPrefix) {
+		return name
+	}
+	return "version " + name
+}
 
 // SetNames sets the display names in status.versions. It replaces that list, which can be shared.
 func (t *Timeline) SetNames(g *v1alpha1.CrashGroup) {
@@ -37,7 +51,7 @@ func (t *Timeline) name(i int, image string) string {
 	name := t.baseName(r, Repository(image))
 	mark := cmp.Or(r.Revision, Digest(r.id.imageID), tag(r.id.image))
 	if r.Listed > 0 {
-		mark = fmt.Sprint("revision ", r.Listed)
+		mark = fmt.Sprint(revisionPrefix, r.Listed)
 	}
 	if name == "" || mark == "" || mark == name || t.namesakes[name] < 2 {
 		return cmp.Or(name, mark)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/plugin/explain"
 )
 
 func TestBadgeIsShortAndRedOnlyWhileTheGroupIsActive(t *testing.T) {
@@ -34,5 +35,19 @@ func TestBadgeIsShortAndRedOnlyWhileTheGroupIsActive(t *testing.T) {
 		if _, table, _ := strings.Cut(string(groupsPage(groups, Snapshots{}, "")), "<tbody"); !strings.Contains(table, c.want) {
 			t.Errorf("%s: the row lacks %s:\n%s", name, c.want, table)
 		}
+	}
+}
+
+func TestPagesPutOneNounBeforeAVersion(t *testing.T) {
+	for name, want := range map[string]string{"1": "version 1", "revision 3": "revision 3"} {
+		groups := newCluster(bugs[0]).groups
+		g := &groups[0]
+		g.Status.NewIn = name
+		g.Status.NewInDisplayName = name
+		g.Status.Versions = []v1alpha1.CrashVersion{{Revision: "a", DisplayName: name}}
+		g.Status.Workload = nil
+		contains(t, string(groupsPage(groups, Snapshots{}, "")), "new</span> in "+want+"<", "only in "+want+"<")
+		page := View{Now: now}.Group(explain.OfGroup(g, nil, now), g, nil, groups)
+		contains(t, string(page), "New in "+want+". First seen 2 hours ago, only in "+want+".")
 	}
 }

@@ -115,7 +115,7 @@ func TestNewGroupSaysWhatIsUnknown(t *testing.T) {
 	for observed, want := range map[time.Time]bool{g.Status.FirstTime.Time: true, ago(9): false} {
 		g.Status.ObservedTime = &metav1.Time{Time: observed}
 		page := string(view.groupPage(&g, nil, nil))
-		contains(t, page, ">new<", "First seen 2 hours ago, only in 1.14.2.")
+		contains(t, page, ">new<", "First seen 2 hours ago, only in version 1.14.2.")
 		if got := strings.Contains(page, "Earlier crashes may be unknown."); got != want {
 			t.Errorf("observed since %s: the page has the warning: %t, want %t", observed, got, want)
 		}

@@ -54,7 +54,6 @@ func (v View) Group(e explain.Explanation, g *v1alpha1.CrashGroup, crashes []v1a
 			threads = otherThreads(summary)
 		}
 	}
-	e.Location = withoutSignal(e.Location, g.Spec.SignalName)
 	return v.page(e.Heading+" - "+name(g.Spec.Workload),
 		top(&e, g.Namespace, badge(a.state, v.isActive(a)), a.text),
 		class("div", "columns", el("div", nil,

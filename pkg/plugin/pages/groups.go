@@ -194,17 +194,16 @@ func (v View) describe(r row) map[string]node {
 		}
 	}
 	title, location := explain.GroupHeading(g.CrashGroup)
-	subtitle := cmp.Or(withoutSignal(location, g.Spec.SignalName), v.logLines[GroupPath(g.Namespace, g.Name)])
-	details, firstSeen := v.history(g)
+	subtitle := cmp.Or(location, v.logLines[GroupPath(g.Namespace, g.Name)])
 	var first node
 	shortLived := g.state == hasEnded && v.Now.Sub(g.Status.FirstTime.Time) < 7*day
 	if g.state == isNew || shortLived {
-		first = el("small", nil, text(shorten(firstSeen)))
+		first = el("small", nil, text(shorten(g.assessment.FirstSeen)))
 	}
 	return map[string]node{
 		"error":    all(v.link(GroupPath(g.Namespace, g.Name), shorten(title)), el("small", nil, text(shorten(subtitle)))),
 		"workload": v.qualified(name(g.Spec.Workload), g.Namespace),
-		"history":  all(state, text(" "+shorten(details)), first),
+		"history":  all(state, text(" "+shorten(g.details)), first),
 	}
 }
 
@@ -255,7 +254,7 @@ func matches(g assessedGroup, filter string) bool {
 	}
 	texts := []string{
 		g.Namespace, g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title,
-		g.label, g.assessment.Label, titles[g.state],
+		g.details, g.assessment.Label, titles[g.state],
 	}
 	for _, f := range g.Status.Frames {
 		texts = append(texts, f.Function, f.File)

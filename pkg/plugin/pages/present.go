@@ -104,8 +104,7 @@ func (v View) failureWithGroup(l PresentLine, g *assessedGroup) node {
 		rest += "; " + heading
 	}
 	before, after, _ := strings.Cut(rest, heading)
-	details, firstSeen := v.history(*g)
-	history := join(", ", shorten(details), words.Count(g.Status.Count, "crash"), shorten(firstSeen))
+	history := join(", ", shorten(g.details), words.Count(g.Status.Count, "crash"), shorten(g.assessment.FirstSeen))
 	return all(el("b", nil, text(l.Workload)), text(before), v.link(GroupPath(g.Namespace, g.Name), heading), text(after),
 		el("small", nil, badge(g.state, true), text(" "+history)))
 }

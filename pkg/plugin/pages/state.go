@@ -39,9 +39,9 @@ type assessedGroup struct {
 	*v1alpha1.CrashGroup
 	state      state
 	assessment crashgroup.Assessment
-	// If the state is getsWorse or onOneNode, label replaces the label of the assessment, and text
-	// adds a sentence to the result of crashgroup.Describe.
-	label, text string
+	// details follow the badge. If the state is getsWorse or onOneNode, text adds a sentence to the
+	// result of crashgroup.Describe.
+	details, text string
 	// node is the suspicious node, in the state onOneNode.
 	node string
 	// recent is the number of crashes since the beginning of yesterday in UTC.
@@ -73,7 +73,7 @@ func (v View) assess(groups []v1alpha1.CrashGroup) []assessedGroup {
 
 func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
 	assessment := crashgroup.Assess(g, v.Now)
-	a := assessedGroup{CrashGroup: g, assessment: assessment, state: continues}
+	a := assessedGroup{CrashGroup: g, assessment: assessment, state: continues, details: assessment.Details}
 	trend := crashgroup.TrendOf(&g.Status, v.Now)
 	a.recent = trend.Recent
 	switch {
@@ -83,7 +83,7 @@ func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
 		a.state = isNew
 	case trend.Worse:
 		a.state = getsWorse
-		a.label = fmt.Sprintf("%.0f × more", float64(a.recent)/max(trend.Usual, 1))
+		a.details = fmt.Sprintf("%.0f × more", float64(a.recent)/max(trend.Usual, 1))
 		a.text = "Getting worse: " + trend.String() + "."
 	}
 	return a
@@ -163,7 +163,7 @@ func (e *evidence) accuse(node string) {
 	for _, g := range e.groups {
 		g.state = onOneNode
 		g.node = node
-		g.label = "only on " + node
+		g.details = "only on " + node
 		g.text = text
 	}
 }

@@ -103,7 +103,7 @@ func TestGroup(t *testing.T) {
 			"deployment/checkout in namespace shop", "null pointer, field at offset 24", ">new<",
 			"To return to version 1.14.0:", "kubectl rollout undo deployment/checkout -n shop --to-revision=3",
 			"2 calls that start the thread", "kubectl coredump debug checkout-", "Newest crashes",
-			"New in version 1.14.2. First seen 2 hours ago, only in 1.14.2.", "Version 1.14.2 runs now.",
+			"New in version 1.14.2. First seen 2 hours ago, only in version 1.14.2.", "Version 1.14.2 runs now.",
 			"Crashes per 5 minutes", "Fault address 0x18", "kubectl coredump compare group/checkout-", "1.14.0", "no crash",
 		},
 		"scale_avx512":                {"invalid instruction", "Crashes per day", "0.9.5", "Node worker-17"},
