@@ -19,9 +19,9 @@ import (
 // ConnectTimeout limits the TCP handshake.
 const ConnectTimeout = 10 * time.Second
 
-// maxIdle is the number of connections that stay open for the next requests. It covers the records
-// that lists read at the same time.
-const maxIdle = 64
+// MaxIdle is the number of connections that stay open for the next requests. It covers the records
+// and the namespaces that lists read at the same time.
+const MaxIdle = 64
 
 // Client returns an HTTP client with the options. It returns the bytes of the store as they are: it
 // does not request or remove a compression.
@@ -29,7 +29,7 @@ func (t *Transfer) Client() (*stall.Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialContext = (&net.Dialer{Timeout: min(ConnectTimeout, t.Timeout)}).DialContext
 	transport.OnProxyConnectResponse = RefusedConnect
-	transport.MaxIdleConnsPerHost = maxIdle
+	transport.MaxIdleConnsPerHost = MaxIdle
 	transport.DisableCompression = true
 	if t.CAFile != "" {
 		roots, err := Roots(t.CAFile)

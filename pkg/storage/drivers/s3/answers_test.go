@@ -11,12 +11,14 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/drivers/httpstore"
 	"example.io/coredump/pkg/storage/storagetest"
 )
 
@@ -136,5 +138,36 @@ func TestServerTimeIsFromStore(t *testing.T) {
 	})
 	if got, err := b.ServerTime(t.Context()); err != nil || !got.Equal(want) {
 		t.Errorf("%v, %v, want %v", got, err, want)
+	}
+}
+
+// Each new connection to a store in a cloud costs a TLS handshake.
+func TestConnectionsOfParallelRequestsStayOpen(t *testing.T) {
+	var clients sync.Map
+	var arrived, requests sync.WaitGroup
+	b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+		clients.Store(r.RemoteAddr, true)
+		arrived.Done()
+		arrived.Wait()
+		fmt.Fprint(w, "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>")
+	})
+	for range 2 {
+		arrived.Add(httpstore.MaxIdle)
+		for range httpstore.MaxIdle {
+			requests.Go(func() {
+				for _, err := range b.List(t.Context(), "shop/", "") {
+					t.Errorf("List returns an object or %v, want nothing", err)
+				}
+			})
+		}
+		requests.Wait()
+	}
+	connections := 0
+	for range clients.Range {
+		connections++
+	}
+	// A connection can become idle just after its request has returned.
+	if most := httpstore.MaxIdle * 3 / 2; connections > most {
+		t.Errorf("two rounds of %d requests open %d connections, want at most %d", httpstore.MaxIdle, connections, most)
 	}
 }

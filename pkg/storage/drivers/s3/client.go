@@ -35,7 +35,10 @@ import (
 func load(ctx context.Context, opts Options) (aws.Config, error) {
 	client := awshttp.NewBuildableClient().
 		WithDialerOptions(func(d *net.Dialer) { d.Timeout = min(httpstore.ConnectTimeout, opts.Timeout) }).
-		WithTransportOptions(func(t *http.Transport) { t.OnProxyConnectResponse = httpstore.RefusedConnect })
+		WithTransportOptions(func(t *http.Transport) {
+			t.OnProxyConnectResponse = httpstore.RefusedConnect
+			t.MaxIdleConnsPerHost = httpstore.MaxIdle // the SDK keeps 10
+		})
 	if opts.CAFile != "" {
 		roots, err := httpstore.Roots(opts.CAFile)
 		if err != nil {
