@@ -48,6 +48,7 @@ type Namespaces interface {
 // use.
 type Reader struct {
 	history       *history.Reader
+	dumps         *storage.Dumps
 	crashes       *storage.Crashes
 	current       Namespaces
 	now           func() time.Time
@@ -61,7 +62,8 @@ type Reader struct {
 // NewReader returns a Reader.
 func NewReader(d *storage.Dumps, current Namespaces, now func() time.Time) *Reader {
 	return &Reader{
-		history: history.NewReader(d), crashes: d.Crashes(), current: current, now: now, times: &atomic.Pointer[claimTimes]{},
+		history: history.NewReader(d), dumps: d, crashes: d.Crashes(), current: current, now: now,
+		times:         &atomic.Pointer[claimTimes]{},
 		cache:         lru.New[part, *computed](cacheSize).In(d.Budget()),
 		withoutStacks: lru.New[part, withoutStacks](shortSize).In(d.Budget()),
 		budget:        d.Budget(), computing: &sync.Map{},
@@ -113,13 +115,18 @@ func (r *Reader) inScope(
 	}
 	list := func(ctx context.Context) iter.Seq2[namespaceID, error] { return r.namespaces(ctx, scope, first) }
 	times := sync.OnceValues(func() (claimTimes, error) { return r.claimTimes(ctx, false) })
+	scoped := sync.OnceValues(func() (*Reader, error) { return r.forScope(ctx, scope) })
 	counting := make(chan struct{}, maxCounted)
 	return readahead.Map(ctx, list, func(ctx context.Context, ns namespaceID) (*computed, error) {
 		t, err := times()
 		if err != nil {
 			return nil, err
 		}
-		return r.computeOrSkip(ctx, scope, ns, t, counting)
+		reader, err := scoped()
+		if err != nil {
+			return nil, err
+		}
+		return reader.computeOrSkip(ctx, scope, ns, t, counting)
 	}, ahead)
 }
 

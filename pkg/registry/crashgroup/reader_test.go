@@ -6,7 +6,9 @@ package crashgroup
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -56,4 +58,26 @@ func TestListCountsFewNamespacesAtOnceAndSkipsNoneForWaiting(t *testing.T) {
 			required.NoError(t, err)
 		}
 	})
+}
+
+func TestListOfAllNamespacesRequestsOnlyDumpsThatExist(t *testing.T) {
+	var mu sync.Mutex
+	var listed []string
+	b := &storagetest.Faulty{Bucket: &storagetest.Memory{}, Before: func(op storagetest.Op, key string) error {
+		mu.Lock()
+		defer mu.Unlock()
+		if op == storagetest.OpList && strings.HasPrefix(key, "team-") {
+			listed = append(listed, key)
+		}
+		return nil
+	}}
+	k := history.Key{Namespace: "team-1", NamespaceUID: "uid", Number: 1}
+	storagetest.Put(t, b, k.String(), []byte(`{"version":1}`))
+	storagetest.Put(t, b, "team-2/pod/app/object", nil)
+	for _, err := range NewReader(storage.NewDumps(b), teams{}, time.Now).ListUpTo(t.Context(), storage.Scope{}, "", 0) {
+		required.NoError(t, err)
+	}
+	if !slices.Equal(listed, []string{"team-2/"}) {
+		t.Errorf("the list has requested the dumps in %q, want only team-2/", listed)
+	}
 }

@@ -24,6 +24,7 @@ import (
 func (r *Reader) WithBucket(b storage.Bucket) *Reader {
 	other := *r
 	other.history = r.history.WithBucket(b)
+	other.dumps = r.dumps.WithBucket(b)
 	other.crashes = r.crashes.WithBucket(b)
 	return &other
 }

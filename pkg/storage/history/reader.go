@@ -5,9 +5,10 @@ package history
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/storage"
@@ -60,22 +61,26 @@ func (r *Reader) Groups(ctx context.Context, namespace, uid string) ([]*crashgro
 // Namespaces returns the sorted names of all namespaces that can have groups. They include deleted
 // ones.
 func (r *Reader) Namespaces(ctx context.Context) ([]string, error) {
-	names := map[string]bool{}
-	for name, err := range r.dumps.Namespaces(ctx) {
-		if err != nil {
-			return nil, err
-		}
-		names[name] = true
-	}
-	for _, dir := range []string{Prefix, storage.CrashesPrefix} {
-		for name, err := range r.bucket.ListDirs(ctx, dir, "") {
-			if err != nil {
-				return nil, storage.ListError(err)
+	prefixes := []string{"", Prefix, storage.CrashesPrefix}
+	found := make([][]string, len(prefixes))
+	var lists errgroup.Group
+	for i, prefix := range prefixes {
+		lists.Go(func() error {
+			for name, err := range r.bucket.ListDirs(ctx, prefix, "") {
+				if err != nil {
+					return storage.ListError(err)
+				}
+				if storage.ValidNamespace(name) {
+					found[i] = append(found[i], strings.Clone(name))
+				}
 			}
-			if storage.ValidNamespace(name) {
-				names[strings.Clone(name)] = true
-			}
-		}
+			return nil
+		})
 	}
-	return slices.Sorted(maps.Keys(names)), ctx.Err()
+	if err := lists.Wait(); err != nil {
+		return nil, err
+	}
+	names := slices.Concat(found...)
+	slices.Sort(names)
+	return slices.Compact(names), ctx.Err()
 }
