@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -48,7 +49,6 @@ type Namespaces interface {
 // use.
 type Reader struct {
 	history       *history.Reader
-	dumps         *storage.Dumps
 	crashes       *storage.Crashes
 	current       Namespaces
 	now           func() time.Time
@@ -62,8 +62,7 @@ type Reader struct {
 // NewReader returns a Reader.
 func NewReader(d *storage.Dumps, current Namespaces, now func() time.Time) *Reader {
 	return &Reader{
-		history: history.NewReader(d), dumps: d, crashes: d.Crashes(), current: current, now: now,
-		times:         &atomic.Pointer[claimTimes]{},
+		history: history.NewReader(d), crashes: d.Crashes(), current: current, now: now, times: &atomic.Pointer[claimTimes]{},
 		cache:         lru.New[part, *computed](cacheSize).In(d.Budget()),
 		withoutStacks: lru.New[part, withoutStacks](shortSize).In(d.Budget()),
 		budget:        d.Budget(), computing: &sync.Map{},
@@ -72,6 +71,13 @@ func NewReader(d *storage.Dumps, current Namespaces, now func() time.Time) *Read
 
 // namespaceID identifies a namespace. A new namespace with the same name has another UID.
 type namespaceID struct{ name, uid string }
+
+// namespace is a namespace in the scope of a request.
+type namespace struct {
+	namespaceID
+	// lacksDumps is true if it had no directory with dumps when the request began.
+	lacksDumps bool
+}
 
 // ListUpTo yields the groups in scope after that with the key after, sorted by namespace and name.
 // The parameters of the request can ask for groups without stacks.
@@ -113,27 +119,22 @@ func (r *Reader) inScope(
 	if limit > 0 {
 		ahead.First = limit/manyGroups + 2
 	}
-	list := func(ctx context.Context) iter.Seq2[namespaceID, error] { return r.namespaces(ctx, scope, first) }
+	list := func(ctx context.Context) iter.Seq2[namespace, error] { return r.namespaces(ctx, scope, first) }
 	times := sync.OnceValues(func() (claimTimes, error) { return r.claimTimes(ctx, false) })
-	scoped := sync.OnceValues(func() (*Reader, error) { return r.forScope(ctx, scope) })
 	counting := make(chan struct{}, maxCounted)
-	return readahead.Map(ctx, list, func(ctx context.Context, ns namespaceID) (*computed, error) {
+	return readahead.Map(ctx, list, func(ctx context.Context, ns namespace) (*computed, error) {
 		t, err := times()
 		if err != nil {
 			return nil, err
 		}
-		reader, err := scoped()
-		if err != nil {
-			return nil, err
-		}
-		return reader.computeOrSkip(ctx, scope, ns, t, counting)
+		return r.computeOrSkip(ctx, scope, ns, t, counting)
 	}, ahead)
 }
 
 // computeOrSkip is computeInTurn, but skips a namespace that must not hide the others: one with a
 // damaged history, and in a partial list one that is too large or too slow.
 func (r *Reader) computeOrSkip(
-	ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes, counting chan struct{},
+	ctx context.Context, scope storage.Scope, ns namespace, t claimTimes, counting chan struct{},
 ) (*computed, error) {
 	c, err := r.computeInTurn(ctx, scope, ns, t, counting)
 	if err == nil || scope.Namespace != "" || ctx.Err() != nil {
@@ -141,7 +142,7 @@ func (r *Reader) computeOrSkip(
 	}
 	overLimit := scope.Omit.IsPartial() && apistatus.WhySkipped(err) != ""
 	if overLimit || errors.Is(err, storage.ErrCorrupt) {
-		return skipped(ns, err), nil
+		return skipped(ns.namespaceID, err), nil
 	}
 	return nil, fmt.Errorf("namespace %s: %w", ns.name, err)
 }
@@ -149,13 +150,17 @@ func (r *Reader) computeOrSkip(
 // computeInTurn is compute, but waits for the semaphore counting after the list. In a partial list,
 // it takes at most storage.SlowNamespace, without that wait for other namespaces.
 func (r *Reader) computeInTurn(
-	ctx context.Context, scope storage.Scope, ns namespaceID, t claimTimes, counting chan struct{},
+	ctx context.Context, scope storage.Scope, ns namespace, t claimTimes, counting chan struct{},
 ) (*computed, error) {
 	memory := r.budget.Begin(scope.Namespace)
 	defer memory.Release()
+	reader := r.history.WithMemory(memory)
+	if ns.lacksDumps { // true for most namespaces; this saves one of three requests
+		reader = reader.WithoutDumps()
+	}
 	begin := time.Now()
 	l, err := limited(ctx, scope, storage.SlowNamespace, func(ctx context.Context) (*history.Listing, error) {
-		return r.history.WithMemory(memory).List(ctx, ns.name, ns.uid)
+		return reader.List(ctx, ns.name, ns.uid)
 	})
 	if err != nil {
 		return nil, err
@@ -164,7 +169,7 @@ func (r *Reader) computeInTurn(
 	counting <- struct{}{} // the others end with ctx
 	defer func() { <-counting }()
 	return limited(ctx, scope, left, func(ctx context.Context) (*computed, error) {
-		return r.computeListed(ctx, part{ns, scope.Workload}, l, t, memory)
+		return r.computeListed(ctx, part{ns.namespaceID, scope.Workload}, l, t, memory)
 	})
 }
 
@@ -183,31 +188,32 @@ func limited[T any](ctx context.Context, scope storage.Scope, d time.Duration, f
 }
 
 // namespaces yields the current namespaces in scope, sorted by name, without those before first.
-func (r *Reader) namespaces(ctx context.Context, scope storage.Scope, first string) iter.Seq2[namespaceID, error] {
-	return func(yield func(namespaceID, error) bool) {
-		names := []string{scope.Namespace}
+func (r *Reader) namespaces(ctx context.Context, scope storage.Scope, first string) iter.Seq2[namespace, error] {
+	return func(yield func(namespace, error) bool) {
+		hasDumps := map[string]bool{scope.Namespace: true}
 		uidOf := func(string) (string, error) { return scope.NamespaceUID, nil }
 		var err error
 		switch {
 		case scope.Namespace == "":
-			if names, err = r.history.Namespaces(ctx); err == nil {
+			if hasDumps, err = r.history.Directories(ctx); err == nil {
 				uidOf, err = r.current.NamespaceUIDs(ctx)
 			}
 		case scope.NamespaceUID == "":
 			uidOf = func(name string) (string, error) { return r.current.NamespaceUID(ctx, name) }
 		}
 		if err != nil {
-			yield(namespaceID{}, err)
+			yield(namespace{}, err)
 			return
 		}
+		names := slices.Sorted(maps.Keys(hasDumps))
 		i, _ := slices.BinarySearch(names, first)
 		for _, name := range names[i:] {
 			uid, err := uidOf(name)
 			if err != nil {
-				yield(namespaceID{}, err)
+				yield(namespace{}, err)
 				return
 			}
-			if uid != "" && !yield(namespaceID{name, uid}, nil) {
+			if uid != "" && !yield(namespace{namespaceID{name, uid}, !hasDumps[name]}, nil) {
 				return
 			}
 		}

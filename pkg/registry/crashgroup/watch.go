@@ -24,7 +24,6 @@ import (
 func (r *Reader) WithBucket(b storage.Bucket) *Reader {
 	other := *r
 	other.history = r.history.WithBucket(b)
-	other.dumps = r.dumps.WithBucket(b)
 	other.crashes = r.crashes.WithBucket(b)
 	return &other
 }
@@ -53,7 +52,7 @@ func (r *Reader) Records(ctx context.Context, scope storage.Scope, _ string) ite
 		for ns, err := range r.namespaces(ctx, scope, "") {
 			c := &computed{err: err}
 			if err == nil {
-				c = r.watched(ctx, scope, ns, true)
+				c = r.watched(ctx, scope, ns.namespaceID, true)
 			}
 			for _, obj := range c.objects {
 				if !yield(obj, nil) {

@@ -5,6 +5,7 @@ package history
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -61,26 +62,46 @@ func (r *Reader) Groups(ctx context.Context, namespace, uid string) ([]*crashgro
 // Namespaces returns the sorted names of all namespaces that can have groups. They include deleted
 // ones.
 func (r *Reader) Namespaces(ctx context.Context) ([]string, error) {
-	prefixes := []string{"", Prefix, storage.CrashesPrefix}
-	found := make([][]string, len(prefixes))
-	var lists errgroup.Group
-	for i, prefix := range prefixes {
-		lists.Go(func() error {
-			for name, err := range r.bucket.ListDirs(ctx, prefix, "") {
-				if err != nil {
-					return storage.ListError(err)
-				}
-				if storage.ValidNamespace(name) {
-					found[i] = append(found[i], strings.Clone(name))
-				}
-			}
-			return nil
-		})
-	}
+	hasDumps, err := r.Directories(ctx)
+	return slices.Sorted(maps.Keys(hasDumps)), err
+}
+
+// Directories reports for each result of Namespaces whether it has a directory with dumps.
+func (r *Reader) Directories(ctx context.Context) (hasDumps map[string]bool, _ error) {
+	var dumps, histories, crashes []string
+	lists, listing := errgroup.WithContext(ctx)
+	lists.Go(func() (err error) {
+		// gc removes a dump without a crash record after it is in the history.
+		if dumps, err = r.namespacesIn(listing, ""); err == nil {
+			histories, err = r.namespacesIn(listing, Prefix)
+		}
+		return err
+	})
+	lists.Go(func() (err error) {
+		crashes, err = r.namespacesIn(listing, storage.CrashesPrefix)
+		return err
+	})
 	if err := lists.Wait(); err != nil {
 		return nil, err
 	}
-	names := slices.Concat(found...)
-	slices.Sort(names)
-	return slices.Compact(names), ctx.Err()
+	hasDumps = map[string]bool{}
+	for _, name := range slices.Concat(histories, crashes) {
+		hasDumps[name] = false
+	}
+	for _, name := range dumps {
+		hasDumps[name] = true
+	}
+	return hasDumps, ctx.Err()
+}
+
+func (r *Reader) namespacesIn(ctx context.Context, prefix string) (names []string, _ error) {
+	for name, err := range r.bucket.ListDirs(ctx, prefix, "") {
+		if err != nil {
+			return nil, storage.ListError(err)
+		}
+		if storage.ValidNamespace(name) {
+			names = append(names, strings.Clone(name))
+		}
+	}
+	return names, nil
 }
