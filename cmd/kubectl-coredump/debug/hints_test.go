@@ -58,7 +58,7 @@ func TestGDBPassesAStackOverflowInMusl(t *testing.T) {
 	program := build(t, "overflow.c", "musl-gcc", "-O2", "-Wl,--build-id")
 	c := typing(t, kerneltest.Core(t, nil, program), corpus.BacktraceCommands)
 	checkBacktrace(c, " in serve (")
-	c.Dumps[0].Status.Context = nil // release 18891cf0 stored no hints
+	c.Dumps[0].Status.Context = nil // release 0.5.0 stored no hints
 	checkBacktrace(c, " in serve (")
 }
 

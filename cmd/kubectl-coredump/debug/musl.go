@@ -24,7 +24,7 @@ var muslPath = regexp.MustCompile(`/(ld-musl-[^/]*|libc\.so)$`)
 
 // muslOptions returns the options with which gdb unwinds the frames of musl on amd64, or nil if a
 // summary has none. musl has no unwind tables, so gdb gets the addresses that the node has found.
-// It is for dumps without hints, such as those of release 18891cf0. s can be nil.
+// It is for dumps without hints, such as those of release 0.5.0. s can be nil.
 func muslOptions(s *v1alpha1.CrashSummary) []string {
 	if s == nil || s.Architecture != "amd64" {
 		return nil

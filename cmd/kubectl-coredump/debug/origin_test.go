@@ -169,7 +169,7 @@ int main(void) { return reserve(sum, 0) + 1; }`), 0o600))
 			c := typing(t, core, "bt\nprint items")
 			open(c, []string{" in reserve (", " in main (", "$1 = " + test.items})
 			open(c, []string{" in reserve (", " in main ("}, "--dir="+c.Dir, "--", "-batch", "-ex", "bt")
-			c.Dumps[0].Status.Context = nil // release 18891cf0 stored no hints
+			c.Dumps[0].Status.Context = nil // release 0.5.0 stored no hints
 			open(c, []string{" in reserve (", " in main (", "$1 = " + test.items})
 		})
 	}

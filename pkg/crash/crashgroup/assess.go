@@ -43,9 +43,11 @@ type Assessment struct {
 	Active bool
 	// Label explains the state in a few words, such as "new, only in 1.1.0".
 	Label string
+	// FirstSeen is a text such as "first seen 3 minutes ago, only in version 1.1.0".
+	FirstSeen string
 	// Details can follow the name of the state, as "in version 1.1.0" follows "new". They are empty
-	// if they would repeat FirstSeen, which is like the result of that function.
-	Details, FirstSeen string
+	// if they would repeat FirstSeen.
+	Details string
 
 	podsKnown bool
 }

@@ -17,8 +17,8 @@ const (
 	// maxPiece limits larger pieces, and maxBuffers their sum for all workers.
 	maxPiece   = 16 << 20
 	maxBuffers = 64 << 20
-	// Pieces no longer grow if a request takes pieceTime, and pieceDelays times the delay of the
-	// link. A request then waits for its response for only a small part of its time.
+	// A piece is halved if its request takes at least pieceTime, and at least pieceDelays times the
+	// delay of the link. Such a request waits for its response for only a small part of its time.
 	pieceTime   = time.Second
 	pieceDelays = 5
 )

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
@@ -215,7 +216,7 @@ func (s *State) Summary(now time.Time) string {
 	if s.Restarts > 0 {
 		text += ", " + words.Count(s.Restarts, "restart")
 	}
-	text += cli.Enclose(", since version ", s.BeganWith, "")
+	text += cli.Enclose(", since ", timeline.WithNoun(s.BeganWith), "")
 	if s.ReadyPods > 0 {
 		text += "; " + words.Count(s.ReadyPods, "pod") + " ready"
 	}
