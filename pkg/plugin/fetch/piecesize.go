@@ -21,6 +21,9 @@ const (
 	// delay of the link. Such a request waits for its response for only a small part of its time.
 	pieceTime   = time.Second
 	pieceDelays = 5
+	// maxPieceTime limits that time. A proxy can hold back a response until it is complete, and
+	// the request would then seem to stall.
+	maxPieceTime = stallTimeout / 3
 )
 
 // pieceSizer chooses the sizes of one worker's pieces, and owns their buffer.
@@ -28,7 +31,8 @@ type pieceSizer struct {
 	size, limit int64
 	workers     int
 	memory      []byte
-	// delay is the shortest wait for a response. Longer ones can include the data of other workers.
+	// delay is the wait for a response. It rises slowly, because a long wait can include the data
+	// of other workers.
 	delay time.Duration
 }
 
@@ -52,11 +56,11 @@ func (p *pieceSizer) buffer(n int64) []byte {
 // response. The size at most doubles, so a kill loses about as much as the call has written, or
 // less.
 func (p *pieceSizer) adapt(wait, read, write time.Duration) {
-	p.delay = min(wait, cmp.Or(p.delay, wait))
+	p.delay = min(wait, cmp.Or(2*p.delay, wait))
 	// A larger piece gains nothing if the other workers keep the output busy during a request.
 	outputWaits := read > time.Duration(p.workers-1)*write
 	switch {
-	case read >= max(pieceTime, pieceDelays*p.delay):
+	case read >= min(max(pieceTime, pieceDelays*p.delay), maxPieceTime):
 		p.size = max(p.size/2, minPiece)
 	case p.size < basePiece || outputWaits:
 		p.size = min(2*p.size, p.limit)

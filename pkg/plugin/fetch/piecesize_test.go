@@ -46,6 +46,28 @@ func TestPiecesGrowOnlyAsFarAsItHelps(t *testing.T) {
 	}
 }
 
+func TestPiecesFollowARisingDelay(t *testing.T) {
+	p := newPieceSizer(1<<30, 4)
+	p.adapt(60*time.Millisecond, 70*time.Millisecond, 0)
+	for range 12 {
+		p.adapt(1100*time.Millisecond, 1100*time.Millisecond+time.Duration(p.size)*time.Second/10e6, 0)
+	}
+	if p.size != maxPiece {
+		t.Errorf("the pieces have %d bytes, want %d", p.size, maxPiece)
+	}
+}
+
+func TestPiecesDoNotStallBehindAProxyThatBuffers(t *testing.T) {
+	p := newPieceSizer(1<<30, 4)
+	for range 12 {
+		wait := time.Duration(p.size) * time.Second / 50e3
+		if wait >= stallTimeout {
+			t.Fatalf("a piece of %d bytes waits for %v, want less than %v", p.size, wait, stallTimeout)
+		}
+		p.adapt(wait, wait, 0)
+	}
+}
+
 // distantServer is a transport that delays each response of a server.
 type distantServer struct {
 	server *server
