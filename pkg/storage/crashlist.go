@@ -96,7 +96,7 @@ func (c *Crashes) fill(ctx context.Context, scope Scope, w *window, memory *budg
 // caller can move it forward within the crash records.
 //
 // A node writes the record of a dump before it writes that the core is stored. If the dumps were
-// listed first, a new dump could look deleted.
+// listed first, a new dump could look deleted. Only history.Reader.WithoutDumps accepts that.
 func (c *Crashes) objects(ctx context.Context, scope Scope, last *string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		if *last == "" || strings.HasPrefix(*last, CrashesPrefix) {
