@@ -70,7 +70,7 @@ func TestIncidentOnTheFirstDay(t *testing.T) {
 		crashes: crashes, gate: passes,
 		list:   row + `ended +1\.1\.0 has no pods`,
 		groups: `9 crashes in 1 group .* Ended null pointer.* in duty .* only in version 1\.1\.0`,
-		group:  `only in version 1\.1\.0\..* Version 1\.1\.0 has no pods any more\. Version 1\.0\.0 runs now.* rollback to version 1\.0\.0`,
+		group:  `only in version 1\.1\.0\..* Version 1\.1\.0 has no pods any more\. Version 1\.0\.0 runs now.* rollback to 1\.0\.0`,
 	}
 	q.expect(t, ended)
 

@@ -157,7 +157,7 @@ func TestPageOfShortIncident(t *testing.T) {
 	c.Crashes[17].Status.Repeats = &v1alpha1.CrashRepeats{Count: 6, LastTime: c.Crashes[17].Spec.Process.Time}
 	c.rollOut("1.0.0", 4*time.Minute)
 	for i, running := range []string{"1.0.0", "1.1.1"} {
-		mark := []string{">rollback to version 1.0.0</text>", ">rollback to version 1.0.0 (time estimated)</text>"}[i]
+		mark := []string{">rollback to 1.0.0</text>", ">rollback to 1.0.0 (time estimated)</text>"}[i]
 		c.Run("report", c.group)
 		page := c.Out.String()
 		for _, want := range []string{"Crashes per minute", ">version 1.1.0</text>", mark, "Version " + running + " runs now", "<td>7 crashes</td>"} {
