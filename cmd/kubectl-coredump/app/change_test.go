@@ -55,7 +55,11 @@ func (c *incident) expectChange(version, summary string) {
 	for _, args := range [][]string{{"gate", "checkout"}, {"info", c.group}, {"report", c.group}} {
 		c.Run(args...)
 		out := c.Out.String()
-		for _, want := range []string{" in " + version, summary, "https://git.example.com/shop/commit/3f1c9a7"} {
+		named := " in " + version
+		if args[0] == "report" {
+			named = " in version " + version
+		}
+		for _, want := range []string{named, summary, "https://git.example.com/shop/commit/3f1c9a7"} {
 			if !strings.Contains(out, want) {
 				c.Errorf("%v lacks %q:\n%.3000s%s", args, want, out, &c.Err)
 			}
