@@ -43,11 +43,6 @@ type Assessment struct {
 	Active bool
 	// Label explains the state in a few words, such as "new, only in 1.1.0".
 	Label string
-	// FirstSeen is a text such as "first seen 3 minutes ago, only in version 1.1.0".
-	FirstSeen string
-	// Details can follow the name of the state, as "in version 1.1.0" follows "new". They are empty
-	// if they would repeat FirstSeen.
-	Details string
 
 	podsKnown bool
 }
@@ -72,8 +67,7 @@ func (a Assessment) Activity() string {
 func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 	s := &g.Status
 	state, beginning, details := stateOf(g, now, bare)
-	a := Assessment{State: state, Label: beginning + details, FirstSeen: firstSeen(g, now, timeline.WithNoun)}
-	_, _, a.Details = stateOf(g, now, timeline.WithNoun)
+	a := Assessment{State: state, Label: beginning + details}
 	if state != Ended {
 		recent := now.Sub(s.LastTime.Time) < crash.LoopEndsAfter || RepeatsWait(s.RepeatsDueTime, now)
 		a.Active = recent && !lacksPods(s)
@@ -82,7 +76,16 @@ func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 	return a
 }
 
-// stateOf returns the state of a group, and its label in two parts. details is Assessment.Details.
+// Details returns two texts for a page, which contain data of the pods. ofState can follow the name
+// of the state, as "in version 1.1.0" follows "new", and can be empty. first is the result of
+// FirstSeen with a noun before the version.
+func Details(g *v1alpha1.CrashGroup, now time.Time) (ofState, first string) {
+	_, _, ofState = stateOf(g, now, timeline.WithNoun)
+	return ofState, firstSeen(g, now, timeline.WithNoun)
+}
+
+// stateOf returns the state of a group, and its label in two parts. details is the part that
+// repeats neither the name of the state nor FirstSeen.
 func stateOf(g *v1alpha1.CrashGroup, now time.Time, name naming) (_ State, beginning, details string) {
 	s := &g.Status
 	age := now.Sub(s.FirstTime.Time)
@@ -110,7 +113,7 @@ func stateOf(g *v1alpha1.CrashGroup, now time.Time, name naming) (_ State, begin
 	return Continuing, "", "for " + duration.Words(age)
 }
 
-// whyEnded returns Assessment.Details of a group that has ended, or else "".
+// whyEnded returns why a group counts as ended, or "" if it does not.
 func whyEnded(s *v1alpha1.CrashGroupStatus, now time.Time, name naming) string {
 	quiet := now.Sub(s.LastTime.Time)
 	switch {

@@ -104,7 +104,7 @@ func (v View) failureWithGroup(l PresentLine, g *assessedGroup) node {
 		rest += "; " + heading
 	}
 	before, after, _ := strings.Cut(rest, heading)
-	history := join(", ", shorten(g.details), words.Count(g.Status.Count, "crash"), shorten(g.assessment.FirstSeen))
+	history := join(", ", shorten(g.details), words.Count(g.Status.Count, "crash"), shorten(g.firstSeen))
 	return all(el("b", nil, text(l.Workload)), text(before), v.link(GroupPath(g.Namespace, g.Name), heading), text(after),
 		el("small", nil, badge(g.state, true), text(" "+history)))
 }
