@@ -137,7 +137,7 @@ func testDocumentedPipeline(t *testing.T, ns string) {
 			t.Fatalf("the pipeline for %s: %v; want exit code %d and %q:\n%s", tag, err, code, want, out)
 		}
 	}
-	run("v3", "5m", 8, "Changed in v3: image v1 → v3\n") // v2 had its bug too, but was rolled back
+	run("v3", "5m", 8, "Changed in version v3: image v1 → v3\n") // v2 had its bug too, but was rolled back
 	if got := f.admin(t, "get", "-n", ns, "deployment/checkout", "-o", "wide"); !strings.Contains(got, gateImage+":v1") {
 		t.Errorf("want that the pipeline has returned to v1:\n%s", got)
 	}

@@ -128,8 +128,8 @@ func TestAnswerAboutAWorkloadIsCompleteWithAnyLocalClock(t *testing.T) {
 	crashingUpdate(c)
 	for _, c.ClockError = range []time.Duration{0, -time.Hour, 20 * time.Minute} {
 		c.Expect(0, []string{
-			"the last 4 minutes ago. Now 1 new pod fails, and 2 old pods are ready.\nChanged in 1.1.0: image 1.0.0 → 1.1.0\n",
-			"To return to 1.0.0, run " + undoCart, "To debug it, run kubectl coredump debug " + c.Dumps[2].Name,
+			"the last 4 minutes ago. Now 1 new pod fails, and 2 old pods are ready.\nChanged in version 1.1.0: image 1.0.0 → 1.1.0\n",
+			"To return to version 1.0.0, run " + undoCart, "To debug it, run kubectl coredump debug " + c.Dumps[2].Name,
 		}, "info", cart)
 		c.Expect(0, []string{"7 restarts, since version 1.1.0; 2 pods ready"}, "info")
 	}
@@ -210,7 +210,7 @@ func TestReportQuotesTheKubeletOnlyWithTheLog(t *testing.T) {
 func TestPodWithoutARecordShowsTheChangeOfItsWorkload(t *testing.T) {
 	c := clustertest.New(t, Command)
 	u := c.RollingUpdate()
-	want := []string{"Changed in 1.1.0: image 1.0.0 → 1.1.0", undoCart}
+	want := []string{"Changed in version 1.1.0: image 1.0.0 → 1.1.0", undoCart}
 	cannotStart(u.New, "ErrImagePull", "no such tag")
 	c.Expect(4, want, "info", "pod/"+u.New.Name)
 	c.End(u.New, 1, time.Minute, "FATAL unknown mode")

@@ -55,16 +55,13 @@ func (c *incident) expectChange(version, summary string) {
 	for _, args := range [][]string{{"gate", "checkout"}, {"info", c.group}, {"report", c.group}} {
 		c.Run(args...)
 		out := c.Out.String()
-		named := " in " + version
-		if args[0] == "report" {
-			named = " in version " + version
-		}
-		for _, want := range []string{named, summary, "https://git.example.com/shop/commit/3f1c9a7"} {
+		for _, want := range []string{" in version " + version, summary, "https://git.example.com/shop/commit/3f1c9a7"} {
 			if !strings.Contains(out, want) {
 				c.Errorf("%v lacks %q:\n%.3000s%s", args, want, out, &c.Err)
 			}
 		}
-		if strings.Contains(out, "in sha256:") || strings.Contains(out, changeSecret) != (args[0] == "info") {
+		namesDigest := strings.Contains(out, "in sha256:") || strings.Contains(out, "in version sha256:")
+		if namesDigest || strings.Contains(out, changeSecret) != (args[0] == "info") {
 			c.Errorf("%v: want no digest as a name, and the change-cause only in info:\n%.3000s", args, out)
 		}
 	}
@@ -112,7 +109,7 @@ func TestFirstCrashAfterARollbackShowsItsOwnChange(t *testing.T) {
 	c.rollOut("1.0.0", 2*time.Minute)
 	c.rollOut("1.2.0", time.Minute)
 	c.crash("checkout-120-0", "1.2.0", 50*time.Second)
-	c.Expect(8, []string{"Changed in 1.2.0: image 1.0.0 → 1.2.0"}, "gate", "checkout")
+	c.Expect(8, []string{"Changed in version 1.2.0: image 1.0.0 → 1.2.0"}, "gate", "checkout")
 }
 
 func TestDocumentedSessionOfGate(t *testing.T) {

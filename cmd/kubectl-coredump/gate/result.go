@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )
@@ -237,7 +238,7 @@ func printResult(w io.Writer, r *Result, scope string) {
 		fmt.Fprintf(w, "For details, run kubectl coredump info %s %s\n", cli.Line(unrecorded[0].Pod), scope)
 	}
 	if c := r.Change; r.exitCode(true) != 0 {
-		fmt.Fprint(w, cli.Enclose("Changed in "+cli.Line(c.Version)+": ", cli.Change(c.Summary), "\n"))
+		fmt.Fprint(w, cli.Enclose("", cli.Change(explain.DescribeChange(c)), "\n"))
 		fmt.Fprint(w, cli.Enclose("Commit: ", c.CommitURL, "\n"))
 		fmt.Fprint(w, cli.Enclose("", cli.Line(r.Advice), "\n"))
 	}
