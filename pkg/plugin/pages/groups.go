@@ -253,7 +253,7 @@ func matches(g assessedGroup, filter string) bool {
 		return true
 	}
 	texts := []string{
-		g.Namespace, g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title,
+		g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title,
 		g.details, g.assessment.Label, titles[g.state],
 	}
 	for _, f := range g.Status.Frames {
@@ -266,16 +266,25 @@ func matches(g assessedGroup, filter string) bool {
 		texts = append(texts, n.Name)
 	}
 	return !slices.ContainsFunc(strings.Fields(filter), func(word string) bool {
-		namespace, isNamespace := strings.CutPrefix(word, inNamespace)
-		switch {
-		case isNamespace:
-			return g.Namespace != namespace
-		case word == onlyActive:
+		switch word {
+		case onlyActive:
 			return !g.assessment.Active
-		case word == onlyNew:
+		case onlyNew:
 			return g.assessment.State != crashgroup.New
 		}
-		return !containsWords(word, texts...)
+		return !matchesWords(word, g.Namespace, texts...)
+	})
+}
+
+// matchesWords reports whether a row with a namespace and other texts matches all words of a
+// filter.
+func matchesWords(filter, namespace string, texts ...string) bool {
+	all := strings.ToLower(namespace + "\n" + strings.Join(texts, "\n"))
+	return !slices.ContainsFunc(strings.Fields(filter), func(word string) bool {
+		if wanted, ok := strings.CutPrefix(word, inNamespace); ok {
+			return namespace != wanted
+		}
+		return !strings.Contains(all, strings.ToLower(word))
 	})
 }
 
@@ -293,11 +302,4 @@ func (v View) namespaces(totals table.Totals) node {
 	return all(heading("By namespace"), el("ul", nil, each(first, func(t table.Total) node {
 		return el("li", nil, v.filterLink(inNamespace+t.Namespace, t.Namespace), text(": "+t.String()))
 	})), class("p", "dim", text(others)))
-}
-
-// containsWords reports whether the texts contain all words of a filter.
-func containsWords(filter string, texts ...string) bool {
-	wanted := strings.Fields(strings.ToLower(filter))
-	all := strings.ToLower(strings.Join(texts, "\n"))
-	return !slices.ContainsFunc(wanted, func(w string) bool { return !strings.Contains(all, w) })
 }

@@ -5,7 +5,6 @@ package pages
 
 import (
 	"fmt"
-	"net/url"
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -81,7 +80,7 @@ func (v View) present(p Present, groups []assessedGroup) (overview node, shown [
 func (v View) failure(l PresentLine) node {
 	subject := el("b", nil, text(l.Workload))
 	if l.Crashes {
-		subject = v.link("?filter="+url.QueryEscape("namespace:"+l.Namespace+" "+name(l.Workload)), l.Workload)
+		subject = v.filterLink(inNamespace+l.Namespace+" "+name(l.Workload), l.Workload)
 	}
 	return all(subject, text(strings.TrimPrefix(l.Text, l.Workload)))
 }

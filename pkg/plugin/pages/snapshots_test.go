@@ -71,6 +71,8 @@ func TestFirstPageListsSnapshots(t *testing.T) {
 		t.Error("the page says that nothing has crashed, instead of only listing the snapshots")
 	}
 	contains(t, page(many, "?filter=deadlock+bank-22"), "1 snapshot<", "bank-22")
+	contains(t, page(many, "?filter=namespace:shop+bank-22"), "1 snapshot<", "bank-22")
+	contains(t, page(many, "?filter=namespace:sho"), "No crash matches the filter.")
 	contains(t, page(many, "?filter=other"), "No crash matches the filter.")
 	contains(t, page(Snapshots{Err: errors.New("no answer")}, ""), "Snapshots and heap dumps are not shown: no answer.")
 }
