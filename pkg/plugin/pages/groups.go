@@ -41,10 +41,10 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 	totals := table.Totals{}
 	var namespaces []string
 	for _, g := range groups {
-		v.age = max(v.age, v.Now.Sub(g.Status.FirstTime.Time))
 		if !matches(g, filter) {
 			continue
 		}
+		v.age = max(v.age, v.Now.Sub(g.Status.FirstTime.Time))
 		crashes += g.Status.Count
 		found++
 		namespaces = append(namespaces, g.Namespace)

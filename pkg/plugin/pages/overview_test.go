@@ -41,9 +41,9 @@ func TestFirstDayShowsHours(t *testing.T) {
 
 func TestFirstPageOmitsWhatAllRowsShare(t *testing.T) {
 	groups := slices.Concat(newCluster(bugs[0]).groups, newCluster(bugs[0]).groups)
-	expect := func(when string, want bool) {
+	expect := func(when, filter string, want bool) {
 		t.Helper()
-		page := string(groupsPage(groups, Snapshots{Items: snapshots(1)}, ""))
+		page := string(groupsPage(groups, Snapshots{Items: snapshots(1)}, filter))
 		for _, part := range []string{"<svg", "Since yesterday", "<small>shop<"} {
 			if got := strings.Contains(page, part); got != want {
 				t.Errorf("%s, the page contains %q: %t, want %t", when, part, got, want)
@@ -52,10 +52,11 @@ func TestFirstPageOmitsWhatAllRowsShare(t *testing.T) {
 	}
 	groups[0].Status.FirstTime.Time = now.Add(-59 * time.Minute)
 	groups[1].Status.FirstTime = groups[0].Status.FirstTime
-	expect("in the first hour of one namespace", false)
+	expect("in the first hour of one namespace", "", false)
 	groups[1].Namespace = "search"
 	groups[1].Status.FirstTime.Time = now.Add(-time.Hour)
-	expect("with an older group of another namespace", true)
+	expect("with an older group of another namespace", "", true)
+	expect("with a filter that hides the older group", "namespace:shop", false)
 }
 
 func TestOnlyRelatedFailuresShareABox(t *testing.T) {
