@@ -74,6 +74,22 @@ func TestSectionRecentHasARecentCrashOfAWorkloadThatLooksHealthy(t *testing.T) {
 	}
 }
 
+func TestOverviewShowsNoRecoveryFromALaterCrash(t *testing.T) {
+	c := clustertest.New(t, Command)
+	incident := c.Replay("over")
+	activeGroup(c, "cart")
+	g := &c.Groups[0]
+	p := dataOf(c, "shop").Present(t.Context(), c.Groups)
+	if !p.Recovered(g) {
+		t.Fatal("Recovered is false for a crash before the overview, want true")
+	}
+	g.Status.LastTime.Time = incident.Time.Add(time.Minute)
+	c.Elapsed += 10 * time.Minute
+	if p.Recovered(g) {
+		t.Error("Recovered is true for a crash after the overview, want false")
+	}
+}
+
 // deadlines is a transport that notes whether a list of pods has a deadline.
 type deadlines struct{ unlimited atomic.Bool }
 

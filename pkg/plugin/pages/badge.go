@@ -3,6 +3,8 @@
 
 package pages
 
+import "slices"
+
 // badges name the states in one or two words.
 var badges = [states]string{
 	isNew: "new", getsWorse: "getting worse", onOneNode: "one node", continues: "continuing", hasEnded: "ended",
@@ -16,8 +18,11 @@ func badge(s state, active bool) node {
 	return class("span", "badge", text(badges[s]))
 }
 
-// isActive reports whether a group has just crashed in a version that is known to have pods.
-// Assessment.Active is also true if the pods are unknown.
+// isActive reports whether a workload fails now with a group, or the group has just crashed in a
+// version that is known to have pods. Assessment.Active is also true if the pods are unknown.
 func (v View) isActive(g assessedGroup) bool {
+	if slices.ContainsFunc(v.current.Lines, g.explains) {
+		return true
+	}
 	return g.assessment.Activity() == "active" && !v.current.recovered(g)
 }

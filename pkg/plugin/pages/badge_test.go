@@ -4,6 +4,8 @@
 package pages
 
 import (
+	"context"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -34,6 +36,43 @@ func TestBadgeIsShortAndRedOnlyWhileTheGroupIsActive(t *testing.T) {
 		s.LastTime.Time = now.Add(-c.quiet)
 		if _, table, _ := strings.Cut(string(groupsPage(groups, Snapshots{}, "")), "<tbody"); !strings.Contains(table, c.want) {
 			t.Errorf("%s: the row lacks %s:\n%s", name, c.want, table)
+		}
+	}
+}
+
+// withPresent is a cluster with an overview.
+type withPresent struct {
+	*cluster
+	present Present
+}
+
+func (c withPresent) Present(context.Context, []v1alpha1.CrashGroup) Present { return c.present }
+
+func TestBadgeHasTheSameColorOnBothPages(t *testing.T) {
+	c := newCluster(bugs[0])
+	g := &c.groups[0]
+	g.Status.LastTime.Time = now
+	g.Status.Versions = []v1alpha1.CrashVersion{{Revision: "a"}}
+	running := &v1alpha1.WorkloadStatus{Versions: []v1alpha1.WorkloadVersion{{Revision: "a", DisplayName: "1", Running: true}}}
+	failure := PresentLine{Text: g.Spec.Workload, Namespace: g.Namespace, Workload: g.Spec.Workload, Group: g.Name}
+	for name, test := range map[string]struct {
+		workload *v1alpha1.WorkloadStatus
+		present  Present
+		red      bool
+	}{
+		"running version":             {running, Present{}, true},
+		"recovered":                   {running, Present{Recovered: func(*v1alpha1.CrashGroup) bool { return true }}, false},
+		"unknown versions":            {nil, Present{}, false},
+		"unknown versions, fails now": {nil, Present{Lines: []PresentLine{{Text: "1 workload fails now."}, failure}}, true},
+	} {
+		g.Status.Workload = test.workload
+		s := newServer(withPresent{c, test.present})
+		for _, path := range []string{"", GroupPath(g.Namespace, g.Name)} {
+			page := get(s, http.MethodGet, s.URL(path), nil).Body.String()
+			contains(t, page, `class="badge`)
+			if red := strings.Contains(page, `class="badge active"`); red != test.red {
+				t.Errorf("%s: the badge on the page /%s is red: %t, want %t", name, path, red, test.red)
+			}
 		}
 	}
 }

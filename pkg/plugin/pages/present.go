@@ -21,7 +21,8 @@ type Present struct {
 	Lines []PresentLine
 	// Problem says why there are no lines, or is "".
 	Problem string
-	// Recovered reports whether the workload of a group is known to run again. It can be nil.
+	// Recovered reports whether the workload of a group was known to run again after the group's
+	// last crash, when the overview was read. It can be nil.
 	Recovered func(*v1alpha1.CrashGroup) bool
 }
 
@@ -85,10 +86,15 @@ func (v View) failure(l PresentLine) node {
 	return all(subject, text(strings.TrimPrefix(l.Text, l.Workload)))
 }
 
+// explains reports whether the workload of a line fails with the group, which has just crashed.
+func (a assessedGroup) explains(l PresentLine) bool {
+	return a.Namespace == l.Namespace && a.Name == l.Group && a.assessment.Active
+}
+
 // group returns the group of the line if that is active and needs no row of its own, or nil.
 func (l PresentLine) group(groups []assessedGroup) *assessedGroup {
 	for i, g := range groups {
-		if g.Namespace == l.Namespace && g.Name == l.Group && g.assessment.Active && g.state != onOneNode {
+		if g.explains(l) && g.state != onOneNode {
 			return &groups[i]
 		}
 	}
