@@ -76,12 +76,11 @@ func Assess(g *v1alpha1.CrashGroup, now time.Time) Assessment {
 	return a
 }
 
-// Details returns two texts for a page, which contain data of the pods. ofState can follow the name
-// of the state, as "in version 1.1.0" follows "new", and can be empty. first is the result of
-// FirstSeen with a noun before the version.
-func Details(g *v1alpha1.CrashGroup, now time.Time) (ofState, first string) {
-	_, _, ofState = stateOf(g, now, timeline.WithNoun)
-	return ofState, firstSeen(g, now, timeline.WithNoun)
+// Details returns a text that can follow the name of a group's state, as "in version 1.1.0" follows
+// "new", or "". It contains data of the pods.
+func Details(g *v1alpha1.CrashGroup, now time.Time) string {
+	_, _, details := stateOf(g, now, timeline.WithNoun)
+	return details
 }
 
 // stateOf returns the state of a group, and its label in two parts. details is the part that

@@ -25,6 +25,12 @@ func bare(name string) string { return name }
 // only in 1.1.0". It contains data of the pods.
 func FirstSeen(g *v1alpha1.CrashGroup, now time.Time) string { return firstSeen(g, now, bare) }
 
+// FirstSeenWithNoun is like FirstSeen, but says "version 1.1.0". Both classify the group's frames,
+// which is slow, so call them only for the groups that are shown.
+func FirstSeenWithNoun(g *v1alpha1.CrashGroup, now time.Time) string {
+	return firstSeen(g, now, timeline.WithNoun)
+}
+
 func firstSeen(g *v1alpha1.CrashGroup, now time.Time, name naming) string {
 	text := "first seen " + duration.Words(now.Sub(g.Status.FirstTime.Time)) + " ago"
 	if only := onlyIn(&g.Status); only != "" {

@@ -198,7 +198,7 @@ func (v View) describe(r row) map[string]node {
 	var first node
 	shortLived := g.state == hasEnded && v.Now.Sub(g.Status.FirstTime.Time) < 7*day
 	if g.state == isNew || shortLived {
-		first = el("small", nil, text(shorten(g.firstSeen)))
+		first = el("small", nil, text(shorten(crashgroup.FirstSeenWithNoun(g.CrashGroup, v.Now))))
 	}
 	return map[string]node{
 		"error":    all(v.link(GroupPath(g.Namespace, g.Name), shorten(title)), el("small", nil, text(shorten(subtitle)))),

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/words"
 )
@@ -109,7 +110,8 @@ func (v View) failureWithGroup(l PresentLine, g *assessedGroup) node {
 		rest += "; " + heading
 	}
 	before, after, _ := strings.Cut(rest, heading)
-	history := join(", ", shorten(g.details), words.Count(g.Status.Count, "crash"), shorten(g.firstSeen))
+	first := crashgroup.FirstSeenWithNoun(g.CrashGroup, v.Now)
+	history := join(", ", shorten(g.details), words.Count(g.Status.Count, "crash"), shorten(first))
 	return all(el("b", nil, text(l.Workload)), text(before), v.link(GroupPath(g.Namespace, g.Name), heading), text(after),
 		el("small", nil, badge(g.state, true), text(" "+history)))
 }

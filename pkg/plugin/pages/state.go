@@ -42,8 +42,6 @@ type assessedGroup struct {
 	// details follow the badge. If the state is getsWorse or onOneNode, text adds a sentence to the
 	// result of crashgroup.Describe.
 	details, text string
-	// firstSeen says when and in which version the group began.
-	firstSeen string
 	// node is the suspicious node, in the state onOneNode.
 	node string
 	// recent is the number of crashes since the beginning of yesterday in UTC.
@@ -75,8 +73,7 @@ func (v View) assess(groups []v1alpha1.CrashGroup) []assessedGroup {
 
 func (v View) assessGroup(g *v1alpha1.CrashGroup) assessedGroup {
 	assessment := crashgroup.Assess(g, v.Now)
-	a := assessedGroup{CrashGroup: g, assessment: assessment, state: continues}
-	a.details, a.firstSeen = crashgroup.Details(g, v.Now)
+	a := assessedGroup{CrashGroup: g, assessment: assessment, state: continues, details: crashgroup.Details(g, v.Now)}
 	trend := crashgroup.TrendOf(&g.Status, v.Now)
 	a.recent = trend.Recent
 	switch {
