@@ -83,7 +83,8 @@ func TestPythonLeaks(t *testing.T) {
 			t.Run(l.name, func(t *testing.T) { l.check(t, run) })
 		}
 	}
-	const wait = "\nprint('ready', flush=True); import signal; signal.pause()"
+	// The import comes first, because its new name can move the variables of __main__.
+	const wait = "\nimport signal; print('ready', flush=True); signal.pause()"
 	t.Run("unused pages", func(t *testing.T) {
 		p := startPython(t, "-c", "def f(): used, unused\nused = b'x' * (40<<20); unused = bytes(44<<20)"+wait)
 		if got := readVariables(t, p, run).Variables; len(got) != 1 || got[0].Name != "__main__.used" {
