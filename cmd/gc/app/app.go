@@ -55,7 +55,7 @@ The age of a dump is the time since the crash, and the limits of number and size
 dumps first. If the time of the crash is after the upload or before 2020, the age counts from the
 upload. gc removes only objects with keys of the form
 <namespace>/<pod>/<container>/<id>.json, .core[.zst|.gz] or .context.tar.zst. The .json file is the
-record of the dump, which contains its metadata. gc stores its own state below _gc/.
+description of the dump. gc stores its own state below _gc/.
 
 The node handler can also store the executables and libraries of crashed processes, below
 _modules/<namespace>/. gc removes them 7 days after the dumps that need them (--max-age). They count
@@ -87,10 +87,10 @@ does not report its time, gc skips all rules that compare times. A file system h
 only if a server dates the files, as with NFS. If gc may not write below _gc/, it cannot postpone
 removals: each run then removes at most --max-delete-percent, the oldest dumps first.
 
-Logs and metrics name the rules orphan (core without a record), missing-body (record without a
+Logs and metrics name the rules orphan (core without a description), missing-body (description without a
 core), unfinished-upload, max-age, max-per-container, gone-namespace, max-bytes-per-namespace and
 max-bytes, and for crash records max-records-per-group, in-history and max-crash-age. Sizes are
-stored bytes, including records and contexts. Some stores, such as SeaweedFS, do not report when an
+stored bytes, including descriptions and contexts. Some stores, such as SeaweedFS, do not report when an
 upload started; gc never aborts uploads there.
 
 gc rejects unknown fields in --config. If the file or a value is empty, the flags apply. gc logs

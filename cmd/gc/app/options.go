@@ -128,9 +128,9 @@ func (o *options) ruleFlags(fs *pflag.FlagSet) {
 		"Maximum size of all dumps in the bucket. gc removes the oldest dumps first, and every dump that alone exceeds "+
 			"the limit. 0 turns the rule off.")
 	fs.StringVar(&o.orphanGrace, "orphan-grace", o.orphanGrace,
-		"Age at which incomplete dumps are removed, for example after an interrupted upload. The core or the record "+
+		"Age at which incomplete dumps are removed, for example after an interrupted upload. The core or the description "+
 			"(the JSON file with the metadata) of such a dump is missing. Must be longer than the longest upload, "+
-			"because the record is uploaded last. 0 turns the rule off.")
+			"because the description is uploaded last. 0 turns the rule off.")
 	fs.StringVar(&o.uploadGrace, "unfinished-upload-grace", o.uploadGrace,
 		"Time after which the parts of an unfinished upload are removed. Must be longer than the longest upload. 0 "+
 			"turns the rule off.")
