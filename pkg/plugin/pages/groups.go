@@ -41,7 +41,7 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 	totals := table.Totals{}
 	var namespaces []string
 	for _, g := range groups {
-		if !matches(g, filter) {
+		if !v.matches(g, filter) {
 			continue
 		}
 		v.age = max(v.age, v.Now.Sub(g.Status.FirstTime.Time))
@@ -248,13 +248,13 @@ const (
 )
 
 // matches reports whether a group matches all words of a filter.
-func matches(g assessedGroup, filter string) bool {
+func (v View) matches(g assessedGroup, filter string) bool {
 	if filter == "" {
 		return true
 	}
 	texts := []string{
 		g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title,
-		g.details, g.assessment.Label, titles[g.state],
+		g.details, g.assessment.Label, titles[g.state], v.logLines[GroupPath(g.Namespace, g.Name)],
 	}
 	for _, f := range g.Status.Frames {
 		texts = append(texts, f.Function, f.File)

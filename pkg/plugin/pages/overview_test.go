@@ -29,6 +29,14 @@ func TestFilterSelectsByProperty(t *testing.T) {
 	contains(t, string(groupsPage(groups, Snapshots{}, "")), "By namespace", `filter=namespace%3Ashop">shop</a>: `, " active, 1 new")
 }
 
+func TestFilterFindsTheLogLineOfARow(t *testing.T) {
+	groups := shop().groups
+	g := &groups[0]
+	v := view
+	v.logLines = map[string]string{GroupPath(g.Namespace, g.Name): "no such table: vouchers"}
+	contains(t, string(v.firstPage(v.assess(groups), Snapshots{}, "vouchers")), " in 1 group of ", g.Name)
+}
+
 func TestFirstDayShowsHours(t *testing.T) {
 	groups := newCluster(bugs[0]).groups
 	groups[0].Status.FirstTime.Time = now.Add(-150 * time.Minute)

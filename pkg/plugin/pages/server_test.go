@@ -50,6 +50,7 @@ func TestServerServesThePages(t *testing.T) {
 	g, crashes := c.find(t, "shop::Cart::total")
 	for path, want := range map[string]string{
 		"":                                      "359 crashes in 1 group",
+		"?filter=+":                             "359 crashes in 1 group (",
 		"?filter=nothing":                       "No crash matches the filter.",
 		GroupPath(g.Namespace, g.Name):          "Crashes per 5 minutes",
 		CrashPath(g.Namespace, crashes[0].Name): "End of the log",
