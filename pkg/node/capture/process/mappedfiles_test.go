@@ -75,7 +75,9 @@ func TestListsInContextSayThatTheyAreTruncated(t *testing.T) {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, os.Stdin)
 	}
 	w := newEntry(t)
-	start(t, cmd).SaveFiles(w.Entry, []string{"fd", "limits"}, false)
+	p := start(t, cmd)
+	p.SaveFiles(w.Entry, []string{"fd", "limits"}, false)
+	p.Wait()
 	for name, want := range map[string]bool{"fd": true, "limits": false} {
 		b, err := w.ReadFile(spool.ProcDir+"/"+name, maxProcFile)
 		if err != nil || bytes.HasSuffix(b, []byte("\n"+truncated)) != want {

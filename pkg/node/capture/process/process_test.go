@@ -210,6 +210,7 @@ func TestP11_OnlyConfiguredFilesAreWritten(t *testing.T) {
 	for _, values := range []bool{false, true} {
 		w := newEntry(t)
 		p.SaveFiles(w.Entry, Files, values)
+		p.Wait()
 		files, err := w.ContextFiles()
 		must(t, err)
 		if len(files) != len(Files) {
@@ -229,6 +230,7 @@ func TestP11_OnlyConfiguredFilesAreWritten(t *testing.T) {
 	}
 	w := newEntry(t)
 	p.SaveFiles(w.Entry, []string{"limits", "../../etc/passwd", "mem"}, false)
+	p.Wait()
 	if files, err := w.ContextFiles(); err != nil || len(files) != 1 || filepath.Base(files[0]) != "limits" {
 		t.Errorf("saved files = %v, %v; want only limits", files, err)
 	}
@@ -243,6 +245,7 @@ func TestAuxiliaryVectorIsSavedByDefault(t *testing.T) {
 	must(t, err)
 	w := newEntry(t)
 	p.SaveFiles(w.Entry, DefaultFiles, false)
+	p.Wait()
 	want, err := os.ReadFile(fmt.Sprintf("/proc/%d/auxv", cmd.Process.Pid))
 	must(t, err)
 	if got, err := w.ReadFile(spool.ProcDir+"/auxv", maxProcFile); err != nil || string(got) != string(want) {
@@ -266,6 +269,7 @@ func TestListOfOpenFilesHasMaximumSize(t *testing.T) {
 	p := start(t, cmd)
 	w := newEntry(t)
 	p.SaveFiles(w.Entry, []string{"fd"}, false)
+	p.Wait()
 	b, err := w.ReadFile(spool.ContextDir+"/proc/fd", 1<<30)
 	must(t, err)
 	if len(b) > maxProcFile || len(b) < maxProcFile/2 || b[len(b)-1] != '\n' {
@@ -280,6 +284,7 @@ func TestP11_DefaultFilesContainNoSecrets(t *testing.T) {
 	p := start(t, cmd)
 	w := newEntry(t)
 	p.SaveFiles(w.Entry, DefaultFiles, false)
+	p.Wait()
 	files, err := w.ContextFiles()
 	must(t, err)
 	if len(files) == 0 {

@@ -57,6 +57,7 @@ func TestNamesOfThreadsHaveTheIDsOfTheirNamespace(t *testing.T) {
 	}
 	w := newEntry(t)
 	p.SaveFiles(w.Entry, DefaultFiles, false)
+	p.Wait()
 	got, err := w.ReadFile(spool.ContextDir+"/proc/threads", maxProcFile)
 	must(t, err)
 	for _, line := range want {
