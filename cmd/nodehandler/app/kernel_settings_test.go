@@ -149,14 +149,15 @@ func TestKernelSettingsAreMaintainedAndKept(t *testing.T) {
 	if want := "|/usr/lib/systemd/systemd-coredump %P %u %g %s %t %c %h %d %F"; config.Forward != want {
 		t.Errorf("the previous core handler is %q, want %q", config.Forward, want)
 	}
-	m.set(t, "core_pattern", "core")
-	m.set(t, "core_pipe_limit", "4")
-	m.eventually(t, "the settings are restored and an Event is created", func() bool { return m.configured(t) && m.events.has(reporting.HostSettingsChanged) })
 	must(t, os.Remove(name))
 	m.eventually(t, "the configuration of corepipe is restored", func() bool {
 		again, _ := os.ReadFile(name)
 		return bytes.Equal(again, data)
 	})
+	// That shows that the first round has ended. Only later rounds report changes.
+	m.set(t, "core_pattern", "core")
+	m.set(t, "core_pipe_limit", "4")
+	m.eventually(t, "the settings are restored and an Event is created", func() bool { return m.configured(t) && m.events.has(reporting.HostSettingsChanged) })
 	m.stop(t)
 	if !m.configured(t) {
 		t.Error("the settings were not kept for the next node handler")
