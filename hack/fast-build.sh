@@ -12,9 +12,11 @@ GOFLAGS+=" '-gcflags=k8s.io/client-go/...=-l -dwarf=false'"
 
 # The compiler, the linker and vet trade memory for CPU time. Tests do not: some measure memory.
 # On two cores, which the go command keeps busy, one thread each saves a sixth of the CPU time.
-threads=
-if [ "$(getconf _NPROCESSORS_ONLN)" = 2 ]; then threads=' GOMAXPROCS=1'; fi
-GOFLAGS+=" '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB$threads'"
+# Only two of them run at once there, so each can wait with its garbage collection until it has
+# 1 GiB. That saves another tenth.
+runtime='GOGC=400 GOMEMLIMIT=2GiB'
+if [ "$(getconf _NPROCESSORS_ONLN)" = 2 ]; then runtime='GOGC=off GOMEMLIMIT=1GiB GOMAXPROCS=1'; fi
+GOFLAGS+=" '-toolexec=env $runtime'"
 
 # The race detector needs all packages compiled again. To save time, dependencies are compiled
 # without its checks and without optimization. The compressors of klauspost stay optimized, because
@@ -24,5 +26,5 @@ unchecked='-race=false -d=ssa/intrinsics/off -dwarf=false'
 COREDUMP_RACE_FLAGS="-gcflags='all=$unchecked -N -l' -gcflags=std=-dwarf=false -gcflags=work=-dwarf=false"
 COREDUMP_RACE_FLAGS+=" -gcflags='github.com/klauspost/...=$unchecked'"
 
-unset threads unchecked
+unset runtime unchecked
 export GOFLAGS COREDUMP_RACE_FLAGS
