@@ -12,8 +12,8 @@ GOFLAGS+=" '-gcflags=k8s.io/client-go/...=-l -dwarf=false'"
 
 # The compiler, the linker and vet trade memory for CPU time. Tests do not: some measure memory.
 # On two cores, which the go command keeps busy, one thread each saves a sixth of the CPU time.
-# Only two of them run at once there, so each can wait with its garbage collection until it has
-# 1 GiB. That saves another tenth.
+# A go command runs only two tools at once there, so each can use 1 GiB before it collects garbage.
+# That saves another tenth.
 runtime='GOGC=400 GOMEMLIMIT=2GiB'
 if [ "$(getconf _NPROCESSORS_ONLN)" = 2 ]; then runtime='GOGC=off GOMEMLIMIT=1GiB GOMAXPROCS=1'; fi
 GOFLAGS+=" '-toolexec=env $runtime'"

@@ -155,7 +155,7 @@ func (s *System) available(ctx context.Context) error {
 		return errors.New("no resources")
 	}
 	// kubectl reads a copy of that list. kube-apiserver marks its copy as stale if it has asked
-	// for the list during a restart.
+	// for the list while apiserver was stopped.
 	_, _, stale, err := client.GroupsAndMaybeResources()
 	if err := errors.Join(err, stale[v1alpha1.SchemeGroupVersion]); err != nil {
 		return err

@@ -154,7 +154,7 @@ func TestKernelSettingsAreMaintainedAndKept(t *testing.T) {
 		again, _ := os.ReadFile(name)
 		return bytes.Equal(again, data)
 	})
-	// That shows that the first round has ended. Only later rounds report changes.
+	// The restored file shows that the settings were applied once. Only later changes are reported.
 	m.set(t, "core_pattern", "core")
 	m.set(t, "core_pipe_limit", "4")
 	m.eventually(t, "the settings are restored and an Event is created", func() bool { return m.configured(t) && m.events.has(reporting.HostSettingsChanged) })
