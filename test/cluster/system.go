@@ -18,7 +18,6 @@ import (
 	"sync"
 	"text/template"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/test/ports"
 )
 
@@ -147,18 +146,12 @@ func (s *System) available(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	resources, err := client.Discovery().ServerResourcesForGroupVersion(v1alpha1.SchemeGroupVersion.String())
+	resources, err := client.Discovery().ServerResourcesForGroupVersion("coredump.example.io/v1alpha1")
 	if err != nil {
 		return err
 	}
 	if len(resources.APIResources) == 0 {
 		return errors.New("no resources")
-	}
-	// kubectl reads a copy of that list. kube-apiserver marks its copy as stale if it has asked
-	// for the list while apiserver was stopped.
-	_, _, stale, err := client.GroupsAndMaybeResources()
-	if err := errors.Join(err, stale[v1alpha1.SchemeGroupVersion]); err != nil {
-		return err
 	}
 	// kube-apiserver downloads the schema some seconds later. kubectl explain needs it.
 	schema, err := client.Discovery().RESTClient().Get().AbsPath("/openapi/v3/apis/coredump.example.io/v1alpha1").DoRaw(ctx)
