@@ -32,13 +32,15 @@ func (f *fixture) commandIn(t *testing.T, document, pattern string) string {
 }
 
 // checkWrongAuthorityIsFound checks that the documented check of an installation passes, and that
-// it shows the TLS error if the APIService has another CA. The APIService keeps that CA.
+// the documented commands show the TLS error if the APIService has another CA. The APIService keeps
+// that CA. It stays available with Kubernetes 1.34, but not with 1.37.
 func (f *fixture) checkWrongAuthorityIsFound(t *testing.T) {
 	t.Helper()
 	check := f.commandIn(t, "docs/install.md", `kubectl get --raw \S+`)
 	f.commandIn(t, "README.md", regexp.QuoteMeta("`"+check+"`"))
 	args := append(strings.Fields(check)[1:], f.commandIn(t, "docs/install.md", `-v=\d`))
 	f.admin(t, args...)
+	describe := strings.Fields(f.commandIn(t, "docs/install.md", "kubectl describe apiservice [^`]+"))[1:]
 
 	other, err := os.ReadFile(f.cluster.CA())
 	required.NoError(t, err)
@@ -46,8 +48,16 @@ func (f *fixture) checkWrongAuthorityIsFound(t *testing.T) {
 		fmt.Sprintf(`--patch={"spec": {"caBundle": %q}}`, base64.StdEncoding.EncodeToString(other)))
 	await(t, func(ctx context.Context) error {
 		const want = "x509: certificate signed by unknown authority"
-		if _, err := f.cluster.Kubectl(ctx, f.cluster.Admin, args...); err == nil || !strings.Contains(err.Error(), want) {
-			return fmt.Errorf("%s returns %v, want %q", check, err, want)
+		_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, args...)
+		if err == nil {
+			return fmt.Errorf("%s succeeds, want an error", check)
+		}
+		reason := err.Error()
+		if strings.Contains(f.admin(t, "get", "apiservice/v1alpha1.coredump.example.io"), "False") {
+			reason = f.admin(t, describe...)
+		}
+		if !strings.Contains(reason, want) {
+			return fmt.Errorf("want %q in:\n%s", want, reason)
 		}
 		return nil
 	})
