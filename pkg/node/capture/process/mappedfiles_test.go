@@ -74,10 +74,7 @@ func TestListsInContextSayThatTheyAreTruncated(t *testing.T) {
 	for range maxFDs {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, os.Stdin)
 	}
-	w := newEntry(t)
-	p := start(t, cmd)
-	p.SaveFiles(w.Entry, []string{"fd", "limits"}, false)
-	p.Wait()
+	w := saveFiles(t, start(t, cmd), []string{"fd", "limits"}, false)
 	for name, want := range map[string]bool{"fd": true, "limits": false} {
 		b, err := w.ReadFile(spool.ProcDir+"/"+name, maxProcFile)
 		if err != nil || bytes.HasSuffix(b, []byte("\n"+truncated)) != want {

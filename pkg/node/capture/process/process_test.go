@@ -54,6 +54,15 @@ func start(t testing.TB, cmd *exec.Cmd) *Process {
 	return p
 }
 
+// saveFiles returns a new entry with files of p. Unlike SaveFiles, it waits until all are written.
+func saveFiles(t *testing.T, p *Process, names []string, environValues bool) *spool.Writer {
+	t.Helper()
+	w := newEntry(t)
+	p.SaveFiles(w.Entry, names, environValues)
+	p.Wait()
+	return w
+}
+
 func kill(cmd *exec.Cmd) {
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
@@ -208,9 +217,7 @@ func TestP11_WholeValueOfAVariableIsRedacted(t *testing.T) {
 func TestP11_OnlyConfiguredFilesAreWritten(t *testing.T) {
 	p := start(t, sleep("SECRET=hunter2", "PATH=/bin"))
 	for _, values := range []bool{false, true} {
-		w := newEntry(t)
-		p.SaveFiles(w.Entry, Files, values)
-		p.Wait()
+		w := saveFiles(t, p, Files, values)
 		files, err := w.ContextFiles()
 		must(t, err)
 		if len(files) != len(Files) {
@@ -228,9 +235,7 @@ func TestP11_OnlyConfiguredFilesAreWritten(t *testing.T) {
 			t.Errorf("fd: %q, %v", b, err)
 		}
 	}
-	w := newEntry(t)
-	p.SaveFiles(w.Entry, []string{"limits", "../../etc/passwd", "mem"}, false)
-	p.Wait()
+	w := saveFiles(t, p, []string{"limits", "../../etc/passwd", "mem"}, false)
 	if files, err := w.ContextFiles(); err != nil || len(files) != 1 || filepath.Base(files[0]) != "limits" {
 		t.Errorf("saved files = %v, %v; want only limits", files, err)
 	}
@@ -243,9 +248,7 @@ func TestAuxiliaryVectorIsSavedByDefault(t *testing.T) {
 	p := start(t, cmd)
 	_, err = out.Read(make([]byte, 1)) // Start can return before the kernel has written the vector
 	must(t, err)
-	w := newEntry(t)
-	p.SaveFiles(w.Entry, DefaultFiles, false)
-	p.Wait()
+	w := saveFiles(t, p, DefaultFiles, false)
 	want, err := os.ReadFile(fmt.Sprintf("/proc/%d/auxv", cmd.Process.Pid))
 	must(t, err)
 	if got, err := w.ReadFile(spool.ProcDir+"/auxv", maxProcFile); err != nil || string(got) != string(want) {
@@ -267,9 +270,7 @@ func TestListOfOpenFilesHasMaximumSize(t *testing.T) {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, open)
 	}
 	p := start(t, cmd)
-	w := newEntry(t)
-	p.SaveFiles(w.Entry, []string{"fd"}, false)
-	p.Wait()
+	w := saveFiles(t, p, []string{"fd"}, false)
 	b, err := w.ReadFile(spool.ContextDir+"/proc/fd", 1<<30)
 	must(t, err)
 	if len(b) > maxProcFile || len(b) < maxProcFile/2 || b[len(b)-1] != '\n' {
@@ -282,9 +283,7 @@ func TestP11_DefaultFilesContainNoSecrets(t *testing.T) {
 	cmd := sleep("SECRET=hunter2")
 	cmd.Args[0] = "hunter2"
 	p := start(t, cmd)
-	w := newEntry(t)
-	p.SaveFiles(w.Entry, DefaultFiles, false)
-	p.Wait()
+	w := saveFiles(t, p, DefaultFiles, false)
 	files, err := w.ContextFiles()
 	must(t, err)
 	if len(files) == 0 {

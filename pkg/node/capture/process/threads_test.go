@@ -55,9 +55,7 @@ func TestNamesOfThreadsHaveTheIDsOfTheirNamespace(t *testing.T) {
 	for lines := bufio.NewScanner(out); len(want) < len(namesOfThreads) && lines.Scan(); {
 		want = append(want, lines.Text()+"\n")
 	}
-	w := newEntry(t)
-	p.SaveFiles(w.Entry, DefaultFiles, false)
-	p.Wait()
+	w := saveFiles(t, p, DefaultFiles, false)
 	got, err := w.ReadFile(spool.ContextDir+"/proc/threads", maxProcFile)
 	must(t, err)
 	for _, line := range want {
