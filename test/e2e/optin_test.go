@@ -57,8 +57,11 @@ func TestFlagsDecideWhichPodsAreCaptured(t *testing.T) {
 	}
 }
 
+// The test runs alone, because the node has only a second to find the stack of a dropped dump.
 func TestAnnotationsLimitNumberAndSizeOfDumps(t *testing.T) {
-	f := sideBySide(t)
+	f := &shared
+	f.deploy(t, recommended.with(exactHourlyLimits))
+	f.awaitReady(t)
 	ns := f.namespace(t, "annotated")
 	user := f.user(t, ns)
 	create := func(name, key, value string, command ...string) *corev1.Pod {
