@@ -103,9 +103,7 @@ func TestDebugThroughRestartsOfTheServers(t *testing.T) {
 	}
 	expect("bt", "main () at server.c:9")
 	f.system.Stop()
-	if _, err := f.system.StartAPIServer(ctx); err != nil {
-		t.Fatal(err)
-	}
+	f.startAPIServer(t)
 	if err := f.cluster.RestartAPIServer(ctx, time.Minute); err != nil {
 		t.Fatal(err)
 	}

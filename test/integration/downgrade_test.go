@@ -6,7 +6,6 @@
 package integration
 
 import (
-	"context"
 	"encoding/json"
 	"maps"
 	"os"
@@ -113,16 +112,7 @@ func (f *fixture) switchPrograms(t *testing.T, bin string) {
 	t.Helper()
 	f.system.Stop()
 	f.system.Bin = bin
-	ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
-	defer cancel()
-	_, err := f.system.StartAPIServer(ctx)
-	required.NoError(t, err)
-	// kubectl reads kube-apiserver's copy of the resource list. That copy is stale for up to a
-	// minute if kube-apiserver has asked for the list while apiserver was stopped.
-	required.NoError(t, cluster.Poll(ctx, func(ctx context.Context) error {
-		_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, "api-resources")
-		return err
-	}))
+	f.startAPIServer(t)
 }
 
 // updateHistory runs gc as if the daily update of the histories were due.

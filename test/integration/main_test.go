@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/required"
 )
 
 // waitTimeout is the timeout of each wait in this suite. It is not an assertion: an idle machine
@@ -113,6 +114,21 @@ func (f *fixture) up(ctx context.Context, o cluster.Options, args ...string) (er
 	}
 	f.handler, err = f.system.StartNodeHandler(ctx, watched, "--settle=1s")
 	return err
+}
+
+// startAPIServer starts apiserver, and waits until kubectl knows its resources.
+func (f *fixture) startAPIServer(t *testing.T) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
+	defer cancel()
+	_, err := f.system.StartAPIServer(ctx)
+	required.NoError(t, err)
+	// kubectl reads kube-apiserver's copy of the resource list. That copy is stale for up to a
+	// minute if kube-apiserver has asked for the list while apiserver was stopped.
+	required.NoError(t, cluster.Poll(ctx, func(ctx context.Context) error {
+		_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, "api-resources")
+		return err
+	}))
 }
 
 func (f *fixture) stop() {

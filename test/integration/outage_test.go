@@ -59,11 +59,11 @@ func TestStoreOutageDoesNotAffectOtherAPIs(t *testing.T) {
 			t.Fatalf("the dump was removed from the node during the outage: %v", err)
 		}
 	})
+	if !t.Run("discovery works after a start without the store", f.startAPIServer) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
-	if _, err := f.system.StartAPIServer(ctx); err != nil {
-		t.Fatalf("discovery does not work after a start without the store: %v", err)
-	}
 	if err := f.store.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -142,7 +142,6 @@ func (f *fixture) installWithModel(t *testing.T, model *scale.Cluster, gcFlags [
 	t.Cleanup(server.Close)
 	f.system, err = cluster.Install(t.Context(), f.cluster, &cluster.Store{Endpoint: server.URL}, f.bin, f.repo)
 	required.NoError(t, err)
-	_, err = f.system.StartAPIServer(t.Context())
-	required.NoError(t, err)
+	f.startAPIServer(t)
 	return bucket, store
 }
