@@ -66,7 +66,7 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 		}
 	}
 	summary := fmt.Sprintf("%s in %s", words.Count(crashes, "crash"), words.Count(found, "group"))
-	if filter != "" {
+	if found < len(groups) {
 		summary += fmt.Sprintf(" of %s", words.Number(len(groups)))
 	}
 	if len(v.warnings) > 0 {
