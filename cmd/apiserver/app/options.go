@@ -47,7 +47,6 @@ type options struct {
 
 func newOptions() *options {
 	o := &options{
-		store:                  os.Getenv("COREDUMP_STORE"),
 		maxConcurrentDownloads: 32,
 		compressWorkers:        2,
 		stallTimeout:           time.Minute,
@@ -75,9 +74,7 @@ func newOptions() *options {
 // flags returns the flags in groups.
 func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs := nfs.FlagSet("store")
-	fs.StringVar(&o.store, "store", o.store,
-		"Object store that contains the dumps (environment: COREDUMP_STORE). "+drivers.Usage)
-	fs.Lookup("store").DefValue = "" // the help must not print a secret in the variable
+	drivers.AddFlag(fs, &o.store)
 	fs.DurationVar(&o.storeStartTimeout, "store-start-timeout", o.storeStartTimeout,
 		"Maximum time after the start that the server waits for the object store before it reports ready. After that, "+
 			"readiness does not depend on the store, so that an outage of the store does not break API discovery.")

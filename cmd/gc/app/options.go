@@ -43,7 +43,6 @@ type options struct {
 
 func newOptions() *options {
 	return &options{
-		store:       os.Getenv("COREDUMP_STORE"),
 		clusterName: os.Getenv("CLUSTER_NAME"),
 		maxAge:      "0", maxCrashAge: "365d", orphanGrace: "24h", uploadGrace: "24h", goneGrace: "0",
 		maxBytesPerNamespace: "0", maxBytes: "0",
@@ -63,8 +62,7 @@ func (o *options) withTimeout(ctx context.Context) (context.Context, context.Can
 
 func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs := nfs.FlagSet("store")
-	fs.StringVar(&o.store, "store", o.store, "URL of the store (environment variable: COREDUMP_STORE). "+drivers.Usage)
-	fs.Lookup("store").DefValue = "" // the help must not print a secret in the variable
+	drivers.AddFlag(fs, &o.store)
 
 	o.ruleFlags(nfs.FlagSet("rules"))
 

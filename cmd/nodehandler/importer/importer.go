@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path"
 	"strings"
 
@@ -80,8 +79,7 @@ func NewCommand(ctx context.Context) *cobra.Command {
 			return i.run(ctx)
 		},
 	}
-	cmd.Flags().StringVar(&store, "store", os.Getenv("COREDUMP_STORE"), "Object store for the dumps (environment: COREDUMP_STORE). "+drivers.Usage)
-	cmd.Flags().Lookup("store").DefValue = "" // the help must not print a secret in the variable
+	drivers.AddFlag(cmd.Flags(), &store)
 	cmd.Flags().BoolVar(&i.copy, "copy", false, "Copy the dumps to the store. By default, they are only listed.")
 	return cmd
 }
