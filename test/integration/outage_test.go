@@ -59,9 +59,7 @@ func TestStoreOutageDoesNotAffectOtherAPIs(t *testing.T) {
 			t.Fatalf("the dump was removed from the node during the outage: %v", err)
 		}
 	})
-	if !t.Run("discovery works after a start without the store", f.startAPIServer) {
-		return
-	}
+	f.startAPIServer(t) // discovery must also work after a start without the store
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	if err := f.store.Start(t.Context()); err != nil {
