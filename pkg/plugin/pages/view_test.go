@@ -69,8 +69,9 @@ func TestCrashesAreSortedByUrgency(t *testing.T) {
 
 	filtered := string(groupsPage(c.groups, Snapshots{}, "CHECKOUT session"))
 	contains(t, filtered, "45 crashes in 1 group of 19", "tls::Session::resume")
-	if page := string(groupsPage(c.groups[:1], Snapshots{}, c.groups[0].Namespace)); !strings.Contains(page, " in 1 group") || strings.Contains(page, "1 group of") {
-		t.Errorf("want one number of groups if the filter matches all:\n%s", page)
+	page = string(groupsPage(c.groups[:1], Snapshots{}, c.groups[0].Namespace))
+	if !strings.Contains(page, " in 1 group") || strings.Contains(page, "1 group of") {
+		t.Errorf(`the page for a filter that matches all is %s, want "in 1 group" without "of 1"`, page)
 	}
 	contains(t, string(groupsPage(c.groups, Snapshots{}, "nothing like this")), "No crash matches the filter.")
 	contains(t, string(groupsPage(nil, Snapshots{}, "")), "Nothing has crashed.")
