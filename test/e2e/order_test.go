@@ -55,9 +55,7 @@ func sideBySide(t *testing.T) *fixture {
 // collectSideBySide is sideBySide for collectingTests.
 func collectSideBySide(t *testing.T) *fixture {
 	t.Helper()
-	return shareInstallation(t, "collecting", func(f *fixture) {
-		f.deployCollecting(t, pipe.with("--upload-heap-dumps", exactHourlyLimits)) // askAfterANewCore counts cores
-	})
+	return shareInstallation(t, "collecting", func(f *fixture) { f.deployCollecting(t, pipe.with("--upload-heap-dumps")) })
 }
 
 // shareInstallation makes a test parallel, and calls install unless another test has done so.
