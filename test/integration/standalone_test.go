@@ -55,12 +55,16 @@ func (f *fixture) startStandalone(t *testing.T, flags string) standalone {
 	t.Cleanup(s.Kill)
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
-	err = s.WaitFor(ctx, func(ctx context.Context) error {
-		_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, s.get("/readyz")...)
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
+	// k8s.io/apiserver loads the CA of the clients in the background (ConfigMapCAController), about
+	// 100 ms after /readyz succeeds. Until then, it rejects their certificates.
+	for _, path := range []string{"/readyz", api} {
+		err = s.WaitFor(ctx, func(ctx context.Context) error {
+			_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, s.get(path)...)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
 	return s
 }
