@@ -103,7 +103,7 @@ func TestDebugThroughRestartsOfTheServers(t *testing.T) {
 	}
 	expect("bt", "main () at server.c:9")
 	f.system.Stop()
-	f.startAPIServer(t)
+	f.startAPIServer(ctx, t)
 	if err := f.cluster.RestartAPIServer(ctx, time.Minute); err != nil {
 		t.Fatal(err)
 	}

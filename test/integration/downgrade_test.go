@@ -6,6 +6,7 @@
 package integration
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"os"
@@ -112,7 +113,9 @@ func (f *fixture) switchPrograms(t *testing.T, bin string) {
 	t.Helper()
 	f.system.Stop()
 	f.system.Bin = bin
-	f.startAPIServer(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
+	defer cancel()
+	f.startAPIServer(ctx, t)
 }
 
 // updateHistory runs gc as if the daily update of the histories were due.

@@ -117,10 +117,8 @@ func (f *fixture) up(ctx context.Context, o cluster.Options, args ...string) (er
 }
 
 // startAPIServer starts apiserver, and waits until kubectl knows its resources.
-func (f *fixture) startAPIServer(t *testing.T) {
+func (f *fixture) startAPIServer(ctx context.Context, t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
-	defer cancel()
 	_, err := f.system.StartAPIServer(ctx)
 	required.NoError(t, err)
 	// kubectl reads kube-apiserver's copy of the resource list. That copy is stale for up to a

@@ -59,9 +59,9 @@ func TestStoreOutageDoesNotAffectOtherAPIs(t *testing.T) {
 			t.Fatalf("the dump was removed from the node during the outage: %v", err)
 		}
 	})
-	f.startAPIServer(t) // discovery must also work after a start without the store
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
+	f.startAPIServer(ctx, t) // discovery must also work after a start without the store
 	if err := f.store.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -108,7 +108,7 @@ func (f *fixture) testPluginResumes(t *testing.T) {
 	cmd = begin(0.6)
 	_ = cmd.Process.Signal(syscall.SIGSTOP) // like a suspended laptop, for longer than the timeout of kube-apiserver
 	f.system.Stop()
-	f.startAPIServer(t)
+	f.startAPIServer(ctx, t)
 	select {
 	case <-time.After(timeout + time.Second): // not a synchronization: this is the time of the suspension
 	case <-ctx.Done():

@@ -7,6 +7,7 @@ package integration
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http/httptest"
 	"os/exec"
@@ -142,6 +143,8 @@ func (f *fixture) installWithModel(t *testing.T, model *scale.Cluster, gcFlags [
 	t.Cleanup(server.Close)
 	f.system, err = cluster.Install(t.Context(), f.cluster, &cluster.Store{Endpoint: server.URL}, f.bin, f.repo)
 	required.NoError(t, err)
-	f.startAPIServer(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*waitTimeout)
+	defer cancel()
+	f.startAPIServer(ctx, t)
 	return bucket, store
 }
