@@ -37,10 +37,6 @@ func hostPattern() string { return hostCores() + "/host-%e-%s-%P" }
 // kubelet in test/cluster.
 const minFree = "--min-free=2%"
 
-// exactHourlyLimits is for tests that count the dumps up to an hourly limit. On a busy machine, the
-// node handler can miss the default timeout, and corepipe then keeps a dump above the limit.
-const exactHourlyLimits = "--answer-timeout=10s"
-
 // mode is a capture mode with its deployment.
 type mode struct {
 	mode     v1alpha1.CaptureMode

@@ -60,7 +60,9 @@ func TestFlagsDecideWhichPodsAreCaptured(t *testing.T) {
 // The test runs alone, because the node has only a second to find the stack of a dropped dump.
 func TestAnnotationsLimitNumberAndSizeOfDumps(t *testing.T) {
 	f := &shared
-	f.deploy(t, recommended.with(exactHourlyLimits))
+	// On a busy machine, the node handler can miss the default timeout. corepipe then keeps a dump
+	// above the hourly limit.
+	f.deploy(t, recommended.with("--answer-timeout=10s"))
 	f.awaitReady(t)
 	ns := f.namespace(t, "annotated")
 	user := f.user(t, ns)
