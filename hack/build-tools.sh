@@ -129,13 +129,13 @@ download() {
 # prebuilt DESTINATION PROGRAM: takes a program from its package of conda-forge. It fails if there
 # is none, for example for this platform, or if the program does not start.
 prebuilt() {
-  local package=${packages[$2]:-} failed=0
+  local package=${packages[$2]:-} failed=0 output=
   [ -n "$package" ] || return
   micromamba create --quiet --yes --no-deps --prefix="$1/conda" --channel=conda-forge "$package" >&2 &&
     cp "$1/conda/bin/$2" "$1" || failed=1
   rm -rf "$1/conda"
-  [ $failed = 0 ] && "$1/$2" --help >/dev/null && return
-  echo "Failed to install $package from conda-forge; compiling $2" >&2
+  [ $failed = 0 ] && output=$("$1/$2" --help 2>&1) && return
+  echo "Failed to install $package from conda-forge; compiling $2${output:+. It printed: $output}" >&2
   rm -f "$1/$2"
   return 1
 }

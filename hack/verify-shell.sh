@@ -2,6 +2,7 @@
 # Checks shell scripts with shellcheck.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-command -v shellcheck >/dev/null || { echo "shellcheck is not installed: hack/install-deps.sh verify" >&2; exit 1; }
+hack/install-deps.sh verify
+command -v shellcheck >/dev/null # otherwise, install-deps.sh has printed how to install it
 mapfile -t scripts < <(grep -rlE --exclude-dir=.git --exclude-dir=_output '^#!.*\b(ba)?sh$|^# shellcheck shell=' .)
 shellcheck -x "${scripts[@]}"
