@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2089,SC2090 # Go and make read the quotes in the values
-# Exports flags with which Go compiles this project faster on a small machine. CI and the Makefile
-# source this script; releases must not. hack/build-tools.sh uses the same flags, to share the build
-# cache.
+# Exports flags with which Go compiles this project faster on a small machine. The Makefile
+# sources this script, but not for releases. hack/build-tools.sh uses the same flags, to share the
+# build cache.
 
 # The linker discards debug information, so dependencies are compiled without it. The last matching
 # -gcflags wins: the empty ones keep it for the standard library, this module and the packages on

@@ -2,17 +2,20 @@
 # Installs the external programs for tests and benchmarks, and exports their paths. These arguments
 # add more programs:
 #
-#   node      the programs of a node
-#   kubelet   of these, only kubelet and the scheduler; kubelet-arm64: with a kubelet for ARM64
-#   nested    the programs of nested nodes, for test/platforms; docker: also Docker and cri-dockerd
-#   stores    the servers for the tests of the storage drivers
-#   runtimes  compilers, runtimes and debuggers that Debian lacks, for crashes in many languages
-#   cosign    cosign, for the rehearsal of a release
-#   kernels   Linux for emulated processors
-#   release   the programs of the last release, or of more with RELEASES=all, unless
-#             COREDUMP_RELEASE_BIN has a directory for each
-#   corpus    the packages for test/corpus; smallcorpus: only those for make e2e, and with
-#             RUNTIMES=all also .NET and Erlang
+#   node        the programs of a node
+#   kubelet     of these, only kubelet and the scheduler; kubelet-arm64: with a kubelet for ARM64
+#   nested      the programs of nested nodes, for test/platforms; docker: also Docker and
+#               cri-dockerd
+#   stores      the servers for the tests of the storage drivers
+#   runtimes    compilers, runtimes and debuggers that Debian lacks, for crashes in many languages
+#   argo        the resource definitions of Argo Rollouts
+#   heapparser  the parser of VS Code for heap snapshots
+#   cosign      cosign, for the rehearsal of a release
+#   kernels     Linux for emulated processors
+#   release     the programs of the last release, or of more with RELEASES=all, unless
+#               COREDUMP_RELEASE_BIN has a directory for each
+#   corpus      the packages for test/corpus; smallcorpus: only those for make e2e, and with
+#               RUNTIMES=all also .NET and Erlang
 #
 # Tests without their program are skipped. Source this script at the top of the repository.
 export COREDUMP_ALL_TESTS=1 # see test/required
@@ -31,11 +34,19 @@ for programs in "$@"; do
     COREDUMP_CONTAINERD=$(hack/build-tools.sh containerd)
     COREDUMP_RUNC=$(hack/build-tools.sh runc)
     COREDUMP_CNI=$(hack/build-tools.sh cni)
+    export COREDUMP_CONTAINERD COREDUMP_RUNC COREDUMP_CNI
+    ;;
+  argo)
     # The tests on a node have no network. If this download fails, one of them is skipped.
     go -C hack/external/argo mod download github.com/argoproj/argo-rollouts || true
     COREDUMP_ARGO=$(go -C hack/external/argo list -m -f '{{.Dir}}' github.com/argoproj/argo-rollouts)
-    if command -v npm >/dev/null; then COREDUMP_HEAP_PARSER=$(hack/build-tools.sh heapparser)/node_modules/@vscode/v8-heap-parser; fi
-    export COREDUMP_CONTAINERD COREDUMP_RUNC COREDUMP_CNI COREDUMP_ARGO COREDUMP_HEAP_PARSER
+    export COREDUMP_ARGO
+    ;;
+  heapparser)
+    if command -v npm >/dev/null; then
+      COREDUMP_HEAP_PARSER=$(hack/build-tools.sh heapparser)/node_modules/@vscode/v8-heap-parser
+      export COREDUMP_HEAP_PARSER
+    fi
     ;;
   kubelet-arm64)
     COREDUMP_NODE=$(hack/build-tools.sh node-arm64)

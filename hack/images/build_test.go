@@ -31,10 +31,10 @@ func TestTargetsShareFlagsThatImagesLack(t *testing.T) {
 		}
 		return read(t, "flags")
 	}
-	ci := flagsOf(". hack/fast-build.sh; make build")
+	fast := flagsOf(". hack/fast-build.sh; make build")
 	for _, target := range []string{"build", "install", "test", "demo"} {
-		if got := flagsOf("make " + target); got != ci {
-			t.Errorf("make %s has the flags %q, want the flags of CI, %q", target, got, ci)
+		if got := flagsOf("make " + target); got != fast {
+			t.Errorf("make %s has the flags %q, want those of fast-build.sh, %q", target, got, fast)
 		}
 	}
 	for _, target := range []string{"images", "push", "release", "release-files", "bench"} {

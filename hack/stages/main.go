@@ -1,13 +1,13 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Command stages runs the stages of "make test-all" and of CI, and summarizes them at the end:
+// Command stages runs the stages of hack/run-stages.sh, and summarizes them at the end:
 //
 //	stages run DIR NAME COMMAND...   runs a command, and saves its result and its whole log in DIR
 //	stages report DIR                prints the times of the stages, the slowest tests, and all failures
 //
-// Both exit with 1 if a stage has failed. Stages can run at the same time. A command finds its name
-// in COREDUMP_STAGE, and must then run "go test" with -json.
+// Both exit with 1 if a stage has failed. A command finds its name in COREDUMP_STAGE, and must then
+// run "go test" with -json.
 //
 // DIR/NAME.untested gets a line "PACKAGE TEST" if a test or one of its subtests was skipped, or has
 // logged "NOT TESTED".

@@ -34,10 +34,10 @@ func report(w io.Writer, dir string) error {
 	var failures []failure
 	counts := map[string]int{}
 	end := stages[0].End
-	fmt.Fprintf(w, "\n=== Stages (their logs are in %s)\n%-20s %7s %7s %7s %6s %7s\n", dir,
+	fmt.Fprintf(w, "\n=== Stages (their logs are in %s)\n%-22s %7s %7s %7s %6s %7s\n", dir,
 		"STAGE", "START", "TIME", "CPU", "PASSED", "SKIPPED")
 	for _, s := range stages {
-		fmt.Fprintf(w, "%-20s %7s %7s %7s %6d %7d", s.Name, minutes(s.Start.Sub(stages[0].Start)), minutes(s.End.Sub(s.Start)),
+		fmt.Fprintf(w, "%-22s %7s %7s %7s %6d %7d", s.Name, minutes(s.Start.Sub(stages[0].Start)), minutes(s.End.Sub(s.Start)),
 			minutes(s.CPU), s.Counts["pass"], s.Counts["skip"])
 		if len(s.Failures) > 0 {
 			fmt.Fprint(w, "  FAILED")
@@ -53,7 +53,7 @@ func report(w io.Writer, dir string) error {
 			end = s.End
 		}
 	}
-	fmt.Fprintf(w, "%-20s %15s\n", "all", minutes(end.Sub(stages[0].Start)))
+	fmt.Fprintf(w, "%-22s %15s\n", "all", minutes(end.Sub(stages[0].Start)))
 
 	fmt.Fprintln(w, "\n=== Slowest tests")
 	slices.SortStableFunc(tests, func(a, b test) int { return cmp.Compare(b.Seconds, a.Seconds) })

@@ -5,7 +5,7 @@
 
 // Package e2e tests the project on a node: pods of a real kubelet crash on the real kernel, the
 // node handler runs as the DaemonSet of artifacts/, and gdb opens the downloaded dumps. Run it with
-// "make e2e". order_test.go says which tests run at the same time.
+// "make e2e". order_test.go says which tests run at the same time, and which run in CI.
 //
 // The suite runs in its own network namespace, and restores core_pattern in any case
 // (cluster.Isolated). With "make e2e-vm", the node is a virtual machine; see vm_test.go.
@@ -67,9 +67,9 @@ func TestMain(m *testing.M) {
 	if flag.Parse(); flag.Lookup("test.list").Value.String() != "" {
 		os.Exit(m.Run())
 	}
-	selected, err := selectedTests()
+	selected, err := selectTests()
 	if err != nil {
-		fmt.Fprint(os.Stderr, "e2e: ", err)
+		fmt.Fprintln(os.Stderr, "e2e:", err)
 		os.Exit(2)
 	}
 	tests := func() int { return runInOrder(m, selected) }

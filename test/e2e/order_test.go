@@ -7,6 +7,7 @@ package e2e
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -24,8 +25,6 @@ import (
 //  2. Those that call sideBySide run at the same time, on one installation.
 //  3. collectingTests run at the same time, on an installation that collects volumes.
 //  4. lastTests run gc on the shared store, or remove the installation.
-//
-// COREDUMP_E2E_PART=first runs only groups 1 to 3, and COREDUMP_E2E_PART=last only group 4.
 
 // collectingTests call collectSideBySide. A test of holders must run alone instead, because the
 // node searches only one heap dump at a time.
@@ -35,11 +34,19 @@ var collectingTests = []string{
 }
 
 // lastTests run in this order, after all other tests. They must not depend on those tests, because
-// "make test-all" starts a new cluster for them.
+// E2E=NAME and SHORT=1 can leave them out.
 var lastTests = []string{
 	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore",
 	"TestUpgradeFromRelease", "TestFileModeRecipe",
+}
+
+// shortTests are the tests of CI, which "make e2e SHORT=1" runs. They follow a core from the kernel
+// through the hostPath and through corepipe to S3, a download with RBAC, and gc. They also explain
+// an exit without a core, and uninstall the project.
+var shortTests = []string{
+	"TestFileModeUploadsDumpsOfPodsWithMount", "TestDocumentedSessionsSucceed", "TestWayOfACoreInTheREADME",
+	"TestWayOfCoreFiles", "TestUninstallRestoresHostAfterKillAndUpgrade",
 }
 
 // sideBySide pauses a test until those that run alone have ended. It then returns the fixture with
@@ -90,33 +97,48 @@ func together(t *testing.T, m mode, tests map[string]func(*testing.T, mode)) {
 func runInOrder(m *testing.M, selected []string) (code int) {
 	later := slices.Concat(collectingTests, lastTests)
 	first := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(later, name) })
-	part := os.Getenv("COREDUMP_E2E_PART")
-	var batches [][]string
-	if part != "last" {
-		batches = append(batches, first, collectingTests)
-	}
-	if part != "first" {
-		batches = slices.AppendSeq(batches, slices.Chunk(lastTests, 1))
-	}
+	batches := slices.AppendSeq([][]string{first, collectingTests}, slices.Chunk(lastTests, 1))
 	for _, batch := range batches {
 		others := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(batch, name) })
 		if len(others) < len(selected) {
-			_ = flag.Set("test.skip", "^("+strings.Join(others, "|")+")$") // -test.run can select subtests
+			_ = flag.Set("test.skip", anyOf(others)) // -test.run can select subtests
 			code = max(code, m.Run())
 		}
 	}
 	return code
 }
 
-// selectedTests returns the tests that -test.run selects, or an error if there is none. Package
-// testing would only warn, and not before the cluster has started.
-func selectedTests() ([]string, error) {
-	selection := flag.Lookup("test.run").Value.String()
-	test, _, _ := strings.Cut(selection, "/")
-	names, err := exec.Command(os.Args[0], "-test.list="+cmp.Or(test, ".")).Output()
-	if err == nil && len(names) > 0 {
-		return strings.Fields(string(names)), nil
+// selectTests returns the tests that -test.run selects. With -test.short, it sets that flag to
+// shortTests. It returns an error if no test is selected, or if a list above has an unknown name.
+// Package testing would only warn, and not before the cluster has started.
+func selectTests() ([]string, error) {
+	all := listTests(".")
+	for _, name := range slices.Concat(collectingTests, lastTests, shortTests) {
+		if !slices.Contains(all, name) {
+			return nil, fmt.Errorf("order_test.go lists %s, but there is no such test", name)
+		}
 	}
-	names, _ = exec.Command(os.Args[0], "-test.list=.").Output()
-	return nil, fmt.Errorf("E2E=%s: must be a regular expression that matches one of these tests:\n%s", selection, names)
+	run := flag.Lookup("test.run").Value
+	selection := run.String()
+	if testing.Short() {
+		if selection != "" {
+			return nil, errors.New("SHORT=1 and E2E=NAME both select tests; set only one of them")
+		}
+		return shortTests, run.Set(anyOf(shortTests))
+	}
+	test, _, _ := strings.Cut(selection, "/")
+	if selected := listTests(cmp.Or(test, ".")); len(selected) > 0 {
+		return selected, nil
+	}
+	return nil, fmt.Errorf("E2E=%s: must be a regular expression that matches one of these tests:\n%s",
+		selection, strings.Join(all, "\n"))
 }
+
+// listTests returns the tests that match a regular expression, or none if it is invalid.
+func listTests(pattern string) []string {
+	names, _ := exec.Command(os.Args[0], "-test.list="+pattern).Output()
+	return strings.Fields(string(names))
+}
+
+// anyOf returns a regular expression that matches only the given tests.
+func anyOf(names []string) string { return "^(" + strings.Join(names, "|") + ")$" }

@@ -5,7 +5,8 @@
 
 // Package integration tests the project from outside: real kubectl, tar and sha256sum with a real
 // kube-apiserver and a real S3 server, the built programs, and the roles of artifacts/base. Run it
-// with "make test-integration".
+// with "make test-integration". With SHORT=1, as in CI, only the tests on the shared control plane
+// run.
 package integration
 
 import (
@@ -141,12 +142,23 @@ func (f *fixture) stop() {
 	}
 }
 
+// separateFixture returns an empty fixture that is stopped after the test. It skips the test in a
+// short run, because each control plane needs much CPU time.
+func separateFixture(t *testing.T) *fixture {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("NOT TESTED: needs its own control plane; make test-integration runs this test without SHORT=1")
+	}
+	f := &fixture{}
+	t.Cleanup(f.stop)
+	return f
+}
+
 // newFixture starts a separate fixture for a test that stops or damages parts. Such tests can run
 // in parallel. args are additional arguments of apiserver.
 func newFixture(t *testing.T, o cluster.Options, args ...string) *fixture {
 	t.Helper()
-	f := &fixture{}
-	t.Cleanup(f.stop)
+	f := separateFixture(t)
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "coredump-test-")
@@ -168,8 +180,7 @@ func newFixture(t *testing.T, o cluster.Options, args ...string) *fixture {
 // newBareFixture starts a separate cluster without the project.
 func newBareFixture(t *testing.T) *fixture {
 	t.Helper()
-	f := &fixture{}
-	t.Cleanup(f.stop)
+	f := separateFixture(t)
 	if err := f.environment(t.TempDir()); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ func quick() bool {
 }
 
 // Quick reports whether this is a quick run, in which the test does less. It then logs
-// "NOT TESTED", so that "make test-all" also runs the whole test.
+// "NOT TESTED", so that "make test-ci" also runs the whole test.
 func Quick(t testing.TB) bool {
 	t.Helper()
 	if quick() {
@@ -53,7 +53,7 @@ func Root(t testing.TB, why string) {
 }
 
 // IsRoot reports whether the test runs as root. If not, it logs part as "NOT TESTED", so that
-// "make test-all" repeats the test as root.
+// "make test-ci" repeats the test as root.
 func IsRoot(t testing.TB, part string) bool {
 	t.Helper()
 	root := os.Geteuid() == 0
