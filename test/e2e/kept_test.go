@@ -23,7 +23,7 @@ import (
 // TestKeptCoreKeepsItsProgram opens a core after an outage of the store during its crash, and after
 // gc has run at a limit on size. debug runs only at the end, so its cache cannot hide a loss.
 func TestKeptCoreKeepsItsProgram(t *testing.T) {
-	f := sideBySide(t) // for its installation; lastTests run alone
+	f := alone(t)
 	ns := f.namespace(t, "kept")
 	user := f.user(t, ns)
 

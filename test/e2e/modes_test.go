@@ -37,6 +37,10 @@ func hostPattern() string { return hostCores() + "/host-%e-%s-%P" }
 // kubelet in test/cluster.
 const minFree = "--min-free=2%"
 
+// exactHourlyLimits is for tests that count the dumps up to an hourly limit. On a busy machine, the
+// node handler can miss the default timeout, and corepipe then keeps a dump above the limit.
+const exactHourlyLimits = "--answer-timeout=10s"
+
 // mode is a capture mode with its deployment.
 type mode struct {
 	mode     v1alpha1.CaptureMode
@@ -169,9 +173,9 @@ func TestSocketModeCapturesEveryCrash(t *testing.T) {
 		"crashes":                        testCrashes,
 		"unchanged pods":                 testUnchangedPods,
 		"crash is known before its dump": proxy.testCrashIsKnownFirst,
-		// The mode does not matter for the languages and the plugin.
-		"snapshots": func(t *testing.T, m mode) { testSnapshots(t, m, map[string]hang{"cpp": deadlock}) },
 	})
+	// The mode does not matter for the languages and the plugin. Other pods could delay a snapshot.
+	t.Run("snapshots", func(t *testing.T) { testSnapshots(t, socket, map[string]hang{"cpp": deadlock}) })
 	testAlone(t, socket)
 	testNoLoss(t, socket)
 	t.Run("uninstall restores the host after SIGKILL", func(t *testing.T) {

@@ -82,6 +82,7 @@ func (f *fixture) growths(t *testing.T) map[string]growth {
 	return all
 }
 
+// The test runs alone, because other pods would delay the samples of the memory, and the snapshots.
 func TestOutOfMemoryIsExplained(t *testing.T) {
 	f := &shared
 	if f.machine == cluster.Guest {
@@ -89,7 +90,7 @@ func TestOutOfMemoryIsExplained(t *testing.T) {
 		testOutOfMemory(t, f.growths(t))
 		return
 	}
-	all := sideBySide(t).growths(t)
+	all := alone(t).growths(t)
 	// These programs load their memory while the others are killed.
 	ns := f.namespace(t, "holders")
 	user := f.user(t, ns)

@@ -59,11 +59,7 @@ func TestFlagsDecideWhichPodsAreCaptured(t *testing.T) {
 
 // The test runs alone, because the node has only a second to find the stack of a dropped dump.
 func TestAnnotationsLimitNumberAndSizeOfDumps(t *testing.T) {
-	f := &shared
-	// On a busy machine, the node handler can miss the default timeout. corepipe then keeps a dump
-	// above the hourly limit.
-	f.deploy(t, recommended.with("--answer-timeout=10s"))
-	f.awaitReady(t)
+	f := alone(t)
 	ns := f.namespace(t, "annotated")
 	user := f.user(t, ns)
 	create := func(name, key, value string, command ...string) *corev1.Pod {

@@ -20,8 +20,9 @@ import (
 
 // The tests run in this order:
 //
-//  1. Those that call deploy run alone. They need their own installation, disturb the node handler
-//     or the store, or count the crashes of the whole node.
+//  1. Those that call deploy or alone run one at a time. They need their own installation, disturb
+//     the node handler or the store, count the crashes of the whole node, or depend on a short time
+//     limit that no flag changes.
 //  2. Those that call sideBySide run at the same time, on one installation.
 //  3. collectingTests run at the same time, on an installation that collects volumes.
 //  4. lastTests run gc on the shared store, or remove the installation.
@@ -49,26 +50,34 @@ var shortTests = []string{
 	"TestWayOfCoreFiles", "TestUninstallRestoresHostAfterKillAndUpgrade",
 }
 
-// sideBySide pauses a test until those that run alone have ended. It then returns the fixture with
-// the installation recommended. The test must change nothing but its own namespaces.
-func sideBySide(t *testing.T) *fixture {
+// alone returns the fixture with the installation recommended, for a test that is not parallel.
+func alone(t *testing.T) *fixture {
 	t.Helper()
-	return shareInstallation(t, "recommended", func(f *fixture) {
-		f.deploy(t, recommended)
+	return shareInstallation("recommended", func(f *fixture) {
+		f.deploy(t, recommended.with(exactHourlyLimits))
 		f.awaitReady(t)
 	})
+}
+
+// sideBySide pauses a test until those that run alone have ended. It then returns the same fixture
+// as alone. The test must change nothing but its own namespaces.
+func sideBySide(t *testing.T) *fixture {
+	t.Helper()
+	t.Parallel()
+	return alone(t)
 }
 
 // collectSideBySide is sideBySide for collectingTests.
 func collectSideBySide(t *testing.T) *fixture {
 	t.Helper()
-	return shareInstallation(t, "collecting", func(f *fixture) { f.deployCollecting(t, pipe.with("--upload-heap-dumps")) })
+	t.Parallel()
+	return shareInstallation("collecting", func(f *fixture) {
+		f.deployCollecting(t, pipe.with("--upload-heap-dumps", exactHourlyLimits))
+	})
 }
 
-// shareInstallation makes a test parallel, and calls install unless another test has done so.
-func shareInstallation(t *testing.T, name string, install func(*fixture)) *fixture {
-	t.Helper()
-	t.Parallel()
+// shareInstallation calls install unless another test has done so.
+func shareInstallation(name string, install func(*fixture)) *fixture {
 	f := &shared
 	f.installing.Lock()
 	defer f.installing.Unlock()

@@ -93,7 +93,7 @@ func (p *storeProxy) testCrashIsKnownFirst(t *testing.T, m mode) {
 // and a new node handler stores those that the previous one has collected.
 func TestEachCrashIsRecordedOnce(t *testing.T) {
 	f := &shared
-	f.deploy(t, pipe)
+	f.deploy(t, pipe.with(exactHourlyLimits))
 	ns := f.namespace(t, "recorded")
 	user := f.user(t, ns)
 	f.create(t, pipe, crashing(ns, "loop", "/crash", "-c", "10", "-p", "300"))

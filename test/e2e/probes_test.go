@@ -21,8 +21,9 @@ import (
 	"example.io/coredump/test/required"
 )
 
+// The test runs alone, because a snapshot fails if the threads do not stop in time.
 func TestEachKillAfterAFailedProbeNamesItsDeadlock(t *testing.T) {
-	f := sideBySide(t)
+	f := alone(t)
 	ns := f.namespace(t, "probes")
 	user := f.user(t, ns)
 	pod := hanging(ns, "probed", deadlock.image, deadlock.command...)

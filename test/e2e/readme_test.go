@@ -28,7 +28,7 @@ const rcloneConfig = "[s3]\ntype = s3\nprovider = Other\nendpoint = %s\naccess_k
 // document, except for IDs and sizes. With E2E_UPDATE=1, the test writes it there instead.
 func TestWayOfACoreInTheREADME(t *testing.T) {
 	required.Programs(t, "rclone")
-	f := sideBySide(t) // for its installation; lastTests run alone
+	f := alone(t)
 	for user, namespace := range map[string]string{"alice": f.namedNamespace(t, shop), "mallory": f.namespace(t, "other")} {
 		f.admin(t, "create", "rolebinding", "-n", namespace, user, "--clusterrole=coredump-downloader", "--user="+user)
 	}

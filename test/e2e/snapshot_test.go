@@ -31,9 +31,10 @@ type hang struct {
 
 var deadlock = hang{crashImage, []string{"/deadlock"}, "transfer (deadlock.cc:"}
 
-// A tenant with the role edit finds out why a program hangs, without stopping it.
+// A tenant with the role edit finds out why a program hangs, without stopping it. The test runs
+// alone, because a snapshot fails if the threads do not stop in time.
 func TestSnapshotShowsWhyARunningProgramHangs(t *testing.T) {
-	files := sideBySide(t).languages(t)
+	files := alone(t).languages(t)
 	all := map[string]hang{
 		"cpp":    deadlock,
 		"go":     {languagesImage, []string{"/gohang"}, "main.transfer (main.go:"},

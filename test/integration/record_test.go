@@ -128,11 +128,12 @@ func (r *recording) crashLoop(t *testing.T, h *cluster.NodeHandler) {
 	}
 }
 
-// start starts a node handler in mode pipe.
+// start starts a node handler in mode pipe. With the default answer timeout, corepipe could keep
+// the dumps of crashLoop on a busy machine.
 func (r *recording) start(t *testing.T, store string, args ...string) *cluster.NodeHandler {
 	t.Helper()
 	args = append([]string{"--store=" + store, "--capture=pipe", "--proc-sys=" + r.proc, "--host-dir=" + filepath.Join(r.data, "host"), "--core-socket=" + filepath.Join(r.proc, "socket"),
-		"--corepipe=" + filepath.Join(shared.bin, "corepipe"), "--min-free=1%", "--settle=10ms"}, args...)
+		"--corepipe=" + filepath.Join(shared.bin, "corepipe"), "--min-free=1%", "--settle=10ms", "--answer-timeout=10s"}, args...)
 	h, err := shared.system.StartNodeHandler(t.Context(), filepath.Join(r.data, "node"), args...)
 	if err != nil {
 		t.Fatal(err)
