@@ -18,7 +18,7 @@ import (
 // fakeMake appends its arguments to the file calls, and fails for the target in FAILS. Its quick
 // tests leave out three tests.
 const fakeMake = `#!/bin/sh
-echo "${UNPRIVILEGED:+unprivileged }$*" >>calls
+printf '%s\n' "${UNPRIVILEGED:+unprivileged }$*" >>calls
 if [ "$1" = test ]; then
   printf '{"Action": "skip", "Package": "%s", "Test": "%s"}\n' shop TestPay shop TestCart/empty mail TestSend
 fi
