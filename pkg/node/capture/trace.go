@@ -12,10 +12,11 @@ import (
 	"example.io/coredump/pkg/node/spool"
 )
 
+// traceHold is the maximum time for which a process is held only for its stack traces, if its core
+// is dropped. Tests change it.
+var traceHold = time.Second
+
 const (
-	// traceHold is the maximum time for which a process is held only for its stack traces, if its
-	// core is dropped.
-	traceHold = time.Second
 	// traceTimeout limits the time to find the stack traces if the core is kept. It
 	// continues after the process was released, with the memory in the core.
 	traceTimeout = 20 * time.Second

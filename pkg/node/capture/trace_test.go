@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"testing"
+	"time"
 
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/capture/corestack"
@@ -17,10 +18,15 @@ import (
 	"example.io/coredump/test/required"
 )
 
+var defaultTraceHold = traceHold
+
 // tracedSession returns a session with a live process. Its node handler responds with the second
-// decision. Its trace returns the text "trace".
+// decision. Its trace returns the text "trace". It raises traceHold until the end of the test,
+// because a busy machine can exceed the default.
 func tracedSession(t *testing.T, second Decision) (s *Session, w *os.File) {
 	t.Helper()
+	traceHold = time.Hour
+	t.Cleanup(func() { traceHold = defaultTraceHold })
 	s, w = newSession(t)
 	s.holdChild(t)
 	s.Config.MaxConcurrent = 1
@@ -157,6 +163,7 @@ func TestDroppedDumpIsKeptAfterItsTrace(t *testing.T) {
 
 func TestP23_ProcessIsHeldOneSecondForItsTraceOnly(t *testing.T) {
 	s, w := tracedSession(t, Decision{})
+	traceHold = defaultTraceHold
 	s.RunCorestack = func(ctx context.Context, _ corestack.Source) ([]byte, error) { <-ctx.Done(); return nil, ctx.Err() }
 	send(w, endlessCore())
 	if o := s.Capture(t.Context(), dropAndTrace); o.Suppressed != spool.ReasonRateLimit || o.HoldMicros < traceHold.Microseconds() {
@@ -166,6 +173,7 @@ func TestP23_ProcessIsHeldOneSecondForItsTraceOnly(t *testing.T) {
 
 func TestDroppedDumpWithoutHeadersReleasesTheProcess(t *testing.T) {
 	s, w := tracedSession(t, Decision{})
+	traceHold = defaultTraceHold
 	_, err := w.Write(corefiletest.Header(1 << 30)[:70]) // and no more
 	must(t, err)
 	if o := s.Capture(t.Context(), dropAndTrace); o.Suppressed != spool.ReasonRateLimit || o.Truncated != "" || hasTrace(s.Entry) {

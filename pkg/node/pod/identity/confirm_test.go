@@ -84,6 +84,7 @@ func TestRunningPodsGetTheNewestLabelsOfTheirNamespace(t *testing.T) {
 }
 
 func TestSlowAnswerConfirmsTheLabelsAfterTheDecision(t *testing.T) {
+	useDefault(t, &confirmTimeout)
 	synctest.Test(t, func(t *testing.T) {
 		c := newLateCluster(t)
 		c.label(t, "disabled")

@@ -8,10 +8,12 @@ import (
 	"context"
 	"errors"
 	"net"
+	"path"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -29,7 +31,39 @@ type fakeRuntime struct {
 	mu         sync.Mutex
 	containers map[string]*runtimeapi.ContainerStatus
 	sandboxes  map[string]*runtimeapi.PodSandboxStatus
-	hangs      bool
+	// hangs is the method that never responds, and longest the longest timeout of its requests.
+	hangs   string
+	longest time.Duration
+}
+
+// hang blocks all later requests for a method until their timeout.
+func (f *fakeRuntime) hang(method string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.hangs = method
+}
+
+// longestTimeout returns the longest timeout of a blocked request, or 0 if none has arrived.
+func (f *fakeRuntime) longestTimeout() time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.longest
+}
+
+func (f *fakeRuntime) intercept(ctx context.Context, r any, info *grpc.UnaryServerInfo,
+	handle grpc.UnaryHandler) (any, error) {
+	deadline, _ := ctx.Deadline() // the client always sets one
+	f.mu.Lock()
+	hangs := f.hangs == path.Base(info.FullMethod)
+	if hangs {
+		f.longest = max(f.longest, time.Until(deadline))
+	}
+	f.mu.Unlock()
+	if hangs {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return handle(ctx, r)
 }
 
 func (f *fakeRuntime) Version(context.Context, *runtimeapi.VersionRequest) (*runtimeapi.VersionResponse, error) {
@@ -37,16 +71,11 @@ func (f *fakeRuntime) Version(context.Context, *runtimeapi.VersionRequest) (*run
 		RuntimeApiVersion: "v1"}, nil
 }
 
-func (f *fakeRuntime) ContainerStatus(ctx context.Context,
+func (f *fakeRuntime) ContainerStatus(_ context.Context,
 	r *runtimeapi.ContainerStatusRequest) (*runtimeapi.ContainerStatusResponse, error) {
 	f.mu.Lock()
-	hangs := f.hangs
+	defer f.mu.Unlock()
 	c := f.containers[r.ContainerId]
-	f.mu.Unlock()
-	if hangs {
-		<-ctx.Done()
-		return nil, ctx.Err()
-	}
 	if c == nil {
 		return nil, status.Error(codes.NotFound, "no such container")
 	}
@@ -106,7 +135,7 @@ func newRuntime(t *testing.T) *fakeRuntime {
 	must(t, err)
 	f := &fakeRuntime{endpoint: "unix://" + socket, containers: map[string]*runtimeapi.ContainerStatus{},
 		sandboxes: map[string]*runtimeapi.PodSandboxStatus{}}
-	server := grpc.NewServer()
+	server := grpc.NewServer(grpc.UnaryInterceptor(f.intercept))
 	runtimeapi.RegisterRuntimeServiceServer(server, f)
 	runtimeapi.RegisterImageServiceServer(server, &f.images)
 	done := make(chan struct{})

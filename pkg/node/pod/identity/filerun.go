@@ -11,8 +11,8 @@ import (
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 )
 
-// runTimeout limits the requests to the runtime for the run of a file.
-const runTimeout = 2 * time.Second
+// runTimeout limits the requests to the runtime for the run of a file. Tests change it.
+var runTimeout = 2 * time.Second
 
 // RunStart identifies a run of a container. The zero value stands for an unknown run.
 type RunStart struct {

@@ -12,8 +12,8 @@ import (
 )
 
 // runStateTimeout limits the requests to the runtime for RunStates. It is short because the volume
-// is not scanned meanwhile.
-const runStateTimeout = time.Second
+// is not scanned meanwhile. Tests change it.
+var runStateTimeout = time.Second
 
 // RunState is the state of the run that has written a file to a volume.
 type RunState int

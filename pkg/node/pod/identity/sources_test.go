@@ -121,11 +121,10 @@ func TestLookupNeedsOnlyOneSource(t *testing.T) {
 		}
 	})
 	t.Run("API, runtime does not respond", func(t *testing.T) {
+		useDefault(t, &confirmTimeout)
 		hung := newRuntime(t)
 		cri := hung.client(t)
-		hung.mu.Lock()
-		hung.hangs = true
-		hung.mu.Unlock()
+		hung.hang("ContainerStatus")
 		c := newCluster(t, teamNamespace(), livePod(uid1, ctr1))
 		w, err := lookup(t, c.sources(cri), uid1, ctr1)
 		checkContainer(t, w, err, FromAPI)
@@ -309,9 +308,7 @@ func TestLookupFindsDeletedPods(t *testing.T) {
 func TestLookupEndsWithItsContext(t *testing.T) {
 	f := newRuntime(t)
 	cri := f.client(t)
-	f.mu.Lock()
-	f.hangs = true
-	f.mu.Unlock()
+	f.hang("ContainerStatus")
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	s := newCluster(t).sources(cri)

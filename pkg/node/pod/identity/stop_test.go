@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 )
@@ -32,8 +31,6 @@ func (f *fakeImages) ImageStatus(context.Context, *runtimeapi.ImageStatusRequest
 }
 
 func TestLookupFindsTheStopSignalOfATerminatingPod(t *testing.T) {
-	defer func(d time.Duration) { detailTimeout = d }(detailTimeout)
-	detailTimeout = patience
 	for name, tc := range map[string]struct {
 		deleted     int // the crash is at 150
 		reported    runtimeapi.Signal
@@ -54,7 +51,7 @@ func TestLookupFindsTheStopSignalOfATerminatingPod(t *testing.T) {
 		p := livePod(uid1, ctr1)
 		p.DeletionTimestamp = new(at(tc.deleted + 30))
 		p.DeletionGracePeriodSeconds = new(int64(30))
-		p.Status.ContainerStatuses = nil // so that the request to the runtime has no short timeout
+		p.Status.ContainerStatuses = nil
 		c, err := lookup(t, newCluster(t, teamNamespace(), p).sources(f.client(t)), uid1, ctr1)
 		if err != nil || c.Terminating != tc.terminating || c.StopSignal != tc.want {
 			t.Errorf("%s: terminating %t with %q, %v; want %t with %q", name, c.Terminating, c.StopSignal, err, tc.terminating, tc.want)
