@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"testing"
 	"time"
 
@@ -61,12 +61,8 @@ func TestWayOfCoreFiles(t *testing.T) {
 		if crashes, err := f.crashes(t.Context(), user, ns, pod.Name); err != nil || len(crashes) != 1 {
 			t.Errorf("%s has %d crashes (%v), want one", dump.Spec.Capture.File, len(crashes), err)
 		}
-		info, _, _ := f.runPlugin(t, user, "info", pod.Name, "-n", ns)
-		for _, want := range []string{"SIGSEGV", "1 crash", "pricing order 1042", "kubectl coredump debug " + dump.Name} {
-			if !strings.Contains(info, want) {
-				t.Errorf("info about %s lacks %q:\n%s", dump.Spec.Capture.File, want, info)
-			}
-		}
+		debug := regexp.QuoteMeta("kubectl coredump debug " + dump.Name)
+		f.awaitInfo(t, user, ns, pod.Name, "SIGSEGV", "1 crash", "pricing order 1042", debug)
 		await(t, func(ctx context.Context) error { return f.event(ctx, ns, pod.Name, "CoreDumpCaptured") })
 		f.awaitCount(t, before, fmt.Sprintf(`coredump_nodehandler_crashes_total{namespace=%q,signal="SIGSEGV",workload=%q}`, ns, dump.Workload()), 1)
 	}

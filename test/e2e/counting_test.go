@@ -60,18 +60,9 @@ func TestEachCrashCountsOnceForItsWorkload(t *testing.T) {
 
 	f.awaitDumps(t, user, echo, 2)
 	f.awaitDumps(t, user, stop, 1)
-	for pod, texts := range map[string][]string{
-		echo.Name: {"crash_here", "\nlog: about to crash\n"},
-		stop.Name: {"SIGQUIT", "This is a stop, not a crash"},
-	} {
-		out, errs, _ := f.runPlugin(t, user, "info", pod, "-n", ns)
-		head, _, _ := strings.Cut(out, "\n\n")
-		for _, want := range texts {
-			if !strings.Contains(head, want) {
-				t.Errorf("info %s must begin with %q:\n%s%s", pod, want, out, errs)
-			}
-		}
-	}
+	const inFirstParagraph = `\A(.+\n)*.*`
+	f.awaitInfo(t, user, ns, echo.Name, inFirstParagraph+"crash_here", inFirstParagraph+`.\nlog: about to crash\n.`)
+	f.awaitInfo(t, user, ns, stop.Name, inFirstParagraph+"SIGQUIT", inFirstParagraph+"This is a stop, not a crash")
 	await(t, func(ctx context.Context) error {
 		out, err := f.get(ctx, user, api+"/namespaces/"+ns+"/crashgroups")
 		var groups v1alpha1.CrashGroupList

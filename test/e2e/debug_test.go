@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -200,6 +201,25 @@ func (f *fixture) runPlugin(t *testing.T, config string, args ...string) (stdout
 		t.Fatalf("start the plugin: %v", err)
 	}
 	return outBuffer.String(), errBuffer.String(), cmd.ProcessState.ExitCode()
+}
+
+// awaitInfo repeats info until its output matches all regular expressions, and returns that output.
+// On a busy machine, info can stop waiting for a detail, and omit it. It must succeed each time.
+func (f *fixture) awaitInfo(t *testing.T, config, namespace, target string, patterns ...string) (info string) {
+	t.Helper()
+	await(t, func(context.Context) error {
+		out, errs, code := f.runPlugin(t, config, "info", target, "-n", namespace)
+		info = out + errs
+		if code != 0 {
+			t.Fatalf("info %s exits with %d, want 0:\n%s", target, code, info)
+		}
+		isMissing := func(pattern string) bool { return !regexp.MustCompile(pattern).MatchString(info) }
+		if slices.ContainsFunc(patterns, isMissing) {
+			return fmt.Errorf("info %s must match %q:\n%s", target, patterns, info)
+		}
+		return nil
+	})
+	return info
 }
 
 // grant grants the user of a namespace (user) a permission for a resource in it.

@@ -9,6 +9,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -116,10 +117,7 @@ func (f *fixture) checkExitsOfModeNone(t *testing.T, ns string) {
 		"segv": "capture.mode=pipe adds the stack trace",
 	}
 	for _, d := range all {
-		out, err := f.pluginCommand(t.Context(), f.cluster.Admin, "info", d.name, "-n", ns).CombinedOutput()
-		if err != nil || !strings.Contains(string(out), d.cause) || !strings.Contains(string(out), more[d.name]) {
-			t.Errorf("info %s does not print %q and %q: %v\n%s", d.name, d.cause, more[d.name], err, out)
-		}
+		f.awaitInfo(t, f.cluster.Admin, ns, d.name, regexp.QuoteMeta(d.cause), regexp.QuoteMeta(more[d.name]))
 	}
 	f.awaitPod(t, ns, "running", podRunning)
 	out, err := f.pluginCommand(t.Context(), f.cluster.Admin, "snapshot", "running", "-n", ns).CombinedOutput()

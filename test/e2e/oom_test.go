@@ -160,17 +160,11 @@ func (f *fixture) checkGrowth(t *testing.T, user, ns, name string, g growth) {
 		required.NoError(t, err)
 		required.NoError(t, os.WriteFile("../oomshapes/testdata/"+name+".json", append(data, '\n'), 0o644))
 	}
-	out, err := f.pluginCommand(t.Context(), user, "info", "-n", ns, pod.Name).CombinedOutput()
-	if err != nil || !regexp.MustCompile("(?s)"+g.want).Match(out) {
-		t.Errorf("info (%v) does not match %q; the exit has the memory %+v", err, g.want, c.Spec.Process.Exit.Memory)
-	}
-	explanation, _, _ := strings.Cut(string(out), "\nEnd of the log")
+	t.Logf("the exit has the memory %+v", c.Spec.Process.Exit.Memory)
+	explanation, _, _ := strings.Cut(f.awaitInfo(t, user, ns, pod.Name, "(?s)"+g.want), "\nEnd of the log")
 	t.Log(explanation)
 	if name == "java-garbage" && strings.Contains(explanation, "leak") {
 		t.Error("info mentions a leak, but the program makes only garbage")
 	}
-	out, err = f.pluginCommand(t.Context(), user, "info", "-n", ns, "group/"+c.Status.Group).CombinedOutput()
-	if want := `(?s)based on 1 record.*Next step: `; err != nil || !regexp.MustCompile(want).Match(out) {
-		t.Errorf("info of the group (%v) does not match %q:\n%s", err, want, out)
-	}
+	f.awaitInfo(t, user, ns, "group/"+c.Status.Group, `(?s)based on 1 record.*Next step: `)
 }

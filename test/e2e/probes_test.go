@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
-	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -73,11 +72,7 @@ func TestEachKillAfterAFailedProbeNamesItsDeadlock(t *testing.T) {
 		if id, exists := snapshots[name]; !exists || id != c.Spec.ContainerID {
 			t.Errorf("the crash of %s names the snapshot %q, want that of its run among %v", c.Spec.ContainerID, name, snapshots)
 		}
-		out, errs, _ := f.runPlugin(t, user, "info", c.Name, "-n", ns)
-		t.Logf("\n%s%s", out, errs)
-		if !strings.Contains(strings.ToLower(out), "deadlock") || !strings.Contains(out+errs, name) {
-			t.Errorf("info does not show the deadlock and the snapshot %s", name)
-		}
+		t.Log(f.awaitInfo(t, user, ns, c.Name, "(?i)deadlock", regexp.QuoteMeta(name)))
 	}
 	row := regexp.MustCompile(`liveness probe failed +Deadlock in .* 2 `)
 	await(t, func(context.Context) error {
