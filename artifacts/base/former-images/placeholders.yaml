@@ -2,37 +2,37 @@
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/apiserver:v0.7.0
+  name: coredump.invalid/apiserver:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/gc:v0.7.0
+  name: coredump.invalid/gc:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/nodehandler:v0.7.0
+  name: coredump.invalid/nodehandler:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/apiserver:v0.7.0
+  name: registry.example/io/coredump/apiserver:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/gc:v0.7.0
+  name: registry.example/io/coredump/gc:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/nodehandler:v0.7.0
+  name: registry.example/io/coredump/nodehandler:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
@@ -144,27 +144,45 @@ metadata:
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag7
 metadata:
   name: coredump.invalid/apiserver:v0.6.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag7
 metadata:
   name: coredump.invalid/gc:v0.6.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag7
 metadata:
   name: coredump.invalid/nodehandler:v0.6.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/apiserver:v0.7.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/gc:v0.7.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/nodehandler:v0.7.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
 kind: FormerTag2
 metadata:
-  name: coredump.invalid/kubectl-coredump:v0.7.0
+  name: coredump.invalid/kubectl-coredump:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
@@ -192,7 +210,13 @@ metadata:
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag7
 metadata:
   name: coredump.invalid/kubectl-coredump:v0.6.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/kubectl-coredump:v0.7.0
   annotations: {config.kubernetes.io/local-config: "true"}

@@ -8,6 +8,7 @@ images:
 - {kind: FormerTag4, path: metadata/name}
 - {kind: FormerTag5, path: metadata/name}
 - {kind: FormerTag6, path: metadata/name}
+- {kind: FormerTag7, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -28,6 +29,8 @@ nameReference:
 - kind: FormerTag5
   fieldSpecs: *images
 - kind: FormerTag6
+  fieldSpecs: *images
+- kind: FormerTag7
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images
