@@ -139,12 +139,44 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			"bb9b9c099f": "Terminating due to java.lang.OutOfMemoryError: Java heap space",
 			"1573afcf2d": "mysqld got signal 11 ;",
 		})
-		const digest = "be6b6d772aedae2845561378535ceda3ccac5c9c19ea7c186d028f08ed17b274"
-		code, _, program := f.try("admin", "GET", shopDumps+"/drain.app.20270101t041357z-98e7fe76e0/dump?module="+digest)
-		if sum := sha256.Sum256(program); hex.EncodeToString(sum[:]) != digest {
-			t.Errorf("the download of the program has the status %d and the checksum %x, want %s", code, sum, digest)
+		f.checkProgramWithoutBuildID("drain.app.20270101t041357z-98e7fe76e0")
+	})
+	t.Run("acaf7be7", func(t *testing.T) { // also has runs with two failures, proc/auxv and _node/write-test
+		f := checkCrashesOfRelease(t, "acaf7be7", time.Date(2027, 1, 2, 7, 45, 0, 0, time.UTC))
+		f.checkLogs("shop", map[string]string{
+			"f5ddf9e713": "dial tcp 10.0.0.7:5432: connect: connection refused",
+			"594d735340": "DATABASE_URL is not set",
+			"43ec857194": "panic: close of closed channel",
+			"cfe250a464": "*** Caught signal (Segmentation fault) **",
+			"4ab294865a": "the batch has failed",
+		})
+		for name, auxv := range map[string]string{
+			"checkout.app.20270102t074213z-bcc3737a30": "b6af1e83",
+			"health.app.20270102t074215z-59efbeb2c0":   "97050efb",
+			"orders.app.20270102t074219z-922aa6f76d":   "b938a41b",
+		} {
+			f.checkProgramWithoutBuildID(name)
+			sums := map[string]string{}
+			for path, content := range f.tar("admin", shopDumps+"/"+name+"/dump?format=tar", storage.CodecNone) {
+				if _, file, _ := strings.Cut(path, "context/"); file != "" && !strings.HasSuffix(file, "/") {
+					sums[file] = fmt.Sprintf("%.4x", sha256.Sum256([]byte(content)))
+				}
+			}
+			if len(sums) != 13 || sums["proc/auxv"] != auxv {
+				t.Errorf("the crash context of %s has the checksums %v, want 13 files and %s for proc/auxv", name, sums, auxv)
+			}
 		}
 	})
+}
+
+// checkProgramWithoutBuildID downloads the program of a core in the namespace shop by its checksum.
+func (f *fixture) checkProgramWithoutBuildID(dump string) {
+	f.t.Helper()
+	const digest = "be6b6d772aedae2845561378535ceda3ccac5c9c19ea7c186d028f08ed17b274"
+	code, _, program := f.try("admin", "GET", shopDumps+"/"+dump+"/dump?module="+digest)
+	if sum := sha256.Sum256(program); hex.EncodeToString(sum[:]) != digest {
+		f.t.Errorf("the program of %s has the status %d and the checksum %x, want %s", dump, code, sum, digest)
+	}
 }
 
 // checkLogs compares all stored logs with the ends of their first lines, by the end of the ID.

@@ -31,6 +31,7 @@ import (
 var releaseTimes = map[string]time.Time{
 	"18891cf0": time.Date(2026, 12, 31, 9, 30, 0, 0, time.UTC),
 	"a16488f1": time.Date(2027, 1, 1, 4, 20, 0, 0, time.UTC),
+	"acaf7be7": time.Date(2027, 1, 2, 7, 45, 0, 0, time.UTC),
 }
 
 // clusterOfRelease serves what the API server of a release has returned, and its stored files.
@@ -120,6 +121,26 @@ func TestInfoExplainsCircumstancesThatAReleaseHasStored(t *testing.T) {
 		"mail":     {"gc.log.0"},
 	} {
 		c.Expect(0, want, "info", pod)
+	}
+}
+
+func TestInfoExplainsRunsWithTwoFailuresThatAReleaseHasStored(t *testing.T) {
+	c := clusterOfRelease(t, "acaf7be7")
+	for name, want := range map[string][]string{
+		"checkout.app.20270102t074213z-bcc3737a30": {"in crash_here"},
+		"health.app.20270102t074215z-59efbeb2c0":   {"in other_bug", "exit code 1: connection refused"},
+		"health.app.20270102t074218z-f5ddf9e713": {
+			"exit code 1: connection refused", "dial tcp 10.0.0.7:5432", "A probe, hook or exec also crashed", "in other_bug",
+		},
+		"orders.app.20270102t074219z-922aa6f76d": {"in crash_here", "exit code 1: missing setting"},
+		"orders.app.20270102t074224z-594d735340": {
+			"exit code 1: missing setting", "DATABASE_URL is not set", "A child process also crashed", "in crash_here",
+		},
+		"agent.app.20270102t074225z-43ec857194": {"liveness probe failed, then Go panic: close of a closed channel"},
+		"disk.app.20270102t074225z-cfe250a464":  {"exit code 1 after SIGSEGV", "Caught signal (Segmentation fault)"},
+		"batch.app.20270102t074237z-4ab294865a": {"exit code 1", "the batch has failed"},
+	} {
+		c.Expect(0, want, "info", name)
 	}
 }
 

@@ -6,6 +6,7 @@ package app
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -55,7 +56,9 @@ func TestDumpsOfReleasedNodeHandlersAreUploaded(t *testing.T) {
 // release has left the record of one crash, and an open collection of three more.
 func TestRepeatsOfReleasedNodeHandlersAreStored(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0", "a16488f1"} {
+	for _, release := range []string{
+		"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0", "a16488f1", "acaf7be7",
+	} {
 		t.Run(release, func(t *testing.T) { checkRepeatsOfRelease(t, release) })
 	}
 }
@@ -207,9 +210,7 @@ func TestHoldersFileAndJoinedCoreOfReleaseAreStored(t *testing.T) {
 func checkHoldersFileAndJoinedCore(t *testing.T, flags ...string) {
 	t.Helper()
 	dir := filepath.Join(released.ExtractFile(t, "18891cf0", "crashes.tar.gz"), "node")
-	store := "file://" + t.TempDir()
-	h := startWithDefaultNames(t, nil, append(flags, "--store="+store, "--node-name=node-1", "--capture-exits",
-		"--capture-exit-logs", "--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)...)
+	h, store := startWithExits(t, dir, flags...)
 	h.drain(t, dir)
 
 	bucket := openStore(t, store)
@@ -250,9 +251,7 @@ func checkHoldersFileAndJoinedCore(t *testing.T, flags ...string) {
 func TestCircumstancesInTheSpoolOfReleaseAreStored(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(released.ExtractFile(t, "a16488f1", "crashes.tar.gz"), "node")
-	store := "file://" + t.TempDir()
-	h := startWithDefaultNames(t, nil, "--store="+store, "--kubernetes=off", "--node-name=node-1", "--capture-exits",
-		"--capture-exit-logs", "--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)
+	h, store := startWithExits(t, dir, "--kubernetes=off")
 	h.drain(t, dir)
 
 	bucket := openStore(t, store)
@@ -286,20 +285,97 @@ func TestCircumstancesInTheSpoolOfReleaseAreStored(t *testing.T) {
 		t.Errorf("the crash context is %s, want 12 files with digests and hints", files)
 	}
 
+	want = []string{"billing.app.20270101t041415z-a4c9b57836 [Terminating due to java.lang.OutOfMemoryError: Java heap space]"}
+	if got := exitsWithLogs(t, bucket); !slices.Equal(got, want) {
+		t.Errorf("the exits are %q, want %q", got, want)
+	}
+}
+
+// The release was killed while the store refused the cores of a probe and of a child process, three
+// files of a failed run, and the records of two exits. A third exit waits for a cluster.
+func TestRunsWithTwoFailuresInTheSpoolOfReleaseAreStored(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(released.ExtractFile(t, "acaf7be7", "crashes.tar.gz"), "node")
+	h, store := startWithExits(t, dir, "--kubernetes=off")
+	h.drainOnly(t, dir, "ready", "records")
+
+	bucket := openStore(t, store)
+	var got []string
+	for _, d := range storagetest.Dumps(t, bucket) {
+		text := fmt.Sprintf("%s format=%s %d %.8s entered=%t", d.Name, d.Spec.Capture.Format,
+			d.Status.Size, d.Status.SHA256, d.Spec.Process.Entered)
+		if d.Status.Context != nil {
+			files := contextOfDump(t, bucket, d)
+			text += fmt.Sprintf(" files=%d auxv=%.4x", len(files), sha256.Sum256(contextarchive.Find(files, "proc/auxv")))
+		}
+		got = append(got, text)
+	}
+	want := []string{
+		"audit.app.20270102t074253z-dc29b83904 format=file 15 5ab0ecf2 entered=false",
+		"audit.app.20270102t074257z-2572a97d0f format=file 15 40cd163a entered=false",
+		"audit.app.20270102t074301z-6f0fbff2a2 format=file 15 8780d0bf entered=false",
+		"search.app.20270102t074250z-889d2958b7 format= 147456 ec3d6643 entered=true files=13 auxv=b87d0a0d",
+		"worker.app.20270102t074326z-9884e0f065 format= 147456 0060c6b7 entered=false files=13 auxv=1ca384bd",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the dumps are %q, want %q", got, want)
+	}
+
 	got = nil
-	crashes := storage.NewCrashes(bucket)
+	for l, err := range storage.NewCrashes(bucket).ListUpTo(t.Context(), storage.Scope{}, "", 100) {
+		must(t, err)
+		c := l.Record
+		got = append(got, fmt.Sprintf("%s %s entered=%t", c.Name, c.Status.Core.State, c.Spec.Process.Entered))
+	}
+	slices.Sort(got)
+	want = []string{
+		"audit.app.20270102t074253z-dc29b83904 Stored entered=false",
+		"audit.app.20270102t074257z-2572a97d0f Stored entered=false",
+		"audit.app.20270102t074301z-6f0fbff2a2 Stored entered=false",
+		"audit.app.20270102t074305z-c801c84b66 Missing entered=false",
+		"search.app.20270102t074250z-889d2958b7 Stored entered=true",
+		"search.app.20270102t074253z-2c2447fa62 Missing entered=false",
+		"worker.app.20270102t074326z-9884e0f065 Stored entered=false",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the crashes are %q, want %q", got, want)
+	}
+
+	want = []string{
+		"audit.app.20270102t074305z-c801c84b66 [the audit has failed]",
+		"search.app.20270102t074253z-2c2447fa62 [dial tcp 10.0.0.7:5432: connect: connection refused]",
+	}
+	if got := exitsWithLogs(t, bucket); !slices.Equal(got, want) {
+		t.Errorf("the exits are %q, want %q", got, want)
+	}
+	if waiting, err := filepath.Glob(filepath.Join(dir, ".spool", "exits", "0b8f77a1*.json")); len(waiting) != 1 {
+		t.Errorf("the exits %q wait, want the exit of worker; %v", waiting, err)
+	}
+}
+
+// startWithExits starts a node handler that records exits and their logs, without a container
+// runtime. It also returns the URL of the new store.
+func startWithExits(t *testing.T, dir string, flags ...string) (h *process, store string) {
+	t.Helper()
+	store = "file://" + t.TempDir()
+	return startWithDefaultNames(t, nil, append(flags, "--store="+store, "--node-name=node-1", "--capture-exits",
+		"--capture-exit-logs", "--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)...), store
+}
+
+// exitsWithLogs returns the name of each stored exit with the lines of its log, sorted.
+func exitsWithLogs(t *testing.T, b storage.Bucket) (exits []string) {
+	t.Helper()
+	crashes := storage.NewCrashes(b)
 	for l, err := range crashes.ListUpTo(t.Context(), storage.Scope{}, "", 100) {
 		must(t, err)
 		if l.Record.Spec.Process.Exit != nil {
 			log, err := crashes.Log(t.Context(), l.Record)
 			must(t, err)
-			got = append(got, fmt.Sprint(l.Record.Name, " ", log.Lines))
+			exits = append(exits, fmt.Sprint(l.Record.Name, " ", log.Lines))
 		}
 	}
-	want = []string{"billing.app.20270101t041415z-a4c9b57836 [Terminating due to java.lang.OutOfMemoryError: Java heap space]"}
-	if !slices.Equal(got, want) {
-		t.Errorf("the exits are %q, want %q", got, want)
-	}
+	slices.Sort(exits)
+	return exits
 }
 
 // javaHolders returns " NAME=BYTES" for each variable that holds memory in a heap dump.
@@ -317,8 +393,14 @@ func javaHolders(s *v1alpha1.CrashSummary) string {
 // drain waits until the spool in dir is empty, and then ends the node handler.
 func (h *process) drain(t *testing.T, dir string) {
 	t.Helper()
+	h.drainOnly(t, dir, "ready", "exits", "records")
+}
+
+// drainOnly is like drain, but waits only for the named directories of the spool.
+func (h *process) drainOnly(t *testing.T, dir string, names ...string) {
+	t.Helper()
 	h.eventually(t, "nothing waits in the spool", func() bool {
-		return !slices.ContainsFunc([]string{"ready", "exits", "records"}, func(name string) bool {
+		return !slices.ContainsFunc(names, func(name string) bool {
 			waiting, err := filepath.Glob(filepath.Join(dir, ".spool", name, "*")) // the directory can be missing
 			must(t, err)
 			return len(waiting) > 0

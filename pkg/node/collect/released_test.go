@@ -27,6 +27,10 @@ func TestHistoriesOfReleaseAreLoaded(t *testing.T) {
 			"482c8306-006d-429f-88a0-fcd8fb81030c.json",
 			"c0c8e897-c22a-4e27-9d78-365f2422d80b.json",
 		},
+		"acaf7be7": {
+			"b8bc48ab-ed0a-45be-b8fc-a7cd56d46ad1-files.json", // a file of a failed run within the second quota
+			"cdffc065-9cfa-4341-b3d2-3ceb05a514e1-files.json", // also a refused file that waits for the end of its run
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			s, err := spool.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "node", ".spool"))

@@ -64,3 +64,31 @@ func TestCountersOfReleaseWithARefusedFileAreLoaded(t *testing.T) {
 		}
 	})
 }
+
+// Two failed runs have used up the hourly limit for files, and have kept one more file each.
+func TestCountersOfReleaseForFailedRunsAreLoaded(t *testing.T) {
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "acaf7be7", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
+	const batch, audit = "batch/b8bc48ab-ed0a-45be-b8fc-a7cd56d46ad1", "audit/cdffc065-9cfa-4341-b3d2-3ceb05a514e1"
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2027, 1, 2, 7, 45, 0, 0, time.UTC))) // sets the fake clock
+		for _, want := range []struct {
+			file                          spool.StateKind
+			pod                           string
+			kept, suppressed, inNamespace int
+		}{
+			{spool.FileCounts, batch, 2, 2, 4},
+			{spool.FileCounts, audit, 2, 3, 4},
+			{spool.FailedCounts, batch, 1, 0, 2},
+			{spool.FailedCounts, audit, 1, 0, 2},
+		} {
+			files := New(config)
+			must(t, files.Load(s.State(want.file)))
+			own, namespace := files.windows(Workload{Namespace: "shop", Kind: "Pod", Name: want.pod})
+			if own.Kept != want.kept || own.Suppressed != want.suppressed || namespace.Kept != want.inNamespace {
+				t.Errorf("the pod has the counters %+v and its namespace %+v, want %+v", own, namespace, want)
+			}
+		}
+	})
+}

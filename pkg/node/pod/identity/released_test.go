@@ -34,6 +34,17 @@ func TestPodsOfReleaseAreRestoredWithTheirRuns(t *testing.T) {
 			"e31a9310-5bad-48d7-9ca7-87be7e232972", // idle
 			"482c8306-006d-429f-88a0-fcd8fb81030c", // basket
 		},
+		"acaf7be7": {
+			"db9c23f8-3edf-4e46-9961-6f5000ee5041", // checkout
+			"03e9a98e-952b-43b6-97b1-8167e64dc178", // health
+			"41e71ca2-7b07-4909-8d48-e1b316f24447", // disk
+			"6ca3b095-4b25-4de4-b198-6e34482b6a3c", // search
+			"b8bc48ab-ed0a-45be-b8fc-a7cd56d46ad1", // batch
+			"cdffc065-9cfa-4341-b3d2-3ceb05a514e1", // audit
+			"47a964d4-83a8-4007-acc1-6208c766d1e7", // worker
+			"8450f0de-53f6-46fa-a182-c0cbf170ff2b", // orders
+			"c367f9d4-3244-4fbd-96bc-4d097dbc18f8", // agent
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			s, err := spool.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "node", ".spool"))

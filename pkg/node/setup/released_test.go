@@ -1,0 +1,19 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package setup
+
+import (
+	"path/filepath"
+	"testing"
+
+	"example.io/coredump/test/released"
+	"example.io/coredump/test/required"
+)
+
+func TestOriginalSettingsOfReleaseAreLoaded(t *testing.T) {
+	s := &Settings{Dir: filepath.Join(released.ExtractFile(t, "acaf7be7", "crashes.tar.gz"), "host")}
+	original, err := s.load()
+	required.NoError(t, err)
+	released.CheckLoaded(t, filepath.Join(s.Dir, OriginalFile), original)
+}
