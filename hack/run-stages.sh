@@ -13,10 +13,14 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 layers=$1
 shift
 
+# A selection for another target must not narrow a stage. MAKEFLAGS would pass it on too.
+unset SHORT PKG RUN E2E MAKEFLAGS MAKELEVEL
+
 dir=_output/stages
 rm -rf $dir
 go build -o $dir/ ./hack/stages
 trap '$dir/stages report $dir' EXIT
+trap 'exit 130' INT TERM # after the current stage has ended
 
 # stage NAME COMMAND...: runs a command, and records its result.
 stage() {

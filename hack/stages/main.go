@@ -21,6 +21,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"time"
@@ -30,6 +31,8 @@ func main() {
 	err := errors.New("usage: stages run DIR NAME COMMAND... | stages report DIR")
 	switch args := os.Args[1:]; {
 	case len(args) >= 4 && args[0] == "run":
+		// Ctrl-C also reaches the command. Its cleanup and its failure must still be recorded.
+		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 		err = run(os.Stdout, args[1], args[2], exec.Command(args[3], args[4:]...))
 	case len(args) == 2 && args[0] == "report":
 		err = report(os.Stdout, args[1])

@@ -110,6 +110,13 @@ func TestStageListsTheTestsThatDidNotRunCompletely(t *testing.T) {
 	}
 }
 
+func TestReportMarksAStageThatCannotRun(t *testing.T) {
+	out := summarize(t, "echo '=== SKIPPED, NOT PASSED: not root ==='", false)
+	if want := `\nexample .*  SKIPPED, NOT PASSED\n`; !regexp.MustCompile(want).MatchString(out) {
+		t.Errorf("the report must match %q:\n%s", want, out)
+	}
+}
+
 func TestReportWithoutStagesIsAnError(t *testing.T) {
 	if err := report(io.Discard, t.TempDir()); err == nil {
 		t.Error("report succeeds for an empty directory, want an error")

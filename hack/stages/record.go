@@ -26,6 +26,8 @@ type stage struct {
 	// Tests lacks the sequential subtests, because the time of their parent includes them.
 	Tests    []test
 	Failures []failure
+	// Skipped is true if the command has said that this machine cannot run its tests.
+	Skipped bool
 }
 
 type test struct {
@@ -81,6 +83,7 @@ var (
 
 // read records a line of the output.
 func (r *recorder) read(line string) {
+	r.Skipped = r.Skipped || strings.Contains(line, "=== SKIPPED, NOT PASSED")
 	var e event
 	if json.Unmarshal([]byte(line), &e) != nil || e.Action == "" {
 		fmt.Fprint(io.MultiWriter(r.progress, r.log), line)

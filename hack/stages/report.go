@@ -41,6 +41,8 @@ func report(w io.Writer, dir string) error {
 			minutes(s.CPU), s.Counts["pass"], s.Counts["skip"])
 		if len(s.Failures) > 0 {
 			fmt.Fprint(w, "  FAILED")
+		} else if s.Skipped {
+			fmt.Fprint(w, "  SKIPPED, NOT PASSED")
 		}
 		fmt.Fprintln(w)
 		tests = append(tests, s.Tests...)

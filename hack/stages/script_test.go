@@ -15,13 +15,14 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// fakeMake appends its arguments to the file calls, and fails for the target in FAILS. Its quick
-// tests leave out three tests.
+// fakeMake appends its arguments and any inherited selection to the file calls. It fails for the
+// target in FAILS, or gets a Ctrl-C if that is test-unit. Its quick tests leave out three tests.
 const fakeMake = `#!/bin/sh
-printf '%s\n' "${UNPRIVILEGED:+unprivileged }$*" >>calls
+printf '%s\n' "${UNPRIVILEGED:+unprivileged }$*$SHORT$RUN$MAKEFLAGS" >>calls
 if [ "$1" = test ]; then
   printf '{"Action": "skip", "Package": "%s", "Test": "%s"}\n' shop TestPay shop TestCart/empty mail TestSend
 fi
+if [ "$1 $FAILS" = "test-unit test-unit" ]; then kill -INT 0; fi
 [ "$1" != "$FAILS" ]
 `
 
@@ -39,7 +40,8 @@ func runStages(t *testing.T, program, layers, fails string) (calls []string, out
 		"bin/go":               executable("#!/bin/sh\nmkdir -p \"$3\" && ln -s \"$PROGRAM\" \"$3/stages\"\n"),
 		"bin/mv":               executable("#!/bin/sh\n"), // leaves the logs of a real run
 	}))
-	cmd := exec.CommandContext(t.Context(), "bash", dir+"/hack/run-stages.sh", layers, "format", "lint")
+	cmd := exec.CommandContext(t.Context(), "setsid", "--wait", "env", "--default-signal=INT", // like a terminal
+		"SHORT=1", "RUN=TestPay", "MAKEFLAGS=RUN=TestPay", dir+"/hack/run-stages.sh", layers, "format", "lint")
 	cmd.Env = append(os.Environ(), "PATH="+dir+"/bin:"+os.Getenv("PATH"), "PROGRAM="+program, "FAILS="+fails)
 	out, err := cmd.CombinedOutput()
 	log, _ := os.ReadFile(dir + "/calls")
@@ -47,7 +49,7 @@ func runStages(t *testing.T, program, layers, fails string) (calls []string, out
 }
 
 func TestStagesRunInOrderUntilTheBuildOrACheckFails(t *testing.T) {
-	required.Programs(t, "bash")
+	required.Programs(t, "bash", "setsid")
 	program := filepath.Join(t.TempDir(), "stages")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("go build failed: %v\n%s", err, out)
@@ -68,6 +70,7 @@ func TestStagesRunInOrderUntilTheBuildOrACheckFails(t *testing.T) {
 		"the build fails":     {"all", "build", ci[:1]},
 		"a check fails":       {"all", "verify-format", ci[:2]},
 		"a quick test fails":  {"ci", "test", ci},
+		"Ctrl-C":              {"all", "test-unit", ci[:5]},
 		"a long layer fails":  {"all", "test-race", all},
 		"the last test fails": {"all", "soak", all},
 	} {
