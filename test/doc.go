@@ -34,8 +34,8 @@
 //
 // The end-to-end tests need a mounted cgroup v2 hierarchy, also next to those of v1, and network
 // namespaces. They use the directories of a real node, such as /var/coredump and /run/containerd.
-// Their logs are in /tmp/coredump-test-e2e.logs, or in _output/stages after "make test-all". With
-// COREDUMP_E2E=required, they fail if they cannot run.
+// The logs of their last run are in /tmp/coredump-test-e2e.logs. With COREDUMP_E2E=required, they
+// fail if they cannot run.
 //
 // Each file in e2e/testdata/deaths tests a death of a container, in its own namespace. It contains
 // steps with their expected output, and then the manifests:
@@ -76,7 +76,7 @@
 // That machine has Linux 6.1, cgroup v2, containerd 1.6, AppArmor and systemd-coredump. It covers
 // mode pipe with the Helm chart: crashes, pod identity, memory limits, OOM kills, snapshots,
 // crashes of the host, systemd-sysctl, a reboot and the uninstallation. "make e2e-vm VM=NAME"
-// selects another machine, which CI does not run:
+// selects another machine, which "make test-all" leaves out:
 //
 //   - linux-5.10 supports all these tests.
 //   - selinux has Debian 13, Linux 6.12, containerd 1.7, and SELinux enforcing for all but
@@ -88,7 +88,7 @@
 // that nothing leaks. It runs for an hour, or as long as SOAK says, and prints its SEED. Its
 // package comment lists the conditions, and what it needs. "make test-all" runs a minute of it.
 //
-// "make test-all" kills 30 snapshots of each program. This command kills 1,000:
+// "make test-unit" kills 30 snapshots of each program. This command kills 1,000:
 //
 //	go test ./pkg/node/capture/snapshot -timeout=0 -run=TestKilledCopier -kills=1000
 //

@@ -31,9 +31,9 @@ jobs:
       with: {go-version: "1.26", check-latest: true, cache: false}
     - run: make verify-vulnerabilities
 
-  # These tests need root on Debian, micromamba, cgroup v1 and no Docker, so the runners of GitHub
-  # do not suit them. The variable TEST_RUNNER is the label of your own runner. It makes test-ci for
-  # each push to main, and test-all weekly and for tags.
+  # These tests need root on Debian, micromamba, cgroup v1 beside v2, and no Docker, so the runners
+  # of GitHub do not suit them. The variable TEST_RUNNER is the label of your own runner. It runs
+  # "make test-ci" for each push to main, and "make test-all" weekly and for tags.
   own-runner:
     if: github.event_name != 'pull_request' && vars.TEST_RUNNER != ''
     runs-on: ${{ vars.TEST_RUNNER }}

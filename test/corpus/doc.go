@@ -15,8 +15,8 @@
 // grade.go describes the grades.
 //
 // "make corpus" runs all scenarios on a node, and prints their table. It needs Debian 12 on x86-64,
-// micromamba, npm and g++, and keeps an image of 1.6 GiB in the cache. CI runs only the small
-// scenarios, in "make e2e".
+// micromamba, npm and g++, and keeps an image of 1.6 GiB in the cache. "make e2e" runs only the
+// small scenarios.
 //
 // "make corpus" also opens one core of each scenario with "kubectl coredump debug", after its pod
 // is deleted. gdb must print the native frames of info; see CompareBacktrace.

@@ -145,7 +145,7 @@ func programs(t *testing.T, p platform) []string {
 	return append(dirs, os.Getenv("COREDUMP_CONTROLPLANE"), filepath.Dir(os.Getenv("COREDUMP_HELM")), os.Getenv("COREDUMP_BIN"))
 }
 
-// cannotRun skips the test. If the end-to-end tests are required, as in CI, the test fails.
+// cannotRun skips the test. If the end-to-end tests are required, as with CI=true, the test fails.
 func cannotRun(t *testing.T, why string) {
 	t.Helper()
 	if os.Getenv("COREDUMP_E2E") == "required" {

@@ -32,8 +32,8 @@ func NotQuick(t testing.TB, why string) {
 	}
 }
 
-// Missing skips a test that cannot run, for the given reason. CI must run all tests, so with
-// CI=true the test fails instead, unless the run is quick.
+// Missing skips a test that cannot run, for the given reason. CI must not pass without a selected
+// test, so with CI=true the test fails instead, unless the run is quick.
 func Missing(t testing.TB, why string) {
 	t.Helper()
 	NotQuick(t, why)
