@@ -79,7 +79,8 @@ func TestAllExportedNamesKeepTheirSignatures(t *testing.T) {
 		"removed constant":   {library, "package node; func Start() {}", "./pkg/node.Limit: removed"},
 		"type of a constant": {library, `package node; const Limit = "1"; func Start() {}`,
 			"./pkg/node.Limit: changed from untyped int to untyped string"},
-		"new parameter":   {command, "package app; func Run(int) {}", "./cmd/gc/app.Run: changed from func() to func(int)"},
+		"new parameter": {command, "package app; func Run(int) {}",
+			"./cmd/gc/app.Run: changed from func() to func(int)"},
 		"removed package": {library, "", "package example.com/m/pkg/node: removed"},
 	} {
 		got, err := incompatibleChanges(release, with(test.file, test.content), allPackages)

@@ -80,7 +80,8 @@ func TestStagesRunInOrderUntilTheBuildOrACheckFails(t *testing.T) {
 		}
 		mustFail := c.fails != ""
 		if (err != nil) != mustFail || strings.Contains(out, "\n=== Failed in "+c.fails) != mustFail {
-			t.Errorf("%s: the script ends with %v, want a failure in its status and its summary: %t\n%s", name, err, mustFail, out)
+			t.Errorf("%s: the script ends with %v, want a failure in its status and its summary: %t\n%s",
+				name, err, mustFail, out)
 		}
 	}
 }

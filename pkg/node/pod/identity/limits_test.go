@@ -11,7 +11,10 @@ import (
 
 // defaultLimits contains the defaults of the time limits that a busy machine can exceed.
 var defaultLimits = map[*time.Duration]time.Duration{
-	&confirmTimeout: confirmTimeout, &detailTimeout: detailTimeout, &runTimeout: runTimeout, &runStateTimeout: runStateTimeout,
+	&confirmTimeout:  confirmTimeout,
+	&detailTimeout:   detailTimeout,
+	&runTimeout:      runTimeout,
+	&runStateTimeout: runStateTimeout,
 }
 
 // TestMain raises these limits, because a result is incomplete after one of them has ended a
@@ -31,17 +34,24 @@ func useDefault(t *testing.T, limit *time.Duration) {
 
 func TestDefaultLimitsEndTheWaitForTheRuntime(t *testing.T) {
 	lookUp := func(t *testing.T, s *Sources) { _, _ = lookup(t, s, uid1, ctr1) }
-	request := &VolumeRequest{Pod: Container{PodUID: uid1}}
 	for name, test := range map[string]struct {
 		limit *time.Duration
 		hangs string
 		call  func(*testing.T, *Sources)
 	}{
 		"known container": {&confirmTimeout, "ContainerStatus", lookUp},
-		"start of a pod":  {&confirmTimeout, "ListPodSandbox", func(t *testing.T, s *Sources) { s.Kubernetes = nil; lookUp(t, s) }},
-		"stop signal":     {&detailTimeout, "ImageStatus", func(t *testing.T, s *Sources) { s.CRI.imageStopSignal(t.Context(), ctr1) }},
-		"run of a file":   {&runTimeout, "ListContainers", func(t *testing.T, s *Sources) { s.CRI.lastInstances(t.Context(), uid1, "app", epoch) }},
-		"states of runs":  {&runStateTimeout, "ListContainers", func(t *testing.T, s *Sources) { s.VolumeRunStates(t.Context(), request) }},
+		"start of a pod": {&confirmTimeout, "ListPodSandbox", func(t *testing.T, s *Sources) {
+			lookUp(t, &Sources{CRI: s.CRI})
+		}},
+		"stop signal": {&detailTimeout, "ImageStatus", func(t *testing.T, s *Sources) {
+			s.CRI.imageStopSignal(t.Context(), ctr1)
+		}},
+		"run of a file": {&runTimeout, "ListContainers", func(t *testing.T, s *Sources) {
+			s.CRI.lastInstances(t.Context(), uid1, "app", epoch)
+		}},
+		"states of runs": {&runStateTimeout, "ListContainers", func(t *testing.T, s *Sources) {
+			s.VolumeRunStates(t.Context(), &VolumeRequest{Pod: Container{PodUID: uid1}})
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			useDefault(t, test.limit)
