@@ -62,7 +62,7 @@ func TestWayOfCoreFiles(t *testing.T) {
 			t.Errorf("%s has %d crashes (%v), want one", dump.Spec.Capture.File, len(crashes), err)
 		}
 		debug := regexp.QuoteMeta("kubectl coredump debug " + dump.Name)
-		f.awaitInfo(t, user, ns, pod.Name, "SIGSEGV", "1 crash", "pricing order 1042", debug)
+		f.expectInfo(t, user, ns, pod.Name, "SIGSEGV", "1 crash", "pricing order 1042", debug)
 		await(t, func(ctx context.Context) error { return f.event(ctx, ns, pod.Name, "CoreDumpCaptured") })
 		f.awaitCount(t, before, fmt.Sprintf(`coredump_nodehandler_crashes_total{namespace=%q,signal="SIGSEGV",workload=%q}`, ns, dump.Workload()), 1)
 	}

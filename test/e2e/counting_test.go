@@ -61,8 +61,8 @@ func TestEachCrashCountsOnceForItsWorkload(t *testing.T) {
 	f.awaitDumps(t, user, echo, 2)
 	f.awaitDumps(t, user, stop, 1)
 	const inFirstParagraph = `\A(.+\n)*.*`
-	f.awaitInfo(t, user, ns, echo.Name, inFirstParagraph+"crash_here", inFirstParagraph+`.\nlog: about to crash\n.`)
-	f.awaitInfo(t, user, ns, stop.Name, inFirstParagraph+"SIGQUIT", inFirstParagraph+"This is a stop, not a crash")
+	f.expectInfo(t, user, ns, echo.Name, inFirstParagraph+"crash_here", inFirstParagraph+`.\nlog: about to crash\n.`)
+	f.expectInfo(t, user, ns, stop.Name, inFirstParagraph+"SIGQUIT", inFirstParagraph+"This is a stop, not a crash")
 	await(t, func(ctx context.Context) error {
 		out, err := f.get(ctx, user, api+"/namespaces/"+ns+"/crashgroups")
 		var groups v1alpha1.CrashGroupList

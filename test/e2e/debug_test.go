@@ -203,9 +203,9 @@ func (f *fixture) runPlugin(t *testing.T, config string, args ...string) (stdout
 	return outBuffer.String(), errBuffer.String(), cmd.ProcessState.ExitCode()
 }
 
-// awaitInfo repeats info until its output matches all regular expressions, and returns that output.
+// expectInfo repeats info until its output matches all regular expressions, and returns it.
 // On a busy machine, info can stop waiting for a detail, and omit it. It must succeed each time.
-func (f *fixture) awaitInfo(t *testing.T, config, namespace, target string, patterns ...string) (info string) {
+func (f *fixture) expectInfo(t *testing.T, config, namespace, target string, patterns ...string) (info string) {
 	t.Helper()
 	await(t, func(context.Context) error {
 		out, errs, code := f.runPlugin(t, config, "info", target, "-n", namespace)

@@ -117,7 +117,7 @@ func (f *fixture) checkExitsOfModeNone(t *testing.T, ns string) {
 		"segv": "capture.mode=pipe adds the stack trace",
 	}
 	for _, d := range all {
-		f.awaitInfo(t, f.cluster.Admin, ns, d.name, regexp.QuoteMeta(d.cause), regexp.QuoteMeta(more[d.name]))
+		f.expectInfo(t, f.cluster.Admin, ns, d.name, regexp.QuoteMeta(d.cause), regexp.QuoteMeta(more[d.name]))
 	}
 	f.awaitPod(t, ns, "running", podRunning)
 	out, err := f.pluginCommand(t.Context(), f.cluster.Admin, "snapshot", "running", "-n", ns).CombinedOutput()

@@ -161,10 +161,10 @@ func (f *fixture) checkGrowth(t *testing.T, user, ns, name string, g growth) {
 		required.NoError(t, os.WriteFile("../oomshapes/testdata/"+name+".json", append(data, '\n'), 0o644))
 	}
 	t.Logf("the exit has the memory %+v", c.Spec.Process.Exit.Memory)
-	explanation, _, _ := strings.Cut(f.awaitInfo(t, user, ns, pod.Name, "(?s)"+g.want), "\nEnd of the log")
+	explanation, _, _ := strings.Cut(f.expectInfo(t, user, ns, pod.Name, "(?s)"+g.want), "\nEnd of the log")
 	t.Log(explanation)
 	if name == "java-garbage" && strings.Contains(explanation, "leak") {
 		t.Error("info mentions a leak, but the program makes only garbage")
 	}
-	f.awaitInfo(t, user, ns, "group/"+c.Status.Group, `(?s)based on 1 record.*Next step: `)
+	f.expectInfo(t, user, ns, "group/"+c.Status.Group, `(?s)based on 1 record.*Next step: `)
 }

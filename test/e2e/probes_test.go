@@ -72,7 +72,7 @@ func TestEachKillAfterAFailedProbeNamesItsDeadlock(t *testing.T) {
 		if id, exists := snapshots[name]; !exists || id != c.Spec.ContainerID {
 			t.Errorf("the crash of %s names the snapshot %q, want that of its run among %v", c.Spec.ContainerID, name, snapshots)
 		}
-		t.Log(f.awaitInfo(t, user, ns, c.Name, "(?i)deadlock", regexp.QuoteMeta(name)))
+		t.Log(f.expectInfo(t, user, ns, c.Name, "(?i)deadlock", regexp.QuoteMeta(name)))
 	}
 	row := regexp.MustCompile(`liveness probe failed +Deadlock in .* 2 `)
 	await(t, func(context.Context) error {
