@@ -9,6 +9,6 @@ tags=grpcnotrace,integration,e2e,vm,ceph
 imports=$(go list -test -tags="$tags" -f '{{join .Imports "\n"}}' ./... | sort -u | tr '\n' ' ')
 go -C hack/tools test -vet=off ./lint || failed=1
 go -C hack/tools build -ldflags "-X 'main.imports=$imports'" -o ../../_output/tools/ ./lint
-go list ./... | grep -v /pkg/generated/ |
+go list -tags="$tags" ./... | grep -v /pkg/generated/ |
   xargs go vet -vettool="$PWD/_output/tools/lint" -tags="$tags" "$@" || failed=1
 exit "$failed"

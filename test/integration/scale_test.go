@@ -88,7 +88,7 @@ func TestRequestsGrowNeitherWithTheAgeOfALoopNorWithItsNeighbors(t *testing.T) {
 			cmd.Env = []string{"KUBECONFIG=" + f.cluster.Admin, "HOME=" + f.dir}
 			out, exit := cmd.CombinedOutput()
 			if err := c.check(bucket, n, string(out)); err != nil {
-				t.Errorf("%s -n %s (%v): %v", c.args, n.Name, exit, err)
+				t.Errorf("%s -n %s ends with %v, and its answer is wrong: %v", c.args, n.Name, exit, err)
 			}
 		}
 		_, requests := store.Take()
