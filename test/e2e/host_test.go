@@ -59,6 +59,22 @@ func (f *fixture) checkHostRestored(t *testing.T, uninstallLog string) {
 	}
 }
 
+// awaitUploads waits as docs/install.md advises before an uninstallation. A dump is listed before
+// the node has stored its last record, and an uninstallation keeps that record on the node.
+func (f *fixture) awaitUploads(t *testing.T) {
+	t.Helper()
+	// The upload of a dump adds a record, so the order matters.
+	for _, name := range []string{"coredump_nodehandler_queue_length", "coredump_nodehandler_crash_records_waiting"} {
+		await(t, func(ctx context.Context) error {
+			all, err := f.scrape(ctx)
+			if n, exists := all[name]; err == nil && (!exists || n != 0) {
+				err = fmt.Errorf("%s is %v (exported: %t), want 0", name, n, exists)
+			}
+			return err
+		})
+	}
+}
+
 // uninstall removes the DaemonSet and runs artifacts/uninstall as in docs/install/kustomize.md, or
 // uninstalls the chart of the guest. It returns the output of artifacts/uninstall. The next
 // deployment starts with an unchanged host.
@@ -131,6 +147,7 @@ func TestUninstallRestoresHostAfterKillAndUpgrade(t *testing.T) {
 		return nil
 	})
 	checkCore(t, f.download(t, user, f.awaitDump(t, pipe, user, f.create(t, pipe, crashing(ns, "after", "/crash", "-m", "4")))), 4, 1)
+	f.awaitUploads(t)
 	f.killNodeHandler(t)
 	f.checkHostRestored(t, f.uninstall(t))
 }

@@ -179,6 +179,7 @@ func TestSocketModeCapturesEveryCrash(t *testing.T) {
 	testAlone(t, socket)
 	testNoLoss(t, socket)
 	t.Run("uninstall restores the host after SIGKILL", func(t *testing.T) {
+		shared.awaitUploads(t)
 		shared.killNodeHandler(t)
 		shared.checkHostRestored(t, shared.uninstall(t))
 	})
