@@ -33,6 +33,9 @@ python3     python3-zstandard test  reads archives, as scripts do
 chromium    chromium        test    opens the pages about crashes
 curl        curl            test    resumes downloads
 promtool    prometheus      test    tests the alerts and the dashboard
+prometheus-alertmanager prometheus-alertmanager test delivers the alerts of notify
+openssl     openssl         test    artifacts/make-certs.sh
+mkfs.ext4   e2fsprogs       test    creates a file system that fails
 qemu-system-aarch64 qemu-system-arm test emulates a processor with SVE
 qemu-system-x86_64 qemu-system-x86 test emulates a processor without XSAVE
 aarch64-linux-gnu-as binutils-aarch64-linux-gnu test builds a program with SVE
@@ -51,7 +54,6 @@ coredumpctl systemd-coredump bench  compared in hold_systemd_vs_pipe
 systemd-socket-activate systemd bench starts systemd-coredump
 ip          iproute2        node    configures the network namespace
 openssl     openssl         node    artifacts/make-certs.sh
-prometheus-alertmanager prometheus-alertmanager node delivers the alerts of notify
 visualvm    visualvm        node    reads a downloaded heap dump
 tomcat      libtomcat10-java node fills its heap in a pod
 rclone      rclone          node    lists the bucket in the README
