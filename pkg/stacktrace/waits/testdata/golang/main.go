@@ -8,9 +8,7 @@ import (
 	"bytes"
 	"os/exec"
 	"runtime"
-	"strconv"
 	"sync"
-	"syscall"
 )
 
 var accounts [2]sync.Mutex
@@ -32,6 +30,6 @@ func main() {
 		runtime.Gosched()
 		runtime.Stack(stacks, true)
 	}
-	_ = exec.Command("kill", "-ABRT", strconv.Itoa(syscall.Getpid())).Run()
+	_ = exec.Command("testdata/abort.sh").Run()
 	select {}
 }
