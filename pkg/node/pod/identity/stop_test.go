@@ -51,7 +51,6 @@ func TestLookupFindsTheStopSignalOfATerminatingPod(t *testing.T) {
 		p := livePod(uid1, ctr1)
 		p.DeletionTimestamp = new(at(tc.deleted + 30))
 		p.DeletionGracePeriodSeconds = new(int64(30))
-		p.Status.ContainerStatuses = nil
 		c, err := lookup(t, newCluster(t, teamNamespace(), p).sources(f.client(t)), uid1, ctr1)
 		if err != nil || c.Terminating != tc.terminating || c.StopSignal != tc.want {
 			t.Errorf("%s: terminating %t with %q, %v; want %t with %q", name, c.Terminating, c.StopSignal, err, tc.terminating, tc.want)
