@@ -23,6 +23,12 @@ public class Full {
 
         for (int i = 0; i < 5000; i++) IMAGES.add(new byte[1000]);
         Runnable request = args[0].equals("stacks") ? () -> handle(500, 0) : () -> handle(0, 50_000);
-        for (; ; STARTED.acquire()) Thread.class.getMethod("startVirtualThread", Runnable.class).invoke(null, request);
+        try {
+            for (; ; STARTED.acquire()) Thread.class.getMethod("startVirtualThread", Runnable.class).invoke(null, request);
+        } finally {
+            // The first thread without memory writes the dump, and then ends the JVM. Each other one
+            // gets the error at once. If main ended with it, the JVM would exit during the dump.
+            for (; ; ) Thread.yield();
+        }
     }
 }
