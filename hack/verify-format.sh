@@ -2,5 +2,6 @@
 # Checks that gofmt -s would not change a file.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-diff=$(gofmt -s -d . 2>&1) || true # only some versions of gofmt fail after a difference
+# A syntax error ends the check. Some versions of gofmt also fail after a difference.
+diff=$(gofmt -s -d .) || [ -n "$diff" ]
 [ -z "$diff" ] || { echo "$diff"; echo "not formatted: make update-format" >&2; exit 1; }
