@@ -37,13 +37,26 @@ func (c *invocation) ask(session *capture.Session) capture.Decision {
 	if c.process != nil {
 		request.Root = c.process.Root()
 	}
-	decision, conn, err := ipc.Ask(c.spool.SocketPath(), request, time.Duration(c.config.AnswerTimeout))
+	decision, conn, err := c.send(c.spool, request)
 	c.conn = conn
 	if err != nil {
 		return capture.Decision{Action: capture.Keep}
 	}
 	session.NodeHandler = nodeHandler{conn}
 	return *decision
+}
+
+// send sends a request, and waits for the decision. The process is held meanwhile, and counts for
+// core_pipe_limit. A long wait therefore needs a slot, so that the kernel does not drop the crashes
+// of other pods. The slot comes first, because the request says how long corepipe waits.
+func (c *invocation) send(s *spool.Spool, request *ipc.Request) (*capture.Decision, *ipc.Conn, error) {
+	wait := c.config.AnswerTimeout
+	if release, free, _ := s.AnswerSlot(request.Entry, c.config.AnswerSlots); free {
+		defer release()
+	} else { // also after an error, such as a full disk
+		wait = min(wait, capture.ShortAnswerTimeout)
+	}
+	return ipc.Ask(s.SocketPath(), request, time.Duration(wait))
 }
 
 // nodeHandler implements capture.NodeHandler.

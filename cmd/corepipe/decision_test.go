@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -98,10 +99,11 @@ func TestCrashInPodIsForwardedToFileByDecision(t *testing.T) {
 }
 
 // fakeNodeHandler implements ipc.Handler with constant decisions. It returns the first one after
-// proceed is closed.
+// proceed is closed, even if that is too late.
 type fakeNodeHandler struct {
 	decision, second capture.Decision
 	proceed          chan struct{}
+	stopped          <-chan struct{}
 	requests, ended  chan *ipc.Request
 }
 
@@ -110,6 +112,9 @@ func (n *fakeNodeHandler) Decide(ctx context.Context, c *ipc.Request) capture.De
 	select {
 	case <-n.proceed:
 	case <-ctx.Done():
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			<-n.stopped
+		}
 	}
 	return n.decision
 }
@@ -144,8 +149,8 @@ func (h *host) nodeHandler(d capture.Decision) (n *fakeNodeHandler, stop func())
 	h.t.Helper()
 	l, err := ipc.Listen(h.spool)
 	must(h.t, err)
-	n = &fakeNodeHandler{d, d, make(chan struct{}), make(chan *ipc.Request, 9), make(chan *ipc.Request, 9)}
 	ctx, cancel := context.WithCancel(h.t.Context())
+	n = &fakeNodeHandler{d, d, make(chan struct{}), ctx.Done(), make(chan *ipc.Request, 9), make(chan *ipc.Request, 9)}
 	ended := make(chan error, 1)
 	server := &ipc.Server{Handler: n, AnswerTimeout: patience, OnError: func(err error) { h.t.Log(err) }}
 	go func() { ended <- server.Serve(ctx, l) }()

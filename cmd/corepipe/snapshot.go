@@ -41,7 +41,7 @@ func (c *invocation) serveRequest() error {
 // askAboutTest returns the decision about a test crash. It is empty without a node handler.
 func (c *invocation) askAboutTest(s *spool.Spool, heap *capture.Heap) capture.Decision {
 	request := &ipc.Request{Meta: *c.meta, Test: true, Heap: heap}
-	decision, conn, err := ipc.Ask(s.SocketPath(), request, time.Duration(c.config.AnswerTimeout))
+	decision, conn, err := c.send(s, request)
 	if conn != nil {
 		conn.Close()
 	}

@@ -63,6 +63,7 @@ func TestInvalidOptionsAreReportedTogether(t *testing.T) {
 		"--log-lines=100001":              "--log-lines 100001: must be from 0 to 100000",
 		"--capture-timeout=2h":            "--capture-timeout 2h0m0s: must be from 1s to 1h0m0s",
 		"--capture-stall-timeout=0s":      "--capture-stall-timeout 0s: must be from 1s",
+		"--answer-timeout=0":              "--answer-timeout 0s: must be from 10ms to 10s",
 		"--answer-timeout=1m":             "--answer-timeout 1m0s: must be from 10ms to 10s",
 		"--kernel-settings-interval=1ms":  "--kernel-settings-interval 1ms: must be from 1s",
 		"--host-dir=opt":                  `--host-dir "opt": must be an absolute path`,
@@ -81,6 +82,25 @@ func TestInvalidOptionsAreReportedTogether(t *testing.T) {
 	} {
 		if _, err := parse(t, append(args, "--store=file:///x", "/d")...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("parse(%q) = %v, want an error with %q", args, err, want)
+		}
+	}
+}
+
+func TestDefaultAnswerTimeoutLeavesTimeForTheCopy(t *testing.T) {
+	for args, want := range map[string]string{
+		"":                                     "5s",
+		"--capture-timeout=1h":                 "5s",
+		"--capture-timeout=20s":                "2s",
+		"--capture-timeout=2s":                 "500ms",
+		"--capture-timeout=1s":                 "500ms",
+		"--capture=socket":                     "500ms",
+		"--capture=socket --answer-timeout=3s": "3s",
+		"--answer-timeout=100ms":               "100ms",
+	} {
+		o, err := parse(t, append(strings.Fields(args), "--store=file:///x", "/d")...)
+		must(t, err)
+		if got := o.capture.AnswerTimeout.String(); got != want {
+			t.Errorf("with the flags %q, a crash waits %s for its decision, want %s", args, got, want)
 		}
 	}
 }

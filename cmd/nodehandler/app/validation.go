@@ -52,6 +52,9 @@ func (o *options) validate(args []string) error {
 		p.add("--store is missing: must be the URL of the store, such as s3://bucket/prefix or file:///path")
 	}
 	o.parseTexts(&p)
+	if !o.answerFlag.Changed {
+		o.capture.AnswerTimeout = defaultAnswerTimeout(o.kernel.Mode, o.capture.Deadline)
+	}
 	o.checkRanges(&p)
 	checkOneOf(&p, "--capture", o.kernel.Mode, spool.ModePipe, spool.ModeSocket, setup.ModeFile, setup.ModeNone)
 	checkOneOf(&p, "--capture-default", o.texts.captureDefault, "enabled", "disabled")
@@ -83,6 +86,16 @@ func (o *options) validate(args []string) error {
 	}
 	o.shareValues()
 	return utilerrors.NewAggregate(p)
+}
+
+// defaultAnswerTimeout returns the default of --answer-timeout. The wait counts toward the deadline
+// of the capture, so it leaves most of that for the copy. In mode socket, the node handler decides
+// in its own process, so a late decision still applies.
+func defaultAnswerTimeout(mode string, deadline capture.Duration) capture.Duration {
+	if mode == spool.ModeSocket {
+		return capture.ShortAnswerTimeout
+	}
+	return min(max(deadline/10, capture.ShortAnswerTimeout), capture.Duration(5*time.Second))
 }
 
 // parseTexts parses the flags that need more than a number.

@@ -40,8 +40,11 @@ type Config struct {
 
 	Limits
 
-	// AnswerTimeout is the maximum time to wait for the decision of the node handler.
+	// AnswerTimeout is the maximum time to wait for the decision of the node handler. AnswerSlots
+	// is the number of crashes that can wait for longer than ShortAnswerTimeout at the same time.
+	// It must be well below kernel.core_pipe_limit, because the kernel drops crashes above that.
 	AnswerTimeout Duration `json:"answerTimeout"`
+	AnswerSlots   int      `json:"answerSlots"`
 	// MaxConcurrent is the maximum number of concurrent captures on the node.
 	MaxConcurrent int `json:"maxConcurrent"`
 
@@ -56,9 +59,13 @@ type Config struct {
 	Forward string `json:"forward,omitempty"`
 }
 
+// ShortAnswerTimeout is the time for which each crash can wait for its decision. A node handler
+// with enough CPU needs a few milliseconds. On a full node, it can need seconds.
+const ShortAnswerTimeout = Duration(500 * time.Millisecond)
+
 // DefaultConfig returns the defaults of the node handler. They also replace fields that the file of
-// another version lacks. Spool has no default. That of MinFreeBytes is a part of the disk, which
-// the node handler calculates.
+// another version lacks. Spool has no default. The node handler calculates MinFreeBytes from the
+// size of the disk, and for corepipe also AnswerTimeout and AnswerSlots.
 func DefaultConfig() Config {
 	return Config{
 		Limits: Limits{
@@ -68,7 +75,8 @@ func DefaultConfig() Config {
 			Deadline:     Duration(10 * time.Minute),
 			StallTimeout: Duration(time.Minute),
 		},
-		AnswerTimeout: Duration(500 * time.Millisecond),
+		AnswerTimeout: ShortAnswerTimeout,
+		AnswerSlots:   32,
 		MaxConcurrent: 8,
 		ProcFiles:     slices.Clone(process.DefaultFiles),
 	}
@@ -123,6 +131,7 @@ func (c *Config) Validate() error {
 			"stallTimeout must be positive and at most 1h", c.StallTimeout),
 		check(c.AnswerTimeout >= 0 && c.AnswerTimeout <= c.Deadline,
 			"answerTimeout must be between 0 and the deadline", c.AnswerTimeout),
+		check(c.AnswerSlots >= 0 && c.AnswerSlots <= 1024, "answerSlots must be from 0 to 1024", c.AnswerSlots),
 		check(c.MaxConcurrent > 0 && c.MaxConcurrent <= 1024, "maxConcurrent must be from 1 to 1024", c.MaxConcurrent),
 		check(len(c.Forward) <= 128, "forward must be a core_pattern of at most 128 bytes", c.Forward),
 	}

@@ -40,8 +40,8 @@ func TestFieldNamesOfConfigStay(t *testing.T) {
 	must(t, err)
 	fields := map[string]any{}
 	must(t, json.Unmarshal(b, &fields))
-	want := []string{"answerTimeout", "cutSize", "deadline", "environValues", "forward", "maxConcurrent", "maxSize",
-		"minFreeBytes", "minFreeInodes", "procFiles", "spool", "spoolBytes", "spoolEntries", "stallTimeout", "version"}
+	want := []string{"answerSlots", "answerTimeout", "cutSize", "deadline", "environValues", "forward", "maxConcurrent",
+		"maxSize", "minFreeBytes", "minFreeInodes", "procFiles", "spool", "spoolBytes", "spoolEntries", "stallTimeout", "version"}
 	if got := slices.Sorted(maps.Keys(fields)); !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
@@ -52,7 +52,7 @@ func TestInvalidConfigIsRefused(t *testing.T) {
 		``, `{`, `[]`, `{}`, `{"spool": "relative"}`, `{"spool": "/"}`, `{"spool": "/a/../b"}`, `{"spool": "/a"} {}`,
 		`{"spool": "/a", "maxSize": 0}`, `{"spool": "/a", "cutSize": -1}`, `{"spool": "/a", "deadline": "0s"}`, `{"spool": "/a", "deadline": "2h"}`,
 		`{"spool": "/a", "deadline": 5}`, `{"spool": "/a", "answerTimeout": "1h"}`, `{"spool": "/a", "maxConcurrent": 0}`,
-		`{"spool": "/a", "forward": "` + strings.Repeat("x", 129) + `"}`,
+		`{"spool": "/a", "answerSlots": -1}`, `{"spool": "/a", "forward": "` + strings.Repeat("x", 129) + `"}`,
 	} {
 		if got, err := DecodeConfig([]byte(c)); err == nil {
 			t.Errorf("%.100s was decoded as %+v", c, got)

@@ -26,8 +26,7 @@ func (c *Capturer) serveCorepipe(ctx context.Context, works func()) error {
 	}
 	works()
 	server := &ipc.Server{
-		// Shorter than the timeout of corepipe, so that late decisions are not lost in transit.
-		Handler: c.Handler, AnswerTimeout: time.Duration(c.Config.AnswerTimeout) / 5 * 4,
+		Handler: c.Handler, AnswerTimeout: time.Duration(c.Config.AnswerTimeout),
 		OnError: func(err error) {
 			klog.FromContext(ctx).Info("[coredump] Failed to decide whether a dump is kept; corepipe captures it with the limits of the node", "err", err)
 		},
@@ -91,6 +90,7 @@ func (c *Capturer) ensureInstalled(settings *Settings, last *installation) error
 	config := c.Config
 	config.Forward = original.Handler()
 	config.PodUID = identity.OwnPodUID()
+	config.AnswerSlots = c.PipeLimit / 2
 	data, err := config.Encode()
 	if err != nil {
 		return err

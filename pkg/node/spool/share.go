@@ -25,6 +25,12 @@ func (w *Writer) TraceSlot(n int) (release func(), ok bool, err error) {
 	return w.spool.sharedSlot("trace-", podHashOf(w.name), n)
 }
 
+// AnswerSlot is like Writer.CaptureSlot for a long wait for the decision about an entry. Test
+// crashes have no entry, and pass an empty name.
+func (s *Spool) AnswerSlot(entry string, n int) (release func(), ok bool, err error) {
+	return s.sharedSlot("answer-", podHashOf(entry), n)
+}
+
 // SnapshotSlot is like Writer.CaptureSlot for a snapshot, but the namespaces share the slots.
 func (s *Spool) SnapshotSlot(namespace string, n int) (release func(), ok bool, err error) {
 	return s.sharedSlot("snapshot-", hashUID(namespace), n)

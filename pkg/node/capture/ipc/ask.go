@@ -51,7 +51,9 @@ func (c *Conn) Lost() bool {
 //
 // Ask uses system calls, because package net would double the size of corepipe.
 func Ask(socket string, request *Request, timeout time.Duration) (*capture.Decision, *Conn, error) {
-	b, err := json.Marshal(request)
+	sent := *request
+	sent.Wait = capture.Duration(timeout)
+	b, err := json.Marshal(sent)
 	if err != nil {
 		return nil, nil, err
 	}

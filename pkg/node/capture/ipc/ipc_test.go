@@ -262,17 +262,46 @@ func TestAskFailsImmediatelyWithoutNodeHandler(t *testing.T) {
 
 func TestSlowNodeHandlerKnowsAboutCrashAfterTimeout(t *testing.T) {
 	s := openSpool(t)
-	h := &handler{ended: make(chan *Request, 1), decide: func(ctx context.Context, _ *Request) capture.Decision {
-		<-ctx.Done()
+	timedOut := make(chan struct{})
+	h := &handler{ended: make(chan *Request, 1), decide: func(context.Context, *Request) capture.Decision {
+		<-timedOut
 		return capture.Decision{Action: capture.Keep}
 	}}
-	serve(t, s, &Server{Handler: h, AnswerTimeout: time.Hour})
+	serve(t, s, &Server{Handler: h})
 	_, conn, err := Ask(s.SocketPath(), request(), 30*time.Millisecond)
+	close(timedOut)
 	if !errors.Is(err, os.ErrDeadlineExceeded) || conn == nil {
 		t.Fatalf("Ask = %v, %v; want a connection and ErrDeadlineExceeded", conn, err)
 	}
 	must(t, conn.Close())
 	<-h.ended
+}
+
+func TestDecisionIsDueAfterFourFifthsOfTheWait(t *testing.T) {
+	for name, c := range map[string]struct{ wait, want time.Duration }{
+		"shorter than that of the server": {5 * time.Hour, 4 * time.Hour},
+		"longer than that of the server":  {50 * time.Hour, 40 * time.Hour},
+		"release 0.7.0 sends none":        {0, 8 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openSpool(t)
+			due := make(chan time.Duration, 1)
+			h := &handler{ended: make(chan *Request, 1), decide: func(ctx context.Context, _ *Request) capture.Decision {
+				deadline, _ := ctx.Deadline()
+				due <- time.Until(deadline).Round(time.Hour)
+				return capture.Decision{Action: capture.Keep}
+			}}
+			serve(t, s, &Server{Handler: h, AnswerTimeout: 10 * time.Hour})
+			_, conn, err := Ask(s.SocketPath(), request(), c.wait)
+			if conn == nil {
+				t.Fatalf("Ask = %v, want a connection", err)
+			}
+			defer conn.Close()
+			if got := <-due; got != c.want {
+				t.Errorf("the handler has %v for its decision, want %v", got, c.want)
+			}
+		})
+	}
 }
 
 func TestAskTimesOutIfNodeHandlerIsStopped(t *testing.T) {

@@ -58,6 +58,9 @@ type Request struct {
 	Test bool `json:"test,omitempty"`
 	// Heap is the heap profile that the decision about this test crash has requested, or nil.
 	Heap *capture.Heap `json:"heap,omitempty"`
+	// Wait is the time for which corepipe waits for the decision. Ask sets it. It is 0 in requests
+	// of release 0.7.0 and earlier.
+	Wait capture.Duration `json:"wait,omitempty"`
 	// Root is an O_PATH descriptor of the root directory of the process, or nil. The node handler
 	// can use it until Handler.Ended returns.
 	Root *os.File `json:"-"`

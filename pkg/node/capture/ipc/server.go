@@ -20,7 +20,8 @@ import (
 // Handler decides about crashes. Its methods must be safe for concurrent use.
 type Handler interface {
 	// Decide returns the decision about a dump. The kernel holds the process meanwhile, so Decide
-	// must return soon after ctx ends: at the end of the connection, or after Server.AnswerTimeout.
+	// must return soon after ctx ends: at the end of the connection, or after four fifths of
+	// Request.Wait. The rest of that time is for the way of both messages.
 	Decide(ctx context.Context, request *Request) capture.Decision
 	// Opened is called after Decide with the mapped files of the process, if the dump is kept and
 	// the files are available. Further calls add less important files. The Handler closes them.
@@ -43,7 +44,7 @@ const maxConcurrent = 128
 // Server serves the requests of corepipe. All fields are required.
 type Server struct {
 	Handler Handler
-	// AnswerTimeout limits the duration of Handler.Decide.
+	// AnswerTimeout replaces Request.Wait in requests without it.
 	AnswerTimeout time.Duration
 	// OnError is called for each failed connection. It must be safe for concurrent use.
 	OnError func(error)
@@ -96,7 +97,8 @@ func (s *Server) serve(ctx context.Context, c *net.UnixConn) error {
 	stop := context.AfterFunc(ctx, func() { c.Close() })
 	defer stop()
 
-	deciding, done := context.WithTimeout(ctx, s.AnswerTimeout)
+	wait := cmp.Or(time.Duration(request.Wait), s.AnswerTimeout)
+	deciding, done := context.WithTimeout(ctx, wait/5*4)
 	decision := s.Handler.Decide(deciding, request)
 	done()
 	if err := send(c, decision); err != nil && ctx.Err() == nil {

@@ -69,7 +69,7 @@ var (
 	firstByteSeconds = metrics.Histograms("first_byte_seconds", "Time from the start of the core handler to the first byte of the dump, by mode.",
 		metrics.ExponentialBuckets(0.001, 2, 10), metrics.Label("mode", modes...))
 	decisionSeconds = metrics.Histograms("verdict_seconds", "Time to identify the pod of a crash and to decide whether its dump is captured.",
-		metrics.ExponentialBuckets(0.0005, 2, 12))
+		metrics.ExponentialBuckets(0.0005, 2, 15))
 	unansweredTotal = metrics.Counter("unanswered_total",
 		"Dumps that were captured with the limits of the node because the node handler did not answer in time.")
 	forwardedTotal = metrics.Counters("forwarded_total",
