@@ -94,6 +94,9 @@ func TestDumpOfMissingProcessFollowsTheDecision(t *testing.T) {
 		"no node handler": {nil, false, &spool.Outcome{Size: coreSize}},
 		"no response":     {&capture.Decision{Action: capture.Drop}, false, &spool.Outcome{Size: coreSize}},
 		"keep":            {&capture.Decision{Action: capture.Keep}, true, &spool.Outcome{Size: coreSize, Answered: true}},
+		"provisional": {
+			&capture.Decision{Action: capture.Keep, Provisional: true}, true, &spool.Outcome{Size: coreSize, Provisional: true},
+		},
 		"drop": {
 			&capture.Decision{Action: capture.Drop, Reason: spool.ReasonOptedOut}, true,
 			&spool.Outcome{Suppressed: spool.ReasonOptedOut, Answered: true},
@@ -121,7 +124,8 @@ func TestDumpOfMissingProcessFollowsTheDecision(t *testing.T) {
 			if m.Verified || m.HostPID != int64(cmd.Process.Pid) || m.Comm != "name" || m.Cgroup != "" {
 				t.Errorf("meta = %+v, want the unverified process %d with its name and no cgroup", m, cmd.Process.Pid)
 			}
-			if o.Size != c.want.Size || o.Suppressed != c.want.Suppressed || o.Answered != c.want.Answered || o.Truncated != "" {
+			got := spool.Outcome{Size: o.Size, Suppressed: o.Suppressed, Truncated: o.Truncated, Answered: o.Answered, Provisional: o.Provisional}
+			if got != *c.want {
 				t.Errorf("outcome %+v, want %+v", o, c.want)
 			}
 		})

@@ -133,8 +133,14 @@ func (s *Session) Capture(ctx context.Context, d Decision) spool.Outcome {
 	if s.Process != nil {
 		s.Process.AwaitEnd(endTimeout)
 	}
-	outcome.Answered = s.NodeHandler != nil && !d.Provisional
+	s.noteDecision(&outcome, d)
 	return outcome
+}
+
+// noteDecision records in an outcome whether the node handler has decided about the dump.
+func (s *Session) noteDecision(o *spool.Outcome, d Decision) {
+	o.Answered = s.NodeHandler != nil && !d.Provisional
+	o.Provisional = d.Provisional
 }
 
 // openMappedFiles opens the mapped files of the process for the trace and for the node handler.

@@ -21,7 +21,8 @@ import (
 func (s *Session) CaptureSnapshot(ctx context.Context, d Decision, begun *snapshot.Snapshot, exact bool) spool.Outcome {
 	ctx, cancel := context.WithDeadline(ctx, s.holdDeadline())
 	defer cancel()
-	o := spool.Outcome{HoldMicros: begun.FirstStop.Microseconds(), Answered: s.NodeHandler != nil && !d.Provisional}
+	o := spool.Outcome{HoldMicros: begun.FirstStop.Microseconds()}
+	s.noteDecision(&o, d)
 	if d.Action == Keep {
 		s.saveOtherFiles()
 	}

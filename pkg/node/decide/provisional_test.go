@@ -105,7 +105,7 @@ func TestDecisionIsProvisionalIfItsMarkCannotBeWritten(t *testing.T) {
 	must(t, os.MkdirAll(filepath.Join(obstacle, "not empty"), 0o700))
 	d := f.Decide(t.Context(), crash)
 	must(t, os.RemoveAll(obstacle))
-	f.end(t, w, crash, spool.Outcome{Answered: !d.Provisional}) // as corepipe does
+	f.end(t, w, crash, spool.Outcome{Answered: !d.Provisional, Provisional: d.Provisional}) // as corepipe does
 	f.identity.labels = disabled
 	if n := len(f.published(t)); n != 0 || f.ready(t) != 0 {
 		t.Errorf("%d cores of a namespace that has opted out are uploaded and %d remain, want none", n, f.ready(t))

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
@@ -45,8 +46,34 @@ func TestDumpsWithoutDecisionAreCounted(t *testing.T) {
 	f.entry(t, 0, spool.Outcome{Suppressed: spool.ReasonOptedOut})
 	f.scanOnce(t)
 	pod := f.identity.result.AdmissionPod()
-	if c := f.opts.Admitter.Counts(pod.Workload()); c.Kept != 2 || c.Suppressed != 1 {
-		t.Errorf("counted %+v", c)
+	if c := f.opts.Admitter.Counts(pod.Workload()); c.Kept != 0 || c.Unanswered != 2 || c.Suppressed != 1 {
+		t.Errorf("counted %+v, want none for the limit, 2 without a decision, and 1 suppressed", c)
+	}
+}
+
+// A provisional decision applies the hourly limit, so the dump must count for it. Otherwise a pod
+// that always crashes before its status has the container would have no limit.
+func TestOnlyDumpsWithADecisionUseUpTheHour(t *testing.T) {
+	for name, c := range map[string]struct {
+		outcome spool.Outcome
+		want    capture.Action
+	}{
+		"no decision":          {spool.Outcome{}, capture.Keep},
+		"provisional decision": {spool.Outcome{Provisional: true}, capture.Drop},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			for range 15 {
+				f.entry(t, 0, c.outcome)
+			}
+			f.scanOnce(t)
+			if len(f.offered) != 15 {
+				t.Errorf("%d of 15 dumps are offered for upload, want all", len(f.offered))
+			}
+			if d := f.opts.Admitter.Admit(f.identity.result.AdmissionPod()); d.Action != c.want {
+				t.Errorf("the next crash gets the decision %+v, want %s", d.Decision, c.want)
+			}
+		})
 	}
 }
 

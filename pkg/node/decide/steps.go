@@ -133,8 +133,12 @@ func (h *Handler) report(ctx context.Context, j *job) error {
 		return nil
 	}
 	pod := j.Container.AdmissionPod()
-	if !j.Outcome.Answered && j.Suppressed() != spool.ReasonOptedOut {
-		h.opts.Admitter.Count(pod, *j.Outcome) // dumps with a decision are already counted
+	switch {
+	case j.Outcome.Answered, j.Suppressed() == spool.ReasonOptedOut: // already counted, or never
+	case j.Outcome.Provisional:
+		h.opts.Admitter.Count(pod, *j.Outcome)
+	default:
+		h.opts.Admitter.CountUnanswered(pod, *j.Outcome)
 	}
 	h.opts.Reporter.CaptureEnded(ctx, j.Crash, h.opts.Admitter.Counts(pod.Workload()))
 	if err := j.entry.WriteFile(reportedFile, nil); err != nil && !errors.Is(err, fs.ErrNotExist) {

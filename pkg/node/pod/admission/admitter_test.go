@@ -160,7 +160,21 @@ func TestOptedOutPodsAreDroppedOrForwardedAndNotCounted(t *testing.T) {
 	}
 }
 
-func TestDumpsWithoutADecisionAreCounted(t *testing.T) {
+func TestDumpsWithoutADecisionCountForNoLimit(t *testing.T) {
+	a := New(config)
+	for range maxNamespaceRefunds {
+		a.CountUnanswered(web, kept)
+		a.CountUnanswered(web, suppressed(spool.ReasonConcurrency))
+	}
+	if d := a.Admit(web); d.Action != capture.Keep {
+		t.Errorf("Admit = %+v, want Keep", d.Decision)
+	}
+	if got := a.Counts(web.Workload()); got.Kept != 1 || got.Unanswered != maxNamespaceRefunds || got.Suppressed != maxNamespaceRefunds {
+		t.Errorf("Counts = %+v, want 1 kept, and %d each without a decision and suppressed", got, maxNamespaceRefunds)
+	}
+}
+
+func TestDumpsWithACanceledDecisionAreCounted(t *testing.T) {
 	a := New(config)
 	for range 3 {
 		a.Count(web, kept)

@@ -25,6 +25,8 @@ const (
 type Counts struct {
 	Since            time.Time
 	Kept, Suppressed int
+	// Unanswered is the number of further dumps, which were kept without a decision.
+	Unanswered int
 }
 
 // window counts the dumps of a workload or a namespace during an hour. The node handler saves it as
@@ -35,6 +37,7 @@ type window struct {
 	Kept       int             `json:"kept,omitempty"`
 	Suppressed int             `json:"suppressed,omitempty"`
 	Refunded   int             `json:"refunded,omitempty"`
+	Unanswered int             `json:"unanswered,omitempty"`
 	Locations  []crashLocation `json:"sites,omitempty"`
 	// unknown is the number of captures in progress without a known stack.
 	unknown int
@@ -69,7 +72,9 @@ func (w *window) expired(now time.Time) bool {
 	return age >= hour || age <= -hour
 }
 
-func (w *window) counts() Counts { return Counts{time.Unix(w.Start, 0), w.Kept, w.Suppressed} }
+func (w *window) counts() Counts {
+	return Counts{time.Unix(w.Start, 0), w.Kept, w.Suppressed, w.Unanswered}
+}
 
 // finish counts the outcome of a capture that was counted as kept.
 func (w *window) finish(o *spool.Outcome) {

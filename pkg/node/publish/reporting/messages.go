@@ -149,7 +149,7 @@ func suppressed(c *publish.Crash, counts admission.Counts) string {
 	total := ""
 	if !counts.Since.IsZero() {
 		total = fmt.Sprintf("Since %s, this node captured %d and suppressed %d dumps of this workload.",
-			counts.Since.UTC().Format("15:04 UTC"), counts.Kept, counts.Suppressed)
+			counts.Since.UTC().Format("15:04 UTC"), counts.Kept+counts.Unanswered, counts.Suppressed)
 	}
 	return note(s+".", total, showCommand(c))
 }

@@ -152,8 +152,8 @@ func (r *Reporter) suppressed(ctx context.Context, c *publish.Crash, counts admi
 	if !r.allowLine() {
 		return
 	}
-	logger(ctx, c).Info("[coredump] Suppressed dump; it is not stored", "reason", c.Outcome.Suppressed.Text(), "kept", counts.Kept,
-		"suppressed", counts.Suppressed, "omittedLines", r.omittedLines.Swap(0))
+	logger(ctx, c).Info("[coredump] Suppressed dump; it is not stored", "reason", c.Outcome.Suppressed.Text(),
+		"kept", counts.Kept+counts.Unanswered, "suppressed", counts.Suppressed, "omittedLines", r.omittedLines.Swap(0))
 }
 
 // logger returns a logger with the properties of the crash.

@@ -194,7 +194,7 @@ func TestEventsOfSuppressedDumpsContainCounts(t *testing.T) {
 		for i := range 1000 {
 			c := newTestCrash()
 			c.Outcome = &spool.Outcome{Suppressed: spool.ReasonRateLimit}
-			counts := admission.Counts{Since: start, Kept: 3, Suppressed: i + 1}
+			counts := admission.Counts{Since: start, Kept: 1, Unanswered: 2, Suppressed: i + 1}
 			r.CaptureEnded(t.Context(), c, counts)
 			if i == 240 {
 				time.Sleep(15 * time.Minute)
