@@ -1,6 +1,8 @@
 /*
  * pool burst N   At each full second, N workers crash in the same function, until SIGTERM.
  * pool single N  Shortly after each of N full seconds, one worker crashes, each in another function.
+ * pool steady N  Each second, N workers crash in the same function, until SIGTERM. A worker starts
+ *                even if the kernel still holds the earlier ones.
  * pool kill NAME MS
  *                Six workers with this thread name crash. Each is killed as its dump begins, and
  *                reaped after MS milliseconds.
@@ -35,6 +37,12 @@ static void crash_together(int workers, long offset_ms, void (*bug)(void)) {
 	while (wait(NULL) > 0) {}
 }
 
+static void crash_steadily(int per_second) {
+	signal(SIGCHLD, SIG_IGN);
+	for (; !stopped; usleep(1000000 / per_second))
+		if (!fork()) bug0();
+}
+
 static void crash_and_kill(const char *name, int reap_ms) {
 	int pid = fork();
 	if (!pid) {
@@ -60,6 +68,7 @@ int main(int argc, char **argv) {
 		while (!stopped) crash_together(atoi(argv[2]), 0, bug0);
 	if (!strcmp(argv[1], "single"))
 		for (int i = 0; i < atoi(argv[2]); i++) crash_together(1, i % 2 ? 10 : 30, bugs[i % 10]);
+	if (!strcmp(argv[1], "steady")) crash_steadily(atoi(argv[2]));
 	if (!strcmp(argv[1], "kill"))
 		for (int i = 0; i < 6; i++) crash_and_kill(argv[2], atoi(argv[3]));
 	if (!strcmp(argv[1], "reserve"))
