@@ -114,3 +114,55 @@ func TestDebugThroughRestartsOfTheServers(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// rangeOfIDs refuses users and groups in one namespace like the security context constraint
+// restricted-v2 of OpenShift. Unlike that, it assigns none.
+const rangeOfIDs = `apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: range-of-ids}
+spec:
+  matchConstraints:
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: range-of-ids}}
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
+  validations:
+  - expression: >-
+      [object.spec.securityContext.?runAsUser, object.spec.securityContext.?runAsGroup,
+      object.spec.securityContext.?fsGroup].all(id, id.orValue(1000620000) >= 1000620000)
+    reason: Forbidden
+    message: "runAsUser: Invalid value: must be in the ranges: [1000620000, 1000629999]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: range-of-ids}
+spec: {policyName: range-of-ids, validationActions: [Deny]}
+`
+
+// The pod without IDs still has the Pod Security level restricted, which requires runAsNonRoot.
+func TestDebugPodIsAdmittedWhereItsUserIsRefused(t *testing.T) {
+	f := &shared
+	ns := f.namespace(t, "range-of-ids")
+	f.pod(t, ns, "web-0", "app")
+	f.dump(t, core{namespace: ns, pod: "web-0", container: "app", seed: 1})
+	dir := t.TempDir()
+	policy := filepath.Join(dir, "policy.yaml")
+	required.NoError(t, os.WriteFile(policy, []byte(rangeOfIDs), 0o600))
+	f.admin(t, "apply", "-f", policy)
+	defer f.admin(t, "delete", "-f", policy)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	required.NoError(t, cluster.Poll(ctx, func(ctx context.Context) error {
+		_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, "run", "probe", "-n", ns, "--image=example/app:1", "--dry-run=server",
+			`--overrides={"spec":{"securityContext":{"runAsUser":65532}}}`)
+		if !strings.Contains(fmt.Sprint(err), "must be in the ranges") {
+			return fmt.Errorf("a pod with user 65532 gets the error %q, want the refusal of the policy", fmt.Sprint(err))
+		}
+		return nil
+	}))
+	f.admin(t, "label", "namespace", ns, "pod-security.kubernetes.io/enforce=restricted")
+
+	// No kubelet runs the pod, so debug fails after it has created it.
+	_, stderr := f.runPlugin(t, 1, f.cluster.Admin, dir, "debug", "web-0", "-n", ns, "--debugger-image=example/gdb:1", "--wait=1ms")
+	if want := "the debug pod is not running after"; !strings.Contains(stderr, want) {
+		t.Errorf("debug prints %q, want %q", stderr, want)
+	}
+}

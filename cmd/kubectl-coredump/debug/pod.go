@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -50,12 +52,9 @@ func openInPod(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreD
 		o.imageAccess = supportedAccess(d)
 	}
 	pods := d.Core.CoreV1().Pods(d.Namespace)
-	pod, err := pods.Create(ctx, newPod(dump, image, o), metav1.CreateOptions{})
-	if apierrors.IsForbidden(err) { // not by RBAC: a quota, a LimitRange or an admission webhook
-		return fmt.Errorf("create debug pod: %w\nIf its resources are the reason, specify others with --requests and --limits", err)
-	}
+	pod, err := createPod(ctx, pods, newPod(dump, image, o))
 	if err != nil {
-		return fmt.Errorf("create debug pod: %w", err)
+		return err
 	}
 	fmt.Fprintf(d.App.ErrOut, "debug pod %s: crashed image %s, debugger image %s\n", pod.Name, cli.Line(image), o.image)
 	defer func() {
@@ -86,6 +85,36 @@ func openInPod(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreD
 		return ctx.Err() // instead of the exit code of kubectl
 	}
 	return err
+}
+
+// createPod creates a pod of newPod. If admission refuses its user or its groups, createPod tries
+// once more without them, because OpenShift then assigns IDs from the range of the namespace. The
+// pod keeps runAsNonRoot, so the kubelet never starts it as root.
+func createPod(ctx context.Context, pods corev1client.PodInterface, pod *corev1.Pod) (*corev1.Pod, error) {
+	created, err := pods.Create(ctx, pod, metav1.CreateOptions{})
+	if refusesIDs(err) {
+		s := pod.Spec.SecurityContext
+		s.RunAsUser = nil
+		s.RunAsGroup = nil
+		s.FSGroup = nil
+		created, err = pods.Create(ctx, pod, metav1.CreateOptions{})
+	}
+	if apierrors.IsForbidden(err) && !refusesIDs(err) { // not by RBAC: a quota, a LimitRange or an admission webhook
+		return nil, fmt.Errorf("create debug pod: %w\nIf its resources are the reason, specify others with --requests and --limits", err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create debug pod: %w", err)
+	}
+	return created, nil
+}
+
+// idFields matches the names of the fields with the user and the groups of a pod.
+var idFields = regexp.MustCompile(`runAsUser|runAsGroup|fsGroup`)
+
+// refusesIDs reports whether admission has refused the user or a group of a pod. OpenShift names
+// the fields only in its message, as in "runAsUser: Invalid value: 65532: must be in the ranges".
+func refusesIDs(err error) bool {
+	return apierrors.IsForbidden(err) && idFields.MatchString(err.Error())
 }
 
 // supportedAccess returns the best way to access the crashed image that the cluster supports.

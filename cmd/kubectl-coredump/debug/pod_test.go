@@ -123,3 +123,63 @@ func TestRejectedResourcesOfDebugPod(t *testing.T) {
 	}
 	c.Expect(3, []string{"exceeded quota: compute", "--requests and --limits"}, "debug", "checkout", "--debugger-image=gdb")
 }
+
+// refusalOfOpenShift is the shortened message of the security context constraint restricted-v2.
+const refusalOfOpenShift = `unable to validate against any security context constraint: [` +
+	`provider "anyuid": Forbidden: not usable by user or serviceaccount, ` +
+	`provider restricted-v2: .spec.securityContext.fsGroup: Invalid value: []int64{65532}: 65532 is not an allowed group, ` +
+	`provider restricted-v2: .containers[0].runAsUser: Invalid value: 65532: must be in the ranges: [1000620000, 1000629999]]`
+
+func TestDebugPodOmitsItsIDsOnlyAfterTheirRefusal(t *testing.T) {
+	const quota = "exceeded quota: compute"
+	for name, test := range map[string]struct {
+		refusals       []string
+		attempts, code int
+		want           []string
+	}{
+		"no refusal":            {nil, 1, 0, nil},
+		"OpenShift":             {[]string{refusalOfOpenShift}, 2, 0, nil},
+		"quota":                 {[]string{quota}, 1, 3, []string{quota, "--requests"}},
+		"OpenShift and a quota": {[]string{refusalOfOpenShift, quota}, 2, 3, []string{quota, "--requests"}},
+		"user is required":      {[]string{"runAsUser must be 1000", "runAsUser must be set"}, 2, 3, []string{"must be set"}},
+	} {
+		for _, access := range []string{accessImage, accessProcess} {
+			t.Run(name+" "+access, func(t *testing.T) {
+				c := clustertest.New(t, Command)
+				c.Dump("checkout", time.Hour, []byte("core"))
+				c.Exec = func(_ context.Context, p cli.Program) (err error) {
+					switch args := strings.Join(p.Args, " "); {
+					case strings.HasSuffix(args, "cat >"+coreFile):
+						_, err = io.Copy(io.Discard, p.In)
+					case strings.HasSuffix(args, "sha256sum "+coreFile):
+						fmt.Fprintf(p.Out, "%x  %s\n", sha256.Sum256([]byte("core")), coreFile)
+					}
+					return err
+				}
+				attempts := 0
+				c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
+					if r.Method != http.MethodPost || !strings.HasSuffix(r.URL.Path, "/pods") {
+						return false
+					}
+					if attempts++; attempts > len(test.refusals) {
+						return false
+					}
+					clustertest.Refuse(w, apierrors.NewForbidden(corev1.Resource("pods"), "x", errors.New(test.refusals[attempts-1])))
+					return true
+				}
+				c.Expect(test.code, test.want, "debug", "checkout", "--debugger-image=gdb", "--image-access="+access)
+				if attempts != test.attempts {
+					t.Errorf("debug sent %d pods, want %d", attempts, test.attempts)
+				}
+				for _, pod := range c.Pods {
+					s := pod.Spec.SecurityContext
+					for _, id := range []*int64{s.RunAsUser, s.RunAsGroup, s.FSGroup} {
+						if want := attempts == 1; (id != nil) != want || !*s.RunAsNonRoot {
+							t.Errorf("the pod has %v, want runAsNonRoot, and IDs: %t", s, want)
+						}
+					}
+				}
+			})
+		}
+	}
+}
