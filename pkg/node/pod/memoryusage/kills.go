@@ -15,6 +15,9 @@ const (
 	// eventsV2 has the counter oom_kill in cgroup v2. Unlike in v1, it includes the cgroups below,
 	// so that of a pod still shows a kill after the cgroup of the container is gone.
 	eventsV2 = "memory.events"
+	// crunSubgroup is the cgroup in which crun runs a container's processes with the systemd
+	// driver, relative to the container's cgroup. See run.oci.systemd.subgroup in crun(1).
+	crunSubgroup = "/container"
 	// KillTime is the time for which an OOM kill of one process explains the end of its container.
 	KillTime = 10 * time.Second
 	// maxIncreases is the number of increases of the counter that a container keeps.
@@ -93,7 +96,10 @@ func (s *Sampler) countKills(c *container) {
 	}
 	k.pod = s.cgroups.readKills(k.podDir) // first, so that no kill is missing in both
 	k.own = s.cgroups.readKills(c.dir)
-	if k.own < 0 {
+	if s.cgroups.events != eventsV2 {
+		k.own += max(0, s.cgroups.readKills(c.dir+crunSubgroup))
+	}
+	if k.own < c.kills.own { // the runtime has removed one of these cgroups
 		return
 	}
 	k.read = time.Now()
