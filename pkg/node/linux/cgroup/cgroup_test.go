@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -79,6 +81,33 @@ func TestParseSupportsAllFormats(t *testing.T) {
 				t.Errorf("%s, %s below: %+v, %v", s.name, below, got, err)
 			}
 		}
+	}
+}
+
+// The file has lines of /proc/PID/cgroup from nodes with CRI-O 1.34.
+func TestParseSupportsRealCgroupsOfCRIO(t *testing.T) {
+	text, err := os.ReadFile("testdata/crio.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []ID
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		id, err := Parse(line)
+		if monitor := strings.Contains(line, "conmon"); errors.Is(err, ErrNoPod) != monitor || errors.Is(err, ErrUnclear) {
+			t.Errorf("Parse(%q) returns %v, want ErrNoPod only for conmon", line, err)
+		}
+		got = append(got, id)
+	}
+	want := []ID{
+		{"56188e4b-3ace-4868-9142-add3a189827a", "88bc1a7d0da76da6e3317809787a936243420705a73d8f0bc1651f55b96e5293"}, {},
+		{"19c37973-f99c-408f-ba68-915ef3d0c809", "ddde0978101b9159ff04bc727cf438b1bbe2bdbd1762adaed6b3d3fe8f3a6bda"}, {},
+		{"47c8b5b5-4b98-438b-80bf-ddc99a20ed90", "182f326af65465d39c91e0476cb1ffb68233af0decf64067e399a6402c83255b"},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("Parse returns %+v, want %+v", got, want)
 	}
 }
 

@@ -34,6 +34,8 @@ type fakeRuntime struct {
 	// hangs is the method that never responds, and longest the longest timeout of its requests.
 	hangs   string
 	longest time.Duration
+	// recorded contains the responses or errors that replace those of methods, by name.
+	recorded sync.Map
 }
 
 // hang blocks all later requests for a method until their timeout.
@@ -62,6 +64,10 @@ func (f *fakeRuntime) intercept(ctx context.Context, r any, info *grpc.UnaryServ
 	if hangs {
 		<-ctx.Done()
 		return nil, ctx.Err()
+	}
+	if response, ok := f.recorded.Load(path.Base(info.FullMethod)); ok {
+		err, _ := response.(error)
+		return response, err
 	}
 	return handle(ctx, r)
 }
