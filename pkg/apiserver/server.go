@@ -105,6 +105,9 @@ func New(c Config) (*genericapiserver.GenericAPIServer, error) {
 	if err := c.addExpiryReport(server); err != nil {
 		return nil, err
 	}
+	if err := c.addFrontProxyReport(server); err != nil {
+		return nil, err
+	}
 	return server, c.addStoreCheck(server, bucket)
 }
 

@@ -40,10 +40,13 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 		"--client-ca-file=" + c.ca.File, "--tls-cert-file=" + serving.Cert, "--tls-private-key-file=" + serving.Key,
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + c.tokens.Cert,
 		"--service-account-signing-key-file=" + c.tokens.Key,
-		"--requestheader-client-ca-file=" + c.frontProxy.File, "--requestheader-allowed-names=front-proxy-client",
+		"--requestheader-client-ca-file=" + c.frontProxy.File,
 		"--requestheader-extra-headers-prefix=X-Remote-Extra-", "--requestheader-group-headers=X-Remote-Group",
 		"--requestheader-username-headers=X-Remote-User",
 		"--proxy-client-cert-file=" + proxy.Cert, "--proxy-client-key-file=" + proxy.Key,
+	}
+	if !c.UnsafeFrontProxy {
+		args = append(args, "--requestheader-allowed-names=front-proxy-client")
 	}
 	if c.Node {
 		kubelet, err := c.ca.Client("kube-apiserver-kubelet-client", "system:masters")

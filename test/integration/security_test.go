@@ -6,13 +6,22 @@
 package integration
 
 import (
+	"bytes"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/ports"
+	"example.io/coredump/test/required"
 )
 
 // client returns an HTTPS client that trusts the CA of the cluster. It uses the client certificate,
@@ -124,5 +133,36 @@ func TestOnlyFrontProxyCanImpersonateUsers(t *testing.T) {
 				t.Errorf("status %d, want %d: %.200s", status, test.want, body)
 			}
 		})
+	}
+}
+
+// The server gets the CAs from the cluster after its start, so it can only report them.
+func TestUnsafeFrontProxyOfTheClusterIsLogged(t *testing.T) {
+	const impersonation = "every client certificate of the cluster can impersonate any user"
+	t.Parallel()
+	version, err := exec.CommandContext(t.Context(), filepath.Join(shared.assets, "kube-apiserver"), "--version").Output()
+	required.NoError(t, err)
+	if !bytes.Contains(version, []byte("v1.34.")) {
+		t.Skipf("NOT TESTED: needs kube-apiserver 1.34, because later ones refuse this configuration; found %s", version)
+	}
+	f := newFixture(t, cluster.Options{UnsafeFrontProxy: true})
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	required.NoError(t, cluster.Poll(ctx, func(context.Context) error {
+		log, err := os.ReadFile(filepath.Join(f.dir, "apiserver-1.log"))
+		if n := bytes.Count(log, []byte(impersonation)); err == nil && n != 1 {
+			return fmt.Errorf("apiserver has logged the impersonation %d times, want once", n)
+		}
+		return err
+	}))
+	f.admin(t, "get", "coredumps") // it keeps serving
+
+	port, err := ports.Reserve()
+	required.NoError(t, err)
+	out, err := exec.CommandContext(ctx, filepath.Join(f.bin, "apiserver"), "--store="+f.store.URL(),
+		"--kubeconfig="+f.cluster.Admin, "--bind-address=127.0.0.1", "--secure-port="+port, "--cert-dir="+t.TempDir(),
+		"--client-ca-file="+f.cluster.CA(), "--requestheader-client-ca-file="+f.cluster.CA()).CombinedOutput()
+	if ctx.Err() != nil || err == nil || !bytes.Contains(out, []byte(impersonation)) {
+		t.Errorf("apiserver with both CAs as flags ends with %v, want a refusal to start:\n%s", err, out)
 	}
 }
