@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -84,12 +85,7 @@ func TestChartAcceptsTheValuesThatProgramsAccept(t *testing.T) {
 		compareWithParsers(t, examples)
 	})
 	t.Run("no value is missing", func(t *testing.T) {
-		data, err := os.ReadFile(filepath.Join(chart, "values.yaml"))
-		var defaults any
-		if err := errors.Join(err, utilyaml.Unmarshal(data, &defaults)); err != nil {
-			t.Fatal(err)
-		}
-		checkListed(t, "", defaults)
+		checkListed(t, "", defaultValues(t))
 	})
 }
 
@@ -159,4 +155,49 @@ func renderAccepted(t *testing.T, examples map[string]quantity) objects {
 			t.Fatalf("Helm names no invalid value: %v\n%s", err, out)
 		}
 	}
+}
+
+// If all keys of a section are commented out, YAML reads it as null, and Helm removes its defaults.
+func TestEmptySectionIsAcceptedOrNamed(t *testing.T) {
+	t.Parallel()
+	const features = "image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls,recommended=true," +
+		"notify.alertmanagers={http://alertmanager},monitoring.prometheusOperator=true,"
+	needed := strings.Fields(`store store.secrets quickStart image capture retention tls nodehandler apiserver gc
+		networkPolicy monitoring`)
+	for _, path := range needed {
+		name := path[strings.LastIndex(path, ".")+1:]
+		checkRejected(t, map[string]string{features + path + "=null": "missing property '" + name + "'"})
+	}
+	render(t, "--set=quickStart.enabled=true,store.secrets=null")
+
+	// A section hides those inside it, so each depth needs a run of Helm.
+	byDepth := map[int]string{}
+	for _, path := range sections("", defaultValues(t)) {
+		if !slices.Contains(needed, path) {
+			byDepth[strings.Count(path, ".")] += path + "=null,"
+		}
+	}
+	for _, empty := range byDepth {
+		render(t, "--set="+features+empty)
+	}
+}
+
+// sections returns the paths of all maps in values. Each path begins with prefix.
+func sections(prefix string, values map[string]any) (paths []string) {
+	for name, value := range values {
+		if fields, ok := value.(map[string]any); ok {
+			paths = append(append(paths, prefix+name), sections(prefix+name+".", fields)...)
+		}
+	}
+	return paths
+}
+
+// defaultValues returns the content of values.yaml.
+func defaultValues(t *testing.T) (values map[string]any) {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join(chart, "values.yaml"))
+	if err := errors.Join(err, utilyaml.Unmarshal(data, &values)); err != nil {
+		t.Fatal(err)
+	}
+	return values
 }

@@ -1,7 +1,7 @@
 {{- if (.Values.notify).alertmanagers }}
 {{- /* With "helm upgrade --reuse-values" from an earlier chart, the defaults are missing. */}}
 {{- $values := .Values.notify }}
-{{- range $name, $default := dict "replicas" 1 "podAnnotations" (dict) "nodeSelector" (dict "kubernetes.io/os" "linux") "resources" .Values.gc.resources }}
+{{- range $name, $default := dict "replicas" 1 "nodeSelector" (dict "kubernetes.io/os" "linux") "resources" .Values.gc.resources }}
 {{- if not (hasKey $values $name) }}{{ $_ := set $values $name $default }}{{ end }}
 {{- end }}
 {{- $scope := merge (dict "program" "notify") . }}
