@@ -89,6 +89,12 @@ func TestP5_FrozenNodeHandlerCostsAnotherTenantNoRecord(t *testing.T) {
 	other := f.create(t, pipe, crashing(quiet, "other", "/crash", "-c", "2"))
 	f.awaitEnd(t, other)
 	f.admin(t, "delete", "pods", "-n", noisy, "--all")
+	await(t, func(context.Context) error { // those that get an answer would count for the hour
+		if pids := processes("corepipe.*", ""); len(pids) > 0 {
+			return fmt.Errorf("the corepipes %v still wait for an answer", pids)
+		}
+		return nil
+	})
 	thaw()
 
 	f.awaitCrashCount(t, other, 2)
