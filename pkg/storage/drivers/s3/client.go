@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go/logging"
 	"github.com/aws/smithy-go/middleware"
@@ -33,23 +33,21 @@ import (
 // provides credentials from the environment, shared files, web identity (IRSA), containers (EKS Pod
 // Identity) and instances.
 func load(ctx context.Context, opts Options) (aws.Config, error) {
-	client := awshttp.NewBuildableClient().
-		WithDialerOptions(func(d *net.Dialer) { d.Timeout = min(httpstore.ConnectTimeout, opts.Timeout) }).
-		WithTransportOptions(func(t *http.Transport) {
-			t.OnProxyConnectResponse = httpstore.RefusedConnect
-			t.MaxIdleConnsPerHost = httpstore.MaxIdle // the SDK keeps 10
-		})
-	if opts.CAFile != "" {
-		roots, err := httpstore.Roots(opts.CAFile)
-		if err != nil {
-			return aws.Config{}, err
-		}
-		client = client.WithTransportOptions(func(t *http.Transport) { t.TLSClientConfig.RootCAs = roots })
+	var err error
+	// The timeout is for token services. The SDK requires this type of client for AWS_CA_BUNDLE.
+	client := awshttp.NewBuildableClient().WithTimeout(opts.Timeout).
+		WithTransportOptions(func(t *http.Transport) { err = opts.Configure(t) })
+	if err != nil {
+		return aws.Config{}, err
 	}
 	if err := setMountedEnvironment(); err != nil {
 		return aws.Config{}, fmt.Errorf("read environment of the AWS SDK: %w", err)
 	}
-	with := []func(*config.LoadOptions) error{config.WithHTTPClient(client), config.WithLogger(logging.Nop{})}
+	with := []func(*config.LoadOptions) error{
+		config.WithHTTPClient(client),
+		config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = client }),
+		config.WithLogger(logging.Nop{}),
+	}
 	if opts.Region != "" {
 		with = append(with, config.WithRegion(opts.Region))
 	}
@@ -60,6 +58,8 @@ func load(ctx context.Context, opts Options) (aws.Config, error) {
 	if err != nil {
 		return aws.Config{}, err
 	}
+	// Requests to the store can take any time while they transfer data; see package stall.
+	cfg.HTTPClient = cfg.HTTPClient.(*awshttp.BuildableClient).WithTimeout(0)
 	reload := func(ctx context.Context) (aws.CredentialsProvider, error) {
 		cfg, err := loadConfig(ctx, opts, with)
 		return cfg.Credentials, err
