@@ -67,6 +67,7 @@ var _ storage.Presigner = &Bucket{}
 type store struct {
 	service   *service.Client
 	container *container.Client
+	deleter   httpstore.Deleter
 	opts      Options
 }
 
@@ -82,6 +83,8 @@ func Open(opts Options) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &store{service: client, container: client.NewContainerClient(opts.Container), opts: opts}
+	s := &store{
+		service: client, container: client.NewContainerClient(opts.Container), deleter: httpstore.NewDeleter(), opts: opts,
+	}
 	return &Bucket{httpstore.NewBucket(s, opts.Container, opts.Prefix, opts.Uploader(maxPartSize, maxBlocks, temporary)), s}, nil
 }

@@ -114,7 +114,7 @@ func (s *store) Time(ctx context.Context, prefix string) (time.Time, error) {
 
 // Delete implements httpstore.Client.
 func (s *store) Delete(ctx context.Context, names []string) (failed []string, first error) {
-	return httpstore.DeleteEach(names, func(name string) error {
+	return s.deleter.Delete(ctx, names, func(name string) error {
 		_, err := s.container.NewBlobClient(name).Delete(ctx, nil)
 		if bloberror.HasCode(err, bloberror.BlobNotFound) {
 			return nil

@@ -57,6 +57,7 @@ func (o *Options) setDefaults() {
 type store struct {
 	http    *http.Client
 	objects *client.ObjectsService
+	deleter httpstore.Deleter
 	opts    Options
 }
 
@@ -68,7 +69,7 @@ func Open(ctx context.Context, opts Options) (*httpstore.Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &store{http: &http.Client{Transport: transport}, opts: opts}
+	s := &store{http: &http.Client{Transport: transport}, deleter: httpstore.NewDeleter(), opts: opts}
 	options := []option.ClientOption{option.WithHTTPClient(s.http)}
 	if opts.Endpoint != "" {
 		options = append(options, option.WithEndpoint(opts.Endpoint+"/storage/v1/"))

@@ -13,7 +13,6 @@ import (
 	client "google.golang.org/api/storage/v1"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/drivers/httpstore"
 )
 
 // List implements httpstore.Client.
@@ -75,7 +74,7 @@ func (s *store) Time(ctx context.Context, prefix string) (time.Time, error) {
 
 // Delete implements httpstore.Client.
 func (s *store) Delete(ctx context.Context, names []string) (failed []string, first error) {
-	return httpstore.DeleteEach(names, func(name string) error {
+	return s.deleter.Delete(ctx, names, func(name string) error {
 		err := s.objects.Delete(s.opts.Bucket, name).Context(ctx).Do()
 		if status(err) == http.StatusNotFound {
 			return nil

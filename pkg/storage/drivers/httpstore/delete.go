@@ -3,23 +3,44 @@
 
 package httpstore
 
-import "golang.org/x/sync/errgroup"
+import (
+	"context"
+	"sync"
 
-// maxDeletes is the number of objects that DeleteEach removes at the same time.
+	"golang.org/x/sync/semaphore"
+)
+
+// maxDeletes is the number of objects that a Deleter removes at the same time. Stores limit the
+// rate of requests to a bucket, Cloud Storage initially to about 1,000 writes and deletions a
+// second: https://cloud.google.com/storage/docs/request-rate
 const maxDeletes = 16
 
-// DeleteEach implements Client.Delete for stores that remove one object per request.
+// Deleter implements Client.Delete for stores that remove one object per request. Concurrent calls
+// share its limit of requests and take turns, so a bucket needs exactly one Deleter.
+type Deleter struct{ requests *semaphore.Weighted }
+
+// NewDeleter returns a Deleter for one bucket.
+func NewDeleter() Deleter { return Deleter{semaphore.NewWeighted(maxDeletes)} }
+
+// DeleteEach is Deleter.Delete with a limit for this call alone. It exists only for programs that
+// use the packages of release 0.7.0.
 func DeleteEach(names []string, remove func(name string) error) (failed []string, first error) {
+	return NewDeleter().Delete(context.Background(), names, remove)
+}
+
+// Delete calls remove for each name, until ctx ends. It returns the results of Client.Delete.
+func (d Deleter) Delete(ctx context.Context, names []string, remove func(name string) error) (failed []string, first error) {
 	errs := make([]error, len(names))
-	var group errgroup.Group
-	group.SetLimit(maxDeletes)
+	var running sync.WaitGroup
 	for i, name := range names {
-		group.Go(func() error {
-			errs[i] = remove(name)
-			return nil
-		})
+		if errs[i] = d.requests.Acquire(ctx, 1); errs[i] == nil {
+			running.Go(func() {
+				defer d.requests.Release(1)
+				errs[i] = remove(name)
+			})
+		}
 	}
-	_ = group.Wait()
+	running.Wait()
 	for i, err := range errs {
 		if err == nil {
 			continue
