@@ -28,8 +28,8 @@ var (
 	ErrEarlyEnd = fmt.Errorf("%w: the data ends early", ErrCorrupt)
 	// ErrDenied is returned if the store denies access.
 	ErrDenied = errors.New("access denied")
-	// ErrCredentials is returned if the credentials are invalid or have expired. It wraps
-	// ErrDenied.
+	// ErrCredentials is returned if the credentials are invalid or have expired, if a token service
+	// refuses to issue them, or if the store rejects the time in a signature. It wraps ErrDenied.
 	ErrCredentials = fmt.Errorf("%w: the store does not accept the credentials", ErrDenied)
 	// ErrArchived is returned if the object is in an archive storage class and must be restored
 	// before it can be read.
@@ -40,6 +40,9 @@ var (
 	// ErrBusy is returned if the store responds, but limits the rate of requests or reports a
 	// conflict with another request. It wraps ErrUnavailable, and has the same text.
 	ErrBusy = fmt.Errorf("%w", ErrUnavailable)
+	// ErrServer is returned for an HTTP status of 500 or above that has no other kind. The fault
+	// can concern a single key. It wraps ErrUnavailable, and has the same text.
+	ErrServer = fmt.Errorf("%w", ErrUnavailable)
 	// ErrRefused is returned if the store does not support a request, or as ErrFull if it is full.
 	// Only a change of the store helps. It wraps ErrUnavailable.
 	ErrRefused = fmt.Errorf("%w: it is full or does not support the request", ErrUnavailable)

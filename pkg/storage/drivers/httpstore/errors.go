@@ -41,7 +41,7 @@ func (b *Bucket) fail(ctx context.Context, op, key string, err error) error {
 // KindOf returns the kind that err wraps, or nil.
 func KindOf(err error) error {
 	for _, kind := range []error{storage.ErrInvalid, storage.ErrExists, storage.ErrChanged, storage.ErrCorrupt,
-		storage.ErrCredentials, storage.ErrBusy, storage.ErrUnavailable} {
+		storage.ErrCredentials, storage.ErrBusy, storage.ErrServer, storage.ErrUnavailable} {
 		if errors.Is(err, kind) {
 			return kind
 		}
@@ -64,15 +64,19 @@ func KindOfStatus(status int) error {
 		return storage.ErrFull
 	case status == http.StatusTooManyRequests, status == http.StatusConflict:
 		return storage.ErrBusy
-	case status == http.StatusRequestTimeout, status >= 500:
+	case status == http.StatusRequestTimeout:
 		return storage.ErrUnavailable
+	case status >= 500:
+		return storage.ErrServer
 	}
 	return nil // such as another region
 }
 
 // IsTemporary reports whether a request that failed with the kind can succeed without a change of
 // the store.
-func IsTemporary(kind error) bool { return kind == storage.ErrUnavailable || kind == storage.ErrBusy }
+func IsTemporary(kind error) bool {
+	return kind == storage.ErrUnavailable || kind == storage.ErrBusy || kind == storage.ErrServer
+}
 
 const (
 	// maxMessage limits a store's message, in characters. AWS names the reason of a denial only

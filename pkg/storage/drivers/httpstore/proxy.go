@@ -33,13 +33,15 @@ func (e *ProxyError) Error() string {
 
 // Unwrap returns ErrUnavailable for all statuses except 413, because a 403 or 404 of a proxy does
 // not refer to credentials or objects. For 413 it returns ErrInvalid, because a retry does not
-// help. For 429, the error is also ErrBusy.
+// help. For 429, the error is also ErrBusy, and from 500 on ErrServer.
 func (e *ProxyError) Unwrap() error {
-	switch e.status {
-	case http.StatusRequestEntityTooLarge:
+	switch {
+	case e.status == http.StatusRequestEntityTooLarge:
 		return storage.ErrInvalid
-	case http.StatusTooManyRequests:
+	case e.status == http.StatusTooManyRequests:
 		return storage.ErrBusy
+	case e.status >= 500:
+		return storage.ErrServer
 	}
 	return storage.ErrUnavailable
 }

@@ -48,8 +48,14 @@ func (r *reloadingCredentials) Retrieve(ctx context.Context) (aws.Credentials, e
 		r.current = provider
 		r.mu.Unlock()
 	}
-	return aws.Credentials{}, missing(current, err)
+	return aws.Credentials{}, missing(current, tokenError{err})
 }
+
+// tokenError is a failure to get credentials, for example from STS. Its code and status do not
+// refer to the store.
+type tokenError struct{ error }
+
+func (e tokenError) Unwrap() error { return e.error }
 
 // retry reports whether a request that failed with err may succeed with the current credentials. It
 // reloads them if necessary.
