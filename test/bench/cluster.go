@@ -52,7 +52,7 @@ func clusterBenchmarks() []benchmark {
 	supported = append(supported,
 		result{name: "_rss_apiserver_mib", Unit: "MiB", most: 400}, result{name: "_rss_gc_mib", Unit: "MiB", most: 300},
 		result{name: "_gc_s", Unit: "s", most: 40}, result{name: "_dollars_per_month", Unit: "$", most: 45},
-		result{name: "_checks_dollars_per_month", Unit: "$", most: 4})
+		result{name: "_checks_dollars_per_month", Unit: "$", most: 0.2})
 	supported = append(supported, notifyResults...)
 	gc := result{name: "_rss_gc_mib", Unit: "MiB", most: 512}
 	overloaded := []result{{name: "_rss_apiserver_mib", Unit: "MiB", most: 512}, {name: "_small_namespace_s", Unit: "s"}, gc}

@@ -26,10 +26,10 @@ func TestMonthOfChecksIsWhatAnIdleNodeSends(t *testing.T) {
 			return nil
 		}}}
 		go node.WatchStore(t.Context())
-		const days = 3
+		const days = 10
 		<-time.After(days * Day)
 		got := float64(len(requests)) * float64(Month/Day) / days * ListPrice
-		if want := MonthOfChecks(1); got < 0.8*want || got > 1.25*want { // the pauses are 50 to 70 minutes
+		if want := MonthOfChecks(1); got < 0.8*want || got > 1.25*want { // the pauses are 22 to 26 hours
 			t.Errorf("an idle node costs $%.4f a month, want about $%.4f", got, want)
 		}
 	})

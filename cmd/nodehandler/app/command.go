@@ -84,9 +84,9 @@ Probes:
   /readyz    fails with the reason if a component or the last upload has failed, the store has failed its check, or the pods of the node cannot be listed. Dumps are still captured. In mode none, it also fails without the container runtime.
 
 To check the store, the node writes the object _node/write-test: at its start, after a failed
-upload, and after about an hour without an upload. It repeats a failed check at least every minute,
+upload, and after about a day without an upload. It repeats a failed check at least every minute,
 or every five minutes after a denial. A store that is full or limits the rate of requests passes. So
-does a store that forbids replacing the object, but accepts a new one below _node/.
+does a store that forbids or fails to replace the object, but accepts a new one below _node/.
 
 nodehandler exits with 0 after SIGTERM or SIGINT, and with 1 after an error.
 

@@ -7,7 +7,7 @@ import "example.io/coredump/pkg/node/metrics"
 
 var (
 	storeReachable = metrics.Gauge("store_reachable",
-		"1 if the object store has passed the last check, 0 if it did not respond or denied the write. An idle node checks about hourly.")
+		"1 if the object store has passed the last check, 0 if it did not respond or denied the write. An idle node checks about daily.")
 	runtimeMissing = metrics.Gauge("runtime_missing",
 		"1 if the node should record exits (--capture-exits), but lacks the container runtime that the kubelet uses. Otherwise 0.")
 	componentFailures = metrics.Counters("component_failures_total",

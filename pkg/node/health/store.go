@@ -49,9 +49,13 @@ func (h *Health) WatchStore(ctx context.Context) {
 // withoutAccounts returns only the kind of a denial. Its message names accounts and keys, and
 // tenants of the namespace "default" can read the Events of nodes.
 func withoutAccounts(err error) error {
-	deniedByPolicy := errors.Is(err, storage.ErrDenied) && !errors.Is(err, storage.ErrCredentials)
-	if deniedByPolicy {
-		return fmt.Errorf("%w; the log of the node handler has the reason", storage.ErrDenied)
+	if _, isMissing := errors.AsType[*storage.MissingCredentialsError](err); isMissing {
+		return err // there is no account
+	}
+	for _, kind := range []error{storage.ErrCredentials, storage.ErrDenied} {
+		if errors.Is(err, kind) {
+			return fmt.Errorf("%w; the log of the node handler has the reason", kind)
+		}
 	}
 	return err
 }
@@ -59,6 +63,14 @@ func withoutAccounts(err error) error {
 // checkStore writes the test object, and returns an error if dumps probably cannot be stored.
 func (h *Health) checkStore(ctx context.Context, writer *testWriter) error {
 	err := writer.put(ctx, storage.WriteTestKey)
+	if errors.Is(err, storage.ErrServer) {
+		// A store can fail for this key alone, for example if it has too many versions. An outage
+		// looks the same, so the result for a new key counts only for this check.
+		if unlessHarmless(writer.put(ctx, newTestKey())) == nil {
+			return nil
+		}
+		return err
+	}
 	if !rejectsKey(err) {
 		if err == nil {
 			h.store.allowed()
@@ -69,7 +81,7 @@ func (h *Health) checkStore(ctx context.Context, writer *testWriter) error {
 		return nil
 	}
 	// A retention policy, or credentials that can only create objects, still allow dumps.
-	switch newErr := writer.put(ctx, storage.WriteTestKey+"-"+rand.Text()); {
+	switch newErr := writer.put(ctx, newTestKey()); {
 	case newErr == nil:
 		h.store.stored(ctx)
 		return nil
@@ -80,6 +92,9 @@ func (h *Health) checkStore(ctx context.Context, writer *testWriter) error {
 	}
 	return err
 }
+
+// newTestKey returns a key for a test object that does not exist yet.
+func newTestKey() string { return storage.WriteTestKey + "-" + rand.Text() }
 
 // rejectsKey reports whether the store has rejected a write for a reason that may not apply to
 // other keys. Most stores send a denial for that, but some use another status.

@@ -157,22 +157,22 @@ func pauses(checks []check) (all []time.Duration) {
 	return all
 }
 
-func TestIdleNodeWritesOneObjectAboutHourly(t *testing.T) {
+func TestIdleNodeWritesOneObjectAboutDaily(t *testing.T) {
 	for name, err := range map[string]error{"healthy": nil, "busy": storage.ErrBusy, "full": storage.ErrFull} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := startNode(t, always(err))
 				n.expect(t, "after the first check")
-				advance(12 * time.Hour)
-				n.expect(t, "after 12 hours")
+				advance(4 * 24 * time.Hour)
+				n.expect(t, "after four days")
 				expectReachable(t, 1)
 				checks := n.takeChecks()
 				if slices.ContainsFunc(checks, func(c check) bool { return !isWriteTest(c.key) }) {
 					t.Errorf("the node wrote %v, want only _node/write-test", checks)
 				}
 				all := pauses(checks)
-				if len(all) < 10 || slices.Min(all) < 50*time.Minute || slices.Min(all) == slices.Max(all) {
-					t.Errorf("the pauses are %v, want different ones of 50 to 70 minutes", all)
+				if len(all) < 3 || slices.Min(all) < 22*time.Hour || slices.Min(all) == slices.Max(all) {
+					t.Errorf("the pauses are %v, want different ones of 22 to 26 hours", all)
 				}
 			})
 		})
@@ -187,6 +187,7 @@ func TestNodeThatCannotStoreIsNotReady(t *testing.T) {
 		"denied":              {storage.ErrDenied, 5 * time.Minute},
 		"invalid credentials": {storage.ErrCredentials, 5 * time.Minute},
 		"outage":              {storage.ErrUnavailable, time.Minute},
+		"status 500":          {storage.ErrServer, time.Minute},
 		"unsupported request": {storage.ErrRefused, time.Minute},
 		"no bucket":           {storage.ErrNotFound, time.Minute},
 		"another region":      {nil, time.Minute},
@@ -241,13 +242,16 @@ func TestOnlyALongOutageCausesAnEvent(t *testing.T) {
 }
 
 func TestEventDoesNotContainTheMessageOfADenial(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := startNode(t, always(&storage.Error{Op: "put", Kind: storage.ErrDenied, Err: errors.New("arn:aws:sts::1111")}))
-		advance(2 * storeEventDelay)
-		if events := strings.Join(n.takeEvents(), "\n"); !strings.Contains(events, "access denied") || strings.Contains(events, "arn:") {
-			t.Errorf("the Events are %q, want the denial without the account", events)
-		}
-	})
+	for _, kind := range []error{storage.ErrDenied, storage.ErrCredentials} {
+		synctest.Test(t, func(t *testing.T) {
+			n := startNode(t, always(&storage.Error{Op: "put", Kind: kind, Err: errors.New("arn:aws:sts::1111")}))
+			advance(2 * storeEventDelay)
+			events := strings.Join(n.takeEvents(), "\n")
+			if !strings.Contains(events, kind.Error()) || strings.Contains(events, "arn:") {
+				t.Errorf("the Events are %q, want %q without the account", events, kind)
+			}
+		})
+	}
 }
 
 func TestStoredDumpCountsAsAPassedCheck(t *testing.T) {
@@ -255,10 +259,10 @@ func TestStoredDumpCountsAsAPassedCheck(t *testing.T) {
 		n := startNode(t, always(storage.ErrUnavailable))
 		n.answerWith(always(nil))
 		n.takeChecks()
-		for range 6 {
+		for range 4 {
 			n.upload(t)
 			n.expect(t, "after an upload")
-			advance(45 * time.Minute)
+			advance(StoreInterval / 2)
 		}
 		if checks := n.takeChecks(); len(checks) > 0 {
 			t.Errorf("a node that stores dumps also wrote %v", checks)
@@ -302,7 +306,7 @@ func TestPassedCheckDoesNotClearARejectedUpload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, always(nil))
 		n.pool.accessErr = storage.ErrFull
-		advance(2 * time.Hour)
+		advance(StoreInterval + storeJitter)
 		n.expect(t, "after passed checks", "rejects uploads", "full")
 	})
 }
@@ -313,11 +317,11 @@ func TestStoreThatOnlyForbidsReplacingIsHealthy(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := startNode(t, rejecting(err, isWriteTest))
 				n.expect(t, "at the start")
-				advance(6 * time.Hour)
-				n.expect(t, "after six hours")
+				advance(3 * StoreInterval)
+				n.expect(t, "after three days")
 				checks := n.takeChecks()
-				if len(checks) > 9 {
-					t.Errorf("%d writes in six hours, want at most 9", len(checks))
+				if len(checks) > 5 {
+					t.Errorf("%d writes in three days, want at most 5", len(checks))
 				}
 				if added := slices.DeleteFunc(checks, func(c check) bool { return isWriteTest(c.key) }); len(added) != 1 {
 					t.Errorf("the node has added the objects %v, want one", added)
@@ -330,15 +334,43 @@ func TestStoreThatOnlyForbidsReplacingIsHealthy(t *testing.T) {
 	}
 }
 
+// A store can answer so if a key has too many versions.
+func TestServerErrorForTheTestObjectAloneIsNotAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNode(t, rejecting(storage.ErrServer, isWriteTest))
+		for _, outage := range []error{storage.ErrServer, storage.ErrServer, storage.ErrDenied} {
+			n.expect(t, "while the store accepts other keys")
+			n.upload(t)
+			advance(requestPause)
+			n.answerWith(always(outage))
+			n.upload(t)
+			advance(dueInterval)
+			n.expect(t, "while the store accepts nothing", outage.Error())
+			n.answerWith(rejecting(storage.ErrServer, isWriteTest))
+			advance(outagePause)
+		}
+	})
+}
+
+// Nothing removes the objects that a check adds.
+func TestStoreWithoutAResponseGetsNoNewKey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNode(t, always(storage.ErrUnavailable))
+		if checks := n.takeChecks(); len(checks) != 1 {
+			t.Errorf("the first check writes %v, want only _node/write-test", checks)
+		}
+	})
+}
+
 func TestStoredDumpEndsTheErrorOfAPolicyWithoutNodePrefix(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t, rejecting(storage.ErrDenied, isOfNode))
 		advance(time.Hour)
 		n.expect(t, "before the first dump", "access denied", "objects below _node/")
 		n.upload(t)
-		for range 6 {
+		for range 3 {
 			n.expect(t, "after a dump")
-			advance(time.Hour)
+			advance(StoreInterval + storeJitter)
 		}
 	})
 }

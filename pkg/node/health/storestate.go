@@ -19,10 +19,10 @@ import (
 
 const (
 	// StoreInterval is the average pause after a passed check. It is long because clouds charge for
-	// each request.
-	StoreInterval = time.Hour
+	// each request, and a versioned bucket keeps each write of the test object.
+	StoreInterval = 24 * time.Hour
 	// storeJitter is the most by which such a pause differs, so that nodes do not write together.
-	storeJitter = 10 * time.Minute
+	storeJitter = 2 * time.Hour
 	// firstPause is the pause after the first failed check, because the store may start together
 	// with the node handler. It doubles up to outagePause, or after a denial up to denialPause.
 	firstPause  = time.Second
