@@ -128,7 +128,6 @@ func (b *responseBody) Read(p []byte) (int, error) {
 
 func (b *responseBody) Close() error {
 	b.timer.timer.Stop()
-	err := b.ReadCloser.Close()
-	b.cancel(nil)
-	return err
+	b.cancel(nil) // first, because with HTTP/2, Close waits for a blocked read of the request's body
+	return b.ReadCloser.Close()
 }

@@ -100,3 +100,29 @@ func TestRequestBodyIsNotReadAfterResponse(t *testing.T) {
 		t.Errorf("%d bytes are left, want 4", data.Len())
 	}
 }
+
+type closerFunc func() error
+
+func (f closerFunc) Close() error { return f() }
+
+// With HTTP/2, Close waits for the goroutine that sends the body of the request.
+func TestCloseEndsAReadOfTheRequestAfterAnEarlyResponse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // it fails if Close blocks
+		c := &Client{Timeout: time.Minute, Doer: clientFunc(func(r *http.Request) (*http.Response, error) {
+			return &http.Response{Body: struct {
+				io.Reader
+				io.Closer
+			}{http.NoBody, closerFunc(func() error {
+				_, err := io.ReadAll(r.Body)
+				return err
+			})}}, nil
+		})}
+		resp, err := c.Do(&http.Request{Body: io.NopCloser(strings.NewReader("unsent"))})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := resp.Body.Close(); !errors.Is(err, context.Canceled) {
+			t.Errorf("the read of the request returns %v, want %v", err, context.Canceled)
+		}
+	})
+}
