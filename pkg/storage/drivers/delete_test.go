@@ -5,13 +5,13 @@ package drivers
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"example.io/coredump/test/required"
 )
@@ -22,23 +22,24 @@ func TestConcurrentDeletesShareOneLimit(t *testing.T) {
 	t.Setenv("AZURE_STORAGE_KEY", "a2V5")
 	for p, status := range map[protocol]int{ofGCS: http.StatusNoContent, ofAzure: http.StatusAccepted} {
 		t.Run(p.url, func(t *testing.T) {
-			var running atomic.Int64
-			var exceeded atomic.Bool
+			var requests, connections atomic.Int64
 			full, release := context.WithCancel(t.Context())
 			defer release()
-			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				switch n := running.Add(1); {
-				case n == limit:
-					// The time only gives further requests the chance to arrive.
-					time.AfterFunc(100*time.Millisecond, release)
-				case n > limit:
-					exceeded.Store(true)
+			server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				if requests.Add(1) == limit {
+					release()
 				}
 				<-full.Done()
-				running.Add(-1)
 				w.Header().Set("X-Ms-Request-Id", "id")
 				w.WriteHeader(status)
 			}))
+			// A request opens a connection only if all others are in use.
+			server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+				if state == http.StateNew {
+					connections.Add(1)
+				}
+			}
+			server.Start()
 			t.Cleanup(server.Close)
 			b, err := Open(t.Context(), p.url+"?endpoint="+server.URL)
 			required.NoError(t, err)
@@ -51,8 +52,8 @@ func TestConcurrentDeletesShareOneLimit(t *testing.T) {
 				})
 			}
 			calls.Wait()
-			if exceeded.Load() {
-				t.Errorf("%d calls of Delete send more than %d requests at once, want at most that", callers, limit)
+			if n := connections.Load(); n != limit {
+				t.Errorf("%d calls of Delete use %d connections, want %d", callers, n, limit)
 			}
 		})
 	}
