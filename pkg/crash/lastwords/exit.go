@@ -57,13 +57,18 @@ func OfExit(log []byte, code int32, end time.Time) Words {
 		return Words{}
 	}
 	lines := linesBefore(log, Window, end)
-	var all []*message
+	all := classify(lines)
+	w := bestWords(all, traceIn(lines, end), end)
+	w.Signal, _ = ownSignal(all, code, w.Class, end)
+	return w
+}
+
+// classify returns the messages of lines with their classes.
+func classify(lines []logline.Line) (all []*message) {
 	for _, m := range logline.Messages(lines) {
 		all = append(all, &message{Message: m, class: classOf(m)})
 	}
-	w := bestWords(all, traceIn(lines, end), end)
-	w.Signal = ownSignal(all, code, w.Class, end)
-	return w
+	return all
 }
 
 // bestWords returns the lines and the class of an exit. The trace can be nil.

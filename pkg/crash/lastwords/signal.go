@@ -49,11 +49,11 @@ var (
 )
 
 // ownSignal returns the name of the fatal signal that a program has reported just before its exit,
-// or "". The first signal counts, because the handler can cause another one.
+// and its line, or "". The first signal counts, because the handler can cause another one.
 //
 // A child prints the same report, so a known report needs an exit code that follows it. The exit
 // codes of other handlers are unknown, so their words count for any failure without a class.
-func ownSignal(all []*message, code int32, class Class, end time.Time) string {
+func ownSignal(all []*message, code int32, class Class, end time.Time) (string, *message) {
 	bySignal := logtrace.IsSignal(corefile.SignalName(int(code) - signalBase))
 	byAbort := code == FailedAbort && class != commandNotFound
 	followsReport := code == AfterReport || bySignal || byAbort
@@ -62,15 +62,25 @@ func ownSignal(all []*message, code int32, class Class, end time.Time) string {
 		case end.Sub(m.Time) > reportTime:
 		case m.reportsSignal():
 			if followsReport {
-				return fatalSignalIn(m.Text)
+				return fatalSignalIn(m.Text), m
 			}
 		case code != 0 && class == "":
 			if name := caughtSignalIn(m); name != "" {
-				return name
+				return name, m
 			}
 		}
 	}
-	return ""
+	return "", nil
+}
+
+// SignalLine returns the line in which OfExit has found Words.Signal, as Words of their own. They
+// are zero if there is no such line.
+func SignalLine(log []byte, code int32, class Class, end time.Time) Words {
+	name, m := ownSignal(classify(linesBefore(log, Window, end)), code, class, end)
+	if name == "" {
+		return Words{}
+	}
+	return choose(end, "", m)
 }
 
 // catchWords spares most lines the search for caughtSignal.
