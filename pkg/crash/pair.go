@@ -4,6 +4,7 @@
 package crash
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,15 +15,16 @@ import (
 // Pair contains the records of a run with two failures. The zero value means that there are none.
 type Pair struct {
 	Core, Exit *v1alpha1.PodCrash
-	// CoreLeads is true if the core explains the exit, which is then a kill by the kubelet.
+	// CoreLeads is true if the core has the title. The exit is then a kill by the kubelet. The core
+	// explains it, unless End.ProbeBefore says that the core is a consequence.
 	CoreLeads bool
 	// Gap is the time from the crash to the end of the run.
 	Gap time.Duration
 	// Earlier is true if the records show both failures only for an earlier run. Nodes delay the
 	// repeats of each group separately.
 	Earlier bool
-
-	finished time.Time
+	// End describes the run. If that is a repeat of Exit, its start and its stop are estimates.
+	End End
 }
 
 // Lead returns the record with the title of the run, or nil.
@@ -47,7 +49,7 @@ func (p Pair) KillCutCore() bool {
 	if !p.CoreLeads || !IsTruncated(p.Core) || p.Exit.Spec.Process.Exit.Code != lastwords.Killed {
 		return false
 	}
-	return SoonAfterDump(endOfDump(&p.Core.Spec.Process, p.finished.Add(-p.Gap)), p.finished)
+	return SoonAfterDump(endOfDump(&p.Core.Spec.Process, p.End.Finished.Add(-p.Gap)), p.End.Finished)
 }
 
 // FindPair returns the last run that has had both a crash of c's group and a second failure. It
@@ -57,18 +59,28 @@ func FindPair(c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) (last Pair) {
 	for _, own := range slices.Insert(groupMembers(c, records), 0, c) {
 		for i := range records {
 			p := pairUntil(own, &records[i], c.LastTime())
-			explainsMore := p.finished.Equal(last.finished) && p.CoreLeads && !last.CoreLeads
-			if p.finished.After(last.finished) || explainsMore {
+			if cmp.Or(p.End.Finished.Compare(last.End.Finished), p.weight()-last.weight()) > 0 {
 				last = p
 			}
 		}
 	}
-	isLater := func(r *v1alpha1.PodCrash) bool { return r.LastTime().After(last.finished) }
+	isLater := func(r *v1alpha1.PodCrash) bool { return r.LastTime().After(last.End.Finished) }
 	last.Earlier = last.Core != nil && isLater(c)
 	if last.Earlier && slices.ContainsFunc(groupMembers(last.Other(c), records), isLater) {
 		return Pair{}
 	}
 	return last
+}
+
+// weight ranks the cores of one run: the cause of the kill, its consequence, and then any other.
+func (p Pair) weight() int {
+	switch {
+	case !p.CoreLeads:
+		return 0
+	case p.End.ProbeBefore(p.Core) != "":
+		return 1
+	}
+	return 2
 }
 
 // groupMembers returns the records that have the group of a crash.
@@ -110,7 +122,8 @@ func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
 		// A node records a setup error soon after a core only if its line has followed that core.
 		if join == Beside || p.CoreLeads || !end.SetupError.IsZero() {
 			p.Gap = end.Finished.Sub(at)
-			p.finished = end.Finished
+			p.End = end
+			p.End.Started = slices.MinFunc([]time.Time{end.Started, at}, time.Time.Compare)
 			return p
 		}
 	}
@@ -124,18 +137,30 @@ func recordedEnds(c *v1alpha1.PodCrash) (ends []End) {
 	if exit == nil || exit.StartTime == nil || ExitSignal(exit.Code).Fatal() || KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory {
 		return nil
 	}
-	length := c.Spec.Process.Time.Sub(exit.StartTime.Time)
 	for _, at := range crashTimes(c) {
-		e := End{Started: at.Add(-length), Finished: at, Code: exit.Code, Forced: exit.Ending != "", NeverReady: exit.NeverReady}
-		if exit.Ending.ByKubelet() {
-			e.Kill = exit.Ending
-		} else if lastwords.Class(exit.ErrorClass).IsSetup() {
-			e.SetupError = at
-		}
-		ends = append(ends, e)
+		ends = append(ends, RecordedEnd(c, at))
 	}
-	ends[0].ContainerID = c.Spec.ContainerID
 	return ends
+}
+
+// RecordedEnd returns the end of a run from the record of an exit. at is the time of the record, or
+// that of a repeat.
+func RecordedEnd(c *v1alpha1.PodCrash, at time.Time) End {
+	p := &c.Spec.Process
+	exit := p.Exit
+	e := End{Finished: at, Code: exit.Code, Forced: exit.Ending != "", NeverReady: exit.NeverReady, Stop: StopOf(exit.Probe, at)}
+	if exit.StartTime != nil {
+		e.Started = at.Add(-p.Time.Sub(exit.StartTime.Time))
+	}
+	if at.Equal(p.Time.Time) {
+		e.ContainerID = c.Spec.ContainerID
+	}
+	if exit.Ending.ByKubelet() {
+		e.Kill = exit.Ending
+	} else if lastwords.Class(exit.ErrorClass).IsSetup() {
+		e.SetupError = at
+	}
+	return e
 }
 
 // crashTimes returns the known times of the crashes of a record, oldest first.

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/util/safetext"
 )
 
@@ -50,6 +51,8 @@ type Events struct {
 	// after which it has killed runs before and after this one, or "".
 	Probe    v1alpha1.Ending `json:"probe,omitempty"`
 	Repeated v1alpha1.Ending `json:"repeated,omitempty"`
+	// Stop is the second of the Event of the kill by Probe, or zero.
+	Stop time.Time `json:"stop,omitzero"`
 	// LastKill is the newest kill by a probe or hook that had begun to kill runs before this end.
 	LastKill Kill `json:"lastKill,omitzero"`
 	// Implied is true if the Event of the kill does not name Probe, which has failed before it.
@@ -83,8 +86,9 @@ type Events struct {
 type Kill struct {
 	Ending v1alpha1.Ending `json:"ending"`
 	Count  int32           `json:"count"`
-	// Time is the time of the last kill that the kubelet has reported.
-	Time time.Time `json:"time"`
+	// Time is the time of the last kill that the kubelet has reported, and First that of the first.
+	Time  time.Time `json:"time"`
+	First time.Time `json:"first,omitzero"`
 }
 
 // ReadEvents returns what the Events of a pod show about a run of a container. Their times come
@@ -141,11 +145,17 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 	during := func(t time.Time) bool { return !r.Started.IsZero() && t.After(r.Started) && !t.After(r.Finished) }
 	var newest time.Time
 	var failed, afterStartup v1alpha1.Ending
-	killed := false
+	var killed time.Time
 	outputs := map[v1alpha1.Ending]string{}
 	for _, e := range own {
-		now := during(e.FirstTimestamp.Time) || during(e.LastTimestamp.Time)
-		killed = killed || now && e.Reason == "Killing"
+		at := e.FirstTimestamp.Time
+		if !during(at) {
+			at = e.LastTimestamp.Time
+		}
+		now := during(at)
+		if now && e.Reason == "Killing" {
+			killed = at
+		}
 		for _, probe := range probes {
 			_, output, unhealthy := strings.Cut(e.Message, probe.unhealthy)
 			switch {
@@ -155,6 +165,7 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 				found.noteKill(probe.ending, e)
 				if now {
 					found.Probe = probe.ending
+					found.Stop = at
 				} else if e.Count > 2 && e.LastTimestamp.After(r.Finished) {
 					found.Repeated = probe.ending
 				}
@@ -173,17 +184,29 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 		}
 	}
 	found.FailedInRun = newest.After(r.Started)
-	if killed && found.FailedInRun && found.Probe == "" { // without a restart, the message is "Stopping container"
+	if !killed.IsZero() && found.FailedInRun && found.Probe == "" { // without a restart, the message is "Stopping container"
 		found.Probe = failed
+		found.Stop = killed
 		found.Implied = true
 	}
 	// The newest failure can be from a later run: a startup probe often fails at each start.
 	found.Output = outputs[cmp.Or(found.Probe, found.Repeated, afterStartup, failed)]
 }
 
+// OutputLines returns Output as the lines of lastwords.Words.
+func (found *Events) OutputLines() []string { return found.withOrigin([]string{found.Output}) }
+
+// withOrigin adds lastwords.FromEarlierRun to the output of a probe, if that applies.
+func (found *Events) withOrigin(lines []string) []string {
+	if found.FailedInRun || lines == nil {
+		return lines
+	}
+	return append(lines, lastwords.FromEarlierRun)
+}
+
 func (found *Events) noteKill(ending v1alpha1.Ending, e *corev1.Event) {
 	if e.LastTimestamp.After(found.LastKill.Time) {
-		found.LastKill = Kill{ending, e.Count, e.LastTimestamp.Time}
+		found.LastKill = Kill{ending, e.Count, e.LastTimestamp.Time, e.FirstTimestamp.Time}
 	}
 }
 

@@ -122,17 +122,20 @@ type Past struct {
 	Message  string          `json:"message,omitempty"`
 	Inferred bool            `json:"inferred,omitempty"`
 	Probe    v1alpha1.Ending `json:"probe,omitempty"`
+	Stop     time.Time       `json:"stop,omitzero"`
 }
 
 // Past returns what the next run needs to know about an end with a verdict.
 func (e *Evidence) Past(v Verdict) Past {
-	return Past{e.Finished, e.Length(), e.Code, v.Needs != "", v.Ending, v.Message, v.Inferred, v.Probe}
+	return Past{e.Finished, e.Length(), e.Code, v.Needs != "", v.Ending, v.Message, v.Inferred, v.Probe, e.stopTime(v)}
 }
 
 // Log is what the log of a run shows.
 type Log struct {
 	// Trace is the stack trace at its end, or nil.
 	Trace *logtrace.Trace `json:"trace,omitempty"`
+	// TraceTime is the time of the line with its error, or zero.
+	TraceTime time.Time `json:"traceTime,omitzero"`
 	// Words are the lines that say why the program ended.
 	Words lastwords.Words `json:"words,omitzero"`
 	// SetupError is the result of lastwords.SetupError.
@@ -145,7 +148,7 @@ type Log struct {
 
 // SetLog sets Log from the end of a log in the format of package lastwords, and from its trace.
 func (e *Evidence) SetLog(text []byte, trace *logtrace.Trace) {
-	e.Log = &Log{Trace: trace, Words: lastwords.OfExit(text, e.Code, e.Finished)}
+	e.Log = &Log{Trace: trace, TraceTime: lastwords.TraceTime(text, trace, e.Finished), Words: lastwords.OfExit(text, e.Code, e.Finished)}
 	e.Log.SetupError = lastwords.SetupError(text, e.Log.Words.Class, e.Code, e.Finished)
 	if end := lastwords.End(text); len(end) > 0 {
 		e.Log.Last = strings.Clone(end[len(end)-1][:min(len(end[len(end)-1]), maxMessage)])

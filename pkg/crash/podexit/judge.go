@@ -96,7 +96,7 @@ type Verdict struct {
 	Ending   v1alpha1.Ending
 	Message  string
 	Inferred bool
-	// Probe is the probe after which the kubelet was stopping a program that then had an uncaught
+	// Probe is the probe after which the kubelet has stopped a program with an uncaught
 	// error, or "". Unlike Ending, it changes only the title. Inferred also applies to it.
 	Probe v1alpha1.Ending
 	// DuringStop is v1alpha1.ContainerExit.DuringStop.

@@ -42,6 +42,9 @@ type Role struct {
 	Hook bool `json:"hook,omitempty"`
 	// ProbeAfter is the shortest run that a liveness or startup probe can end, or 0 without one.
 	ProbeAfter time.Duration `json:"probeAfter,omitempty"`
+	// Liveness and Startup are zero without that probe.
+	Liveness Timing `json:"liveness,omitzero"`
+	Startup  Timing `json:"startup,omitzero"`
 }
 
 // RoleOf returns the role of the container with a name.
@@ -66,6 +69,8 @@ func RoleOf(pod *corev1.Pod, name string) Role {
 		Interactive: c.Stdin || c.TTY,
 		Limited:     limitsStorage(pod) || hasDeadline(pod),
 		Hook:        c.Lifecycle != nil && c.Lifecycle.PostStart != nil,
+		Liveness:    timingOf(c.LivenessProbe),
+		Startup:     timingOf(c.StartupProbe),
 	}
 	retried := policy == corev1.RestartPolicyOnFailure || len(c.RestartPolicyRules) > 0
 	r.MustSucceed = !sidecar && (r.Init || r.Job || retried)

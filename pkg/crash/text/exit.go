@@ -25,6 +25,12 @@ var endings = map[v1alpha1.Ending]string{
 	v1alpha1.EndingWorkerKilled:  "worker out of memory",
 }
 
+// Ending returns the words for an ending, such as "liveness probe failed", or "".
+func Ending(e v1alpha1.Ending) string { return endings[e] }
+
+// Then joins the failures of a run in their order. It omits empty ones.
+func Then(failures ...string) string { return join(", then ", failures...) }
+
 // WhileStopping marks a crash after the deletion of its pod has begun.
 const WhileStopping = "while its pod was being stopped"
 
@@ -72,7 +78,7 @@ func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words, probe v1alpha1.Ending) s
 	} else if remarks != "" {
 		title += " (" + remarks + ")"
 	}
-	title = join(", then ", endings[probe], title)
+	title = Then(endings[probe], title)
 	if e.Init {
 		title = "init container " + c.Spec.ContainerName + ": " + title
 	}

@@ -45,6 +45,7 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.CrashRepeats{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_CrashRepeats(ref),
 		v1alpha1.CrashSummary{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_CrashSummary(ref),
 		v1alpha1.CrashVersion{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_CrashVersion(ref),
+		v1alpha1.FailedProbe{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_FailedProbe(ref),
 		v1alpha1.HeapFunction{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_HeapFunction(ref),
 		v1alpha1.HeapProfile{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref),
 		v1alpha1.HeapThread{}.OpenAPIModelName():             schema_pkg_apis_coredump_v1alpha1_HeapThread(ref),
@@ -326,12 +327,25 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 							Ref:         ref(v1.Time{}.OpenAPIModelName()),
 						},
 					},
+					"probe": {
+						SchemaProps: spec.SchemaProps{
+							Description: "probe is set if the kubelet has stopped this run after a failed liveness or startup probe. If the program had an uncaught error in that run, ending is empty. Older records lack it.",
+							Ref:         ref(v1alpha1.FailedProbe{}.OpenAPIModelName()),
+						},
+					},
+					"traceSeconds": {
+						SchemaProps: spec.SchemaProps{
+							Description: "traceSeconds is the time from the stack trace in the log to the end of this run. It is absent if it is unknown, or if the trace does not explain the end.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
 				},
 				Required: []string{"code"},
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.MemoryUsage{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
+			v1alpha1.FailedProbe{}.OpenAPIModelName(), v1alpha1.MemoryUsage{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
 	}
 }
 
@@ -2064,6 +2078,56 @@ func schema_pkg_apis_coredump_v1alpha1_CrashVersion(ref common.ReferenceCallback
 		},
 		Dependencies: []string{
 			v1.Time{}.OpenAPIModelName()},
+	}
+}
+
+func schema_pkg_apis_coredump_v1alpha1_FailedProbe(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "FailedProbe describes the probe after which the kubelet has stopped a run. The stop is the time of the Event Killing. With repeats, all fields describe the first run.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"type": {
+						SchemaProps: spec.SchemaProps{
+							Description: "type is LivenessProbe or StartupProbe.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"failureThreshold": {
+						SchemaProps: spec.SchemaProps{
+							Description: "failureThreshold is that of the probe, or 0 if it is unknown.",
+							Type:        []string{"integer"},
+							Format:      "int32",
+						},
+					},
+					"stopSeconds": {
+						SchemaProps: spec.SchemaProps{
+							Description: "stopSeconds is the time from the stop to the end of the run. It is absent if it is unknown. Late in a crash loop, it comes from an earlier run that has ended in the same way.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"failingSeconds": {
+						SchemaProps: spec.SchemaProps{
+							Description: "failingSeconds is the longest possible time from the start of the first failed attempt to the stop.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"windowSeconds": {
+						SchemaProps: spec.SchemaProps{
+							Description: "windowSeconds is the time before the stop in which the last successful attempt began. It is 0 if the times do not prove that the run had such an attempt.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+				},
+				Required: []string{"type"},
+			},
+		},
 	}
 }
 

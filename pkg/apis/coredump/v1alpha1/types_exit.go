@@ -56,6 +56,36 @@ type ContainerExit struct {
 	// recordedSince is the time since which the node has recorded such exits without interruption.
 	// +optional
 	RecordedSince *metav1.Time `json:"recordedSince,omitempty"`
+	// probe is set if the kubelet has stopped this run after a failed liveness or startup probe. If
+	// the program had an uncaught error in that run, ending is empty. Older records lack it.
+	// +optional
+	Probe *FailedProbe `json:"probe,omitempty"`
+	// traceSeconds is the time from the stack trace in the log to the end of this run. It is absent
+	// if it is unknown, or if the trace does not explain the end.
+	// +optional
+	TraceSeconds *int64 `json:"traceSeconds,omitempty"`
+}
+
+// FailedProbe describes the probe after which the kubelet has stopped a run. The stop is the time
+// of the Event Killing. With repeats, all fields describe the first run.
+type FailedProbe struct {
+	// type is LivenessProbe or StartupProbe.
+	Type Ending `json:"type"`
+	// failureThreshold is that of the probe, or 0 if it is unknown.
+	// +optional
+	FailureThreshold int32 `json:"failureThreshold,omitempty"`
+	// stopSeconds is the time from the stop to the end of the run. It is absent if it is unknown.
+	// Late in a crash loop, it comes from an earlier run that has ended in the same way.
+	// +optional
+	StopSeconds *int64 `json:"stopSeconds,omitempty"`
+	// failingSeconds is the longest possible time from the start of the first failed attempt to
+	// the stop.
+	// +optional
+	FailingSeconds int64 `json:"failingSeconds,omitempty"`
+	// windowSeconds is the time before the stop in which the last successful attempt began. It is 0
+	// if the times do not prove that the run had such an attempt.
+	// +optional
+	WindowSeconds int64 `json:"windowSeconds,omitempty"`
 }
 
 // Ending says how a run of a container ended if the program did not end itself.

@@ -134,6 +134,11 @@ func (in CrashVersion) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in FailedProbe) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.FailedProbe"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in HeapFunction) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.HeapFunction"
 }
