@@ -20,6 +20,8 @@
 // Where to begin a change:
 //
 //	a new source of facts about a crash      explain/evidence.go
+//	which failure of a run has the title     podstate/join.go, and join.go in pkg/crash
+//	the timeline of a run                    inquiry/course.go, explain/timeline.go
 //	which log is shown                       cluster/logs.go
 //	which heap dump or file is offered       explain/offer.go
 //	the settings for the dump of a runtime   explain/runtimes.go

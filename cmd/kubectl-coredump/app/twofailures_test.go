@@ -4,6 +4,7 @@
 package app
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -24,6 +25,7 @@ import (
 const (
 	probeTitle  = "liveness probe failed"
 	probeOutput = "Liveness probe failed: no answer for " + password
+	afterProbe  = probeTitle + ", then "
 	noSetting   = "FATAL: DATABASE_URL is not set"
 	stopPanic   = "panic: no queue\n\ngoroutine 1 [running]:\nmain.stop()\n\t/src/main.go:17 +0x1d"
 	graceAdvice = "terminationGracePeriodSeconds"
@@ -36,8 +38,10 @@ type twoFailures struct {
 	coreAt int
 	edit   func(*v1alpha1.PodCrash)
 	// code, log and the flags describe the end.
-	code                    int32
-	log                     string
+	code int32
+	log  string
+	// logAt is the second in which the log is written, or 0 for that of the end.
+	logAt                   int
 	killed, oom, neverReady bool
 
 	// title is the expected title, and other a text about the other failure.
@@ -60,23 +64,25 @@ var rows = map[string]twoFailures{
 	"1 OOM kill": {coreAt: 119, code: 137, oom: true, title: "out of memory", other: childTitle},
 	"1 wrong: a crash reporter fills the memory": {coreAt: 112, code: 137, oom: true, title: "out of memory", other: childTitle},
 
-	"2 probe":                               {coreAt: 118, edit: entered, code: 1, log: scriptError, title: "exit code 1", other: "A probe, hook or exec also crashed"},
-	"2 SIGQUIT":                             {coreAt: 120, edit: quit, code: 1, log: scriptError, title: "exit code 1", other: "A child process also crashed"},
-	"2 wrong: the liveness command crashes": {coreAt: 119, edit: entered, code: 143, killed: true, title: probeTitle, other: childTitle, advice: hangAdvice},
-	"2 wrong: a watchdog ends the server":   {coreAt: 119, edit: quit, code: 1, log: scriptError, title: "exit code 1", other: childTitle},
+	"2 probe":                             {coreAt: 118, edit: entered, code: 1, log: scriptError, title: "exit code 1", other: "A probe, hook or exec also crashed"},
+	"2 SIGQUIT":                           {coreAt: 120, edit: quit, code: 1, log: scriptError, title: "exit code 1", other: "A child process also crashed"},
+	"2 the liveness command crashes":      {coreAt: 119, edit: entered, code: 143, killed: true, title: probeTitle, other: childTitle},
+	"2 wrong: a watchdog ends the server": {coreAt: 119, edit: quit, code: 1, log: scriptError, title: "exit code 1", other: childTitle},
 
-	"3 cut core":        {coreAt: 5, edit: cut, code: 137, killed: true, title: childTitle, other: probeTitle, advice: graceAdvice},
-	"3 without SIGKILL": {coreAt: 5, edit: cut, code: 143, killed: true, title: childTitle, other: probeTitle},
-	"3 wrong: a server with a bad probe faults in its stop": {coreAt: 119, code: 137, killed: true, neverReady: true, title: childTitle, other: probeOutput},
+	"3 cut core":        {coreAt: 5, edit: cut, code: 137, killed: true, title: childTitle, other: probeOutput, advice: graceAdvice},
+	"3 without SIGKILL": {coreAt: 5, edit: cut, code: 143, killed: true, title: childTitle, other: probeOutput},
+	"3 a server with a bad probe faults in its stop": {coreAt: 119, code: 137, killed: true, neverReady: true, title: afterProbe + childTitle, other: probeOutput},
 
 	"4 helper": {coreAt: 117, code: 1, log: noSetting, title: "exit code 1: missing setting", other: "A child process also crashed"},
 	"4 wrong: the helper should fetch the setting": {coreAt: 120, code: 1, log: noSetting, title: "exit code 1: missing setting", other: childTitle},
 
-	"5 supervisor": {coreAt: 90, killed: true, title: childTitle, other: probeOutput},
-	"5 wrong: a hang follows a harmless crash": {coreAt: 30, code: 137, killed: true, title: childTitle, other: probeTitle},
+	"5 supervisor":                             {coreAt: 90, killed: true, title: childTitle, other: probeOutput},
+	"5 the probe has passed since":             {coreAt: 87, code: 137, killed: true, title: probeTitle, other: childTitle, advice: hangAdvice},
+	"5 wrong: a hang follows a harmless crash": {coreAt: 88, code: 137, killed: true, title: childTitle, other: probeOutput},
 
-	"6 panic": {code: 2, log: stopPanic, killed: true, title: probeTitle + ", then Go panic in main.stop", other: "main.go:17"},
-	"6 wrong: the panic is the cause of both": {code: 2, log: stopPanic, killed: true, title: probeTitle + ", then Go panic", other: "panic: no queue"},
+	"6 panic":                               {code: 2, log: stopPanic, killed: true, title: probeTitle + ", then Go panic in main.stop", other: "main.go:17"},
+	"6 the panic is the cause of both":      {code: 2, log: stopPanic, logAt: 97, killed: true, title: "Go panic in main.stop", other: ", then " + probeTitle},
+	"6 the panic follows the first failure": {code: 2, log: stopPanic, logAt: 98, killed: true, title: afterProbe + "Go panic", other: "panic: no queue"},
 
 	"7 helper at the start": {coreAt: 10, edit: func(c *v1alpha1.PodCrash) { c.Spec.Process.DumpMilliseconds = 30_000 },
 		code: 137, killed: true, title: probeTitle, other: childTitle, advice: hangAdvice},
@@ -97,10 +103,18 @@ func startOfRun(n int) time.Time { return clustertest.Now.Add(time.Duration(n) *
 
 // newDoubleLoop returns a loop with the records and the Events of its first run.
 func newDoubleLoop(t *testing.T, row twoFailures) doubleLoop {
+	l := newLoopWithoutRecords(t, row)
+	l.cores(0, 0)
+	l.exits(0, 0)
+	return l
+}
+
+// newLoopWithoutRecords returns a loop with the Events of its first run.
+func newLoopWithoutRecords(t *testing.T, row twoFailures) doubleLoop {
 	c := clustertest.New(t, Command)
 	l := doubleLoop{&situation{Cluster: c}, row, c.RollingUpdate().New}
-	if row.killed {
-		l.looping.Spec.Containers[0].LivenessProbe = &corev1.Probe{}
+	if row.killed { // the window begins at 88 seconds, and the first failure at 98
+		l.looping.Spec.Containers[0].LivenessProbe = &corev1.Probe{PeriodSeconds: 10, TimeoutSeconds: 1, FailureThreshold: 3}
 		at := metav1.NewTime(startOfRun(0).Add(doubleRun - time.Second))
 		for _, e := range [][2]string{{"Unhealthy", probeOutput}, {"Killing", "Container app failed liveness probe"}} {
 			c.Events = append(c.Events, corev1.Event{
@@ -109,8 +123,6 @@ func newDoubleLoop(t *testing.T, row twoFailures) doubleLoop {
 			})
 		}
 	}
-	l.cores(0, 0)
-	l.exits(0, 0)
 	return l
 }
 
@@ -145,21 +157,31 @@ func (l doubleLoop) cores(first, last int) {
 	l.Elapsed = max(l.Elapsed, c.LastTime().Sub(clustertest.Now))
 }
 
-func (l doubleLoop) exits(first, last int) {
-	l.end(first)
+// evidence ends a run, and returns what a node knows about it, and its log.
+func (l doubleLoop) evidence(n int) (*podexit.Evidence, []byte) {
+	l.end(n)
 	e := podstate.LastEnd(podstate.RunsOf(l.looping)).Evidence()
-	text := []byte(linePrefix.ReplaceAllString(l.PodLogs[runID(startOfRun(first))], "${0}stderr "))
+	text := []byte(linePrefix.ReplaceAllString(l.PodLogs[runID(startOfRun(n))], "${0}stderr "))
 	e.SetLog(text, lastwords.Trace(text, e.Finished))
 	if l.killed {
-		e.Events = podexit.Events{Probe: v1alpha1.EndingLivenessProbe, FailedInRun: true, Output: probeOutput}
+		e.Events = podexit.Events{Probe: v1alpha1.EndingLivenessProbe, Stop: e.Finished.Add(-time.Second), FailedInRun: true, Output: probeOutput}
 	}
+	return e, text
+}
+
+func (l doubleLoop) exits(first, last int) {
+	e, text := l.evidence(first)
+	l.record(first, last, e, e.Conclude(), text)
+	l.end(last)
+}
+
+// record adds one record for the ends of the runs from first to last.
+func (l doubleLoop) record(first, last int, e *podexit.Evidence, v podexit.Verdict, text []byte) {
 	c := l.add(first, last, doubleRun+time.Millisecond) // its name must differ from that of the core
 	c.Spec.Process = v1alpha1.Process{Time: c.Spec.Process.Time}
-	v := e.Conclude()
 	e.SetRecord(c, v)
 	c.Status.Log = v1alpha1.LogStored
 	l.Logs[c.Name] = &v1alpha1.PodCrashLog{Text: string(text), Lines: e.Words(v).Lines}
-	l.end(last)
 }
 
 // end lets the status of the pod show the end of a run.
@@ -176,7 +198,7 @@ func (l doubleLoop) end(n int) {
 	if l.neverReady {
 		l.looping.Status.Conditions = append(l.looping.Status.Conditions[:1], corev1.PodCondition{Type: corev1.ContainersReady, Status: corev1.ConditionFalse})
 	}
-	stamp := at.Format(time.RFC3339) + " "
+	stamp := startOfRun(n).Add(cmp.Or(time.Duration(l.logAt)*time.Second, doubleRun)).Format(time.RFC3339) + " "
 	l.PodLogs[end.ContainerID] = stamp + "serving\n" + stamp + strings.ReplaceAll(l.log, "\n", "\n"+stamp) + "\n"
 	l.Elapsed = at.Add(time.Second).Sub(clustertest.Now)
 }
@@ -195,11 +217,8 @@ func TestBothFailuresDoNotDependOnTheCircumstances(t *testing.T) {
 		"next-core":  {func(l doubleLoop) { l.cores(1, 1) }, true},
 	} {
 		for name, row := range rows {
-			switch unrelated := name[0] == '1' || name[0] == '7'; {
-			case unrelated && change.coreIsNewest:
+			if row.oom && change.coreIsNewest {
 				continue
-			case unrelated && circumstance == "pod-gone": // only an active group is named
-				row.other = "has 1 other crash group"
 			}
 			t.Run(name+"/"+circumstance, func(t *testing.T) {
 				l := newDoubleLoop(t, row)
@@ -224,7 +243,7 @@ func TestBothFailuresDoNotDependOnTheCircumstances(t *testing.T) {
 }
 
 func TestEachRecordOfARunShowsTheOtherOne(t *testing.T) {
-	for name, exit := range map[string]string{"4 helper": "missing setting", "5 supervisor": probeTitle} {
+	for name, exit := range map[string]string{"4 helper": "missing setting", "5 supervisor": probeOutput} {
 		l := newDoubleLoop(t, rows[name])
 		first := slices.Clone(l.Crashes)
 		for n := 1; n <= 10; n++ { // the first records are no longer among the newest
@@ -232,7 +251,7 @@ func TestEachRecordOfARunShowsTheOtherOne(t *testing.T) {
 			l.exits(n, n)
 		}
 		for i, c := range first {
-			l.Expect(0, []string{childTitle, exit, "That failure has the record"}, "info", "group/"+crashgroup.Name(&c))
+			l.Expect(0, []string{childTitle, exit, "(record "}, "info", "group/"+crashgroup.Name(&c))
 			got := l.ask("report", c.Name).text
 			if !strings.Contains(got, first[1-i].Name) || strings.Contains(got, password) || strings.Contains(got, hangAdvice) {
 				t.Errorf("%s: the page is\n%s\nwant the other record, without the probe's output or advice for a hang", name, got)

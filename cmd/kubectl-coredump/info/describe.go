@@ -66,6 +66,7 @@ func (d describer) why(e *explain.Explanation) {
 	d.lines(e.Log.Note)
 	d.lines(slices.Concat(e.Notes, e.Extent, e.Advice)...)
 	d.lines(cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""), e.Unread)
+	d.print(timelineSection(e.Timeline))
 }
 
 // commands writes the next command, and those that show the log and the page of a crash or a group.

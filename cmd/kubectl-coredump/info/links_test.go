@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
@@ -62,6 +63,21 @@ func TestOwnServiceIsNoLink(t *testing.T) {
 	db, _ := s.database()
 	s.crash(db, "FATAL cannot announce db:5432")
 	expectOutput(s.Cluster, "info", "!endpoint")
+}
+
+// The stored log of a silent container is the output of its probe, which has the pod's address.
+func TestSilentPodIsNotItsOwnCause(t *testing.T) {
+	s := newScene(t)
+	s.database()
+	pay := s.crash(s.ready("pay"))
+	pay.Status.PodIPs = []corev1.PodIP{{IP: "10.1.0.9"}}
+	end := pay.Status.ContainerStatuses[0].LastTerminationState.Terminated
+	end.ExitCode = 137
+	record := s.Exit(pay.Name, time.Minute, `Liveness probe failed: Get "http://10.1.0.9:80/": dial tcp 10.1.0.9:80: connect: connection refused`)
+	record.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: 137, Ending: v1alpha1.EndingLivenessProbe}
+	crash.SetExit(record, nil)
+	end.ContainerID = record.Spec.ContainerID
+	expectOutput(s.Cluster, "info "+pay.Name, "liveness probe failed", "!Behind it|Pod pay-0 fails")
 }
 
 func TestUnreadyProxyIsLinkedToItsUpstream(t *testing.T) {

@@ -44,7 +44,8 @@ func (s section) height() int {
 func (d describer) short(e *explain.Explanation, reserved int) {
 	head := d.head(e)
 	memory := memorySection(e.Memory)
-	free := maxLines - reserved - len(head) - len(safe(e.WayBack()))
+	timeline := timelineSection(e.Timeline)
+	free := maxLines - reserved - len(head) - timeline.height() - len(safe(e.WayBack()))
 	if e.Hang != "" && e.Memory != nil && len(e.Memory.Holders) == 0 { // the reading of a snapshot has found nothing
 		memory = section{}
 	} else if memory.height() > free || isFlat(e.Memory) {
@@ -63,7 +64,7 @@ func (d describer) short(e *explain.Explanation, reserved int) {
 	}
 	log.lines = log.lines[len(log.lines)-min(len(log.lines), max(free-2, 0)):]
 	d.raw(head)
-	for _, s := range slices.Concat(stacks, []section{memory, log}) {
+	for _, s := range slices.Concat([]section{timeline}, stacks, []section{memory, log}) {
 		d.print(s)
 	}
 }
@@ -79,6 +80,14 @@ func (d describer) head(e *explain.Explanation) []string {
 	lines := slices.Concat(safe(title, e.Hang), log.Why, safe(log.Note), safe(e.Notes...), safe(e.Extent...))
 	details := safe(cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""))
 	return slices.Concat(lines, changeLines(e), details, safe(e.Advice...), safe(e.Unread))
+}
+
+// timelineSection returns a section that is empty if t is nil.
+func timelineSection(t *explain.Timeline) section {
+	if t == nil {
+		return section{}
+	}
+	return section{t.Heading, safe(t.Text()...)}
 }
 
 // stackSection returns at most n lines of a stack, from the function with the bug on.

@@ -89,7 +89,7 @@ func TestRecordNamesTheProbeAfterTheEventsHaveExpired(t *testing.T) {
 		record.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: code, Ending: v1alpha1.EndingLivenessProbe}
 		crash.SetExit(record, nil)
 		for _, command := range []string{"info", "info sts/pay"} {
-			expectOutput(s.Cluster, command, "^statefulset/pay: liveness probe failed", "!exit code|Another")
+			expectOutput(s.Cluster, command, "^statefulset/pay: liveness probe failed", "!: exit code|Another")
 		}
 	}
 }

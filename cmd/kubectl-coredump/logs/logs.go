@@ -13,9 +13,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/inquiry"
 	"example.io/coredump/pkg/plugin/podstate"
 )
 
@@ -27,7 +31,8 @@ need the role view or coredump-downloader. The log that is stored with a core du
 
 If nothing is stored, logs reads that run from the pod, as kubectl logs does. A crash loop stores only some
 logs, so you can get the log of a similar crash. A note on standard error then says so. If the last exit of a
-container has no record, logs prints the log of that run. If there is no log, the exit code is 4.
+container has no record, logs prints the log of that run. If a run has continued after a core, logs prints its log
+up to the exit. If there is no log, the exit code is 4.
 
 The program that crashed controls this text. logs removes colors, and escapes other control characters.`
 
@@ -96,8 +101,28 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 	if err != nil {
 		return log, s.OrUnknownName(ctx, t, err)
 	}
+	if exit, ok := logOfExit(ctx, s, r.PodCrash, t.Crash == ""); ok {
+		return exit, nil
+	}
 	if log, err = s.ReadLog(ctx, r, timeout); err != nil {
 		return log, fmt.Errorf("the log of %s is missing: %w", r.Name, err)
 	}
 	return log, nil
+}
+
+// logOfExit returns the log of the exit that has followed a core, because the log of a core ends
+// with its crash. anyRun also accepts another run of the loop that has had both failures.
+func logOfExit(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash, anyRun bool) (log crashlog.Log, ok bool) {
+	if !crash.IsCoreCrash(c) {
+		return log, false
+	}
+	var e explain.Evidence
+	inquiry.Reader{Session: s, Private: true}.AddCourse(ctx, &e, c, s.RecordsAround(ctx, c))
+	log = e.ExitLog
+	if e.ContinuesLogOf(c) {
+		log.Note = ""
+		return log, true
+	}
+	log.Note = "This is the log of another run with the same crash, because it continues up to the exit."
+	return log, anyRun && e.Pair.Exit != nil && len(log.Text) > 0
 }

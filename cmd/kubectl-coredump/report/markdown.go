@@ -108,6 +108,9 @@ func (t ticket) end(name string) {
 	t.field("Reported", t.now.UTC().Format(time.RFC3339))
 	t.block("Notes", slices.Concat(t.Notes, t.Extent)...)
 	t.block("Log", t.Log.Short().Why...)
+	if t.Timeline != nil {
+		t.block(t.Timeline.Heading, t.Timeline.Text()...)
+	}
 	for _, s := range t.Stacks {
 		lines := crash.FormatFrames(slices.Concat(s.Reporting, s.Frames))
 		if s.Fault != "" {

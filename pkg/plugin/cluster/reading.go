@@ -6,6 +6,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"io"
 	"strings"
 	"sync"
 
@@ -38,6 +39,14 @@ func (s *Session) In(namespace string) *Session {
 	other := *s
 	other.Namespace = namespace
 	return &other
+}
+
+// Quiet returns a copy of the session that prints no warnings.
+func (s *Session) Quiet() *Session {
+	quiet := *s
+	quiet.App = new(*s.App)
+	quiet.App.ErrOut = io.Discard
+	return &quiet
 }
 
 // WithoutStacks returns a copy of the session with lists that lack the stack traces, which are most

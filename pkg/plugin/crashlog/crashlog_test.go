@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
 )
 
@@ -30,15 +31,62 @@ func TestReadKeepsTheEndBeforeATime(t *testing.T) {
 func TestFailedProbeDoesNotHideTheLog(t *testing.T) {
 	const probe = "Startup probe failed: 503"
 	exit := &v1alpha1.ContainerExit{Ending: v1alpha1.EndingStartupProbe}
+	finished, _ := time.Parse(time.RFC3339Nano, strings.TrimSpace(stamp))
+	run := crash.End{Finished: finished, Kill: exit.Ending}
 	for text, want := range map[string]string{
 		"a\nb\nwaiting for postgres": "kubelet: " + probe + "|end of the log: b|end of the log: waiting for postgres",
 		probe:                        "kubelet: " + probe, // nodes store this instead of an empty log
 	} {
 		log := strings.ReplaceAll("\n"+text, "\n", "\n"+stamp+"stderr ")
-		lines := OfExit(exit, []byte(log[1:]+"\n"), lastwords.Words{Lines: []string{probe}}).Lines()
+		lines := OfExit(exit, []byte(log[1:]+"\n"), lastwords.Words{Lines: []string{probe}}).InRun("pod", run).Lines()
 		if got := strings.Join(lines, "|"); got != want {
 			t.Errorf("the lines are %q, want %q", got, want)
 		}
+	}
+}
+
+// The run lasts 100 seconds. The kubelet stops it at 90, and the window of its probe begins at 59.
+func TestExcerptOfAKillHasTheLinesBeforeTheStop(t *testing.T) {
+	const java = `Exception in thread "main" java.lang.IllegalStateException: no URL`
+	const shutdown = "90 INFO Shutting down|91 ERROR worker was sent SIGTERM"
+	for name, c := range map[string]struct {
+		log, want string
+		stop      int64
+	}{
+		"error before the stop": {
+			"10 ERROR old|70 ERROR no redis|80 INFO waiting|" + shutdown, "log, 20 seconds before the stop: ERROR no redis", 10,
+		},
+		"the probe has passed since": {
+			"58 ERROR old|60 INFO a|70 INFO b|71 \tat Main.run(Main.java:3)|" + shutdown, "end of the log: INFO a|end of the log: INFO b", 10,
+		},
+		"uncaught error": {
+			"60 " + java + "|60 \tat Main.main(Main.java:3)|" + shutdown, "log, 30 seconds before the stop: " + java, 10,
+		},
+		"uncaught error, and the probe has passed since": {
+			"2 " + java + "|2 \tat Main.main(Main.java:3)|70 INFO b", "log, 88 seconds before the stop: " + java +
+				"|end of the log: " + java + "|end of the log: INFO b", 10,
+		},
+		"unknown stop": {"10 ERROR old|80 INFO waiting", "log, 90 seconds before the exit: ERROR old", -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			start := time.Unix(1_800_000_000, 0).UTC()
+			var log []byte
+			for line := range strings.SplitSeq(c.log, "|") {
+				second, text, _ := strings.Cut(line, " ")
+				at, _ := time.ParseDuration(second + "s")
+				log = append(log, start.Add(at).Format(time.RFC3339)+" stderr "+text+"\n"...)
+			}
+			probe := &v1alpha1.FailedProbe{Type: v1alpha1.EndingLivenessProbe, FailureThreshold: 3, WindowSeconds: 31}
+			if c.stop >= 0 {
+				probe.StopSeconds = &c.stop
+			}
+			end := start.Add(100 * time.Second)
+			run := crash.End{Started: start, Finished: end, Code: 143, Kill: probe.Type, Stop: crash.StopOf(probe, end)}
+			lines := OfExit(&v1alpha1.ContainerExit{Ending: probe.Type}, log, lastwords.Words{}).InRun("pod", run).Lines()
+			if got := strings.Join(lines, "|"); got != c.want {
+				t.Errorf("the excerpt is %q, want %q", got, c.want)
+			}
+		})
 	}
 }
 

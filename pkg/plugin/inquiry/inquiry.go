@@ -10,9 +10,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
@@ -54,7 +51,7 @@ func (r Reader) Evidence(ctx context.Context, c cluster.Record) (evidence explai
 // the records of release 5eb836a2 do not show that.
 func (r Reader) failedProbe(ctx context.Context, c *v1alpha1.PodCrash) []string {
 	p := &c.Spec.Process
-	run := &podexit.Run{Started: p.Time.Add(-corev1.DefaultTerminationGracePeriodSeconds * time.Second), Finished: p.Time.Time}
+	run := &podexit.Run{Started: p.Time.Add(-usualGrace), Finished: p.Time.Time}
 	unexplained := p.HasGroup() && crash.KindOf(p.SignalName, c.Status.Summary) == v1alpha1.ErrorSignal
 	warnings := r.App.ErrOut
 	if e := p.Exit; e != nil {
@@ -64,7 +61,7 @@ func (r Reader) failedProbe(ctx context.Context, c *v1alpha1.PodCrash) []string 
 		if e.RunMilliseconds > 0 { // unlike release 5eb836a2, this node has read the Events, except for late ones
 			warnings = io.Discard
 		}
-		unexplained = e.Ending == "" || e.Ending == v1alpha1.EndingKubelet
+		unexplained = e.Ending == "" && e.Probe == nil || e.Ending == v1alpha1.EndingKubelet
 	}
 	if !unexplained {
 		return nil

@@ -10,11 +10,14 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/inquiry"
+	"example.io/coredump/pkg/plugin/podstate"
+	"example.io/coredump/pkg/util/duration"
 )
 
 // findChildCrash reports whether a core explains the run with which a workload fails, although the
@@ -36,14 +39,31 @@ func (r *reader) findChildCrash(ctx context.Context, w *workload, run *inquiry.R
 		w.parentLog = run.Log
 	}
 	// The answer about a single workload describes the other failure from its record.
-	if onlyInPod := child.Explains() && child.Exit == nil; onlyInPod || !r.single {
-		w.Notes = append(w.Notes, otherFailure(child, run.Title, w.finding.run.Terminated.ExitCode))
+	onlyInPod := child.Explains() && child.Exit == nil
+	if needsNote := onlyInPod || !r.single; needsNote && r.probeBefore(ctx, w, child.Record) == "" {
+		w.Notes = append(w.Notes, otherFailure(child, run.Title, w.finding.run))
 	}
 	return child.Explains()
 }
 
-// otherFailure returns the note of findChildCrash, for an end with a title and an exit code.
-func otherFailure(child cluster.ChildCrash, title string, code int32) string {
+// probeBefore returns explain.Evidence.ProbeBefore for a record of a workload, which can be nil. It
+// sends requests only for a core in a container with a probe.
+func (r *reader) probeBefore(ctx context.Context, w *workload, c *v1alpha1.PodCrash) v1alpha1.Ending {
+	if c == nil || !crash.IsCoreCrash(c) || podexit.RoleOf(w.finding.pod, c.Spec.ContainerName).ProbeAfter == 0 {
+		return ""
+	}
+	var evidence explain.Evidence
+	s := r.in(w.Namespace)
+	inquiry.Reader{Session: s}.AddCourse(ctx, &evidence, c, s.RecordsAround(ctx, c))
+	return evidence.ProbeBefore
+}
+
+// otherFailure returns the note of findChildCrash, for a run that has ended with a title.
+func otherFailure(child cluster.ChildCrash, title string, run *podstate.Run) string {
+	var when string
+	if at := child.Record.LastTime(); at.After(run.Terminated.StartedAt.Time) && at.Before(run.EndTime()) {
+		when = ", " + duration.Words(run.EndTime().Sub(at)) + " before the exit"
+	}
 	how := " after the crash"
 	if child.Join == crash.Repeat {
 		how = ", probably after the same crash"
@@ -53,11 +73,11 @@ func otherFailure(child cluster.ChildCrash, title string, code int32) string {
 	}
 	switch {
 	case !child.Explains():
-		return explain.AlsoCrashed(child.Record) + ": " + cli.Line(explain.Title(child.Record))
+		return explain.AlsoCrashed(child.Record) + when + ": " + cli.Line(explain.Title(child.Record))
 	case child.Killed:
 		return "The kubelet killed the container" + how + ": " + cli.Line(title)
 	}
-	return fmt.Sprintf("The container last ended with exit code %d%s.", code, how)
+	return fmt.Sprintf("The container last ended with exit code %d%s.", run.Terminated.ExitCode, how)
 }
 
 // AlsoCrashes reports whether the failing container has the crash of a record, but ends for another

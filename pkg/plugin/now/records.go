@@ -6,7 +6,6 @@ package now
 import (
 	"cmp"
 	"context"
-	"io"
 	"slices"
 	"time"
 
@@ -201,19 +200,18 @@ func isKill(c *v1alpha1.PodCrash) bool {
 }
 
 // namesKill reports whether a record knows a kill that the Events no longer show for an end, which
-// can be nil. The record of an uncaught error has its probe only in the title, which it can lend to
-// any end in its group.
+// can be nil. The record of an uncaught error can lend its probe to any end in its group. Those of
+// release 0.7.0 have the probe only in the title.
 func namesKill(record, end *v1alpha1.PodCrash) bool {
 	if end == nil || crash.KindOf("", record.Status.Summary) != v1alpha1.ErrorUncaught {
 		return isKill(record)
 	}
-	return crash.GroupIncludes(record, end) && record.Status.Summary.Title != end.Status.Summary.Title
+	hasProbe := record.Status.Summary.Title != end.Status.Summary.Title
+	if e := record.Spec.Process.Exit; e != nil && (e.Probe != nil || e.TraceSeconds != nil) {
+		hasProbe = e.Probe != nil
+	}
+	return hasProbe && crash.GroupIncludes(record, end)
 }
 
 // in returns the session for a namespace. It prints no warnings, because the notes have them.
-func (r *reader) in(namespace string) *cluster.Session {
-	s := r.In(namespace)
-	s.App = new(*s.App)
-	s.App.ErrOut = io.Discard
-	return s
-}
+func (r *reader) in(namespace string) *cluster.Session { return r.In(namespace).Quiet() }

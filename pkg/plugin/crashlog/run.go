@@ -1,0 +1,80 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package crashlog
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// lastBeforeKill is the length of Log.Last after a kill.
+const lastBeforeKill = 2
+
+// InRun returns the log of an exit with the run that has written it.
+//
+// A program that is killed often logs its shutdown last. An excerpt therefore has the last error
+// before the stop, unless the probe has passed since. Otherwise it has the last lines before the
+// stop, which often say what the program was waiting for. It also has an uncaught error that does
+// not explain the exit code.
+func (l Log) InRun(podUID string, run crash.End) Log {
+	l.PodUID = podUID
+	l.Run = run
+	if run.Kill == "" && !lastwords.Signaled(run.Code) {
+		return l
+	}
+	var last lastwords.Error
+	for _, e := range l.Errors() {
+		if e.Fatal {
+			l.errors = []Line{l.quote(e)}
+		}
+		if run.Kill.ByProbe() && !run.Stop.Precedes(e.Time) && !run.Stop.PassedSince(e.Time) {
+			last = e
+		}
+	}
+	if l.hasCause = last.Text != ""; l.hasCause && !last.Fatal {
+		l.errors = append(l.errors, l.quote(last))
+	}
+	if run.Kill != "" {
+		until := cmp.Or(run.Stop.Time, run.Finished.Add(time.Hour)) // the times of lines can be late
+		lines := slices.DeleteFunc(lastwords.LastBefore(l.Text, lastBeforeKill+1, until), l.IsKubelet)
+		l.Last = lines[max(len(lines)-lastBeforeKill, 0):]
+	}
+	return l
+}
+
+// Quotes returns the errors that InRun has found for an excerpt.
+func (l Log) Quotes() []Line { return slices.Clone(l.errors) }
+
+// IsFrom reports whether Text is the whole end of a run in a pod.
+func (l Log) IsFrom(podUID string, run crash.End) bool {
+	return !run.Finished.IsZero() && l.PodUID == podUID && l.Run.Finished.Equal(run.Finished)
+}
+
+// Errors returns the errors that the program has logged, in their order.
+func (l Log) Errors() []lastwords.Error {
+	return slices.DeleteFunc(lastwords.Errors(l.Text, l.Run.Finished), func(e lastwords.Error) bool { return l.IsKubelet(e.Text) })
+}
+
+// IsKubelet reports whether a line is the message of the kubelet, which nodes store in place of an
+// empty log.
+func (l Log) IsKubelet(line string) bool { return l.ByKubelet && slices.Contains(l.Words.Lines, line) }
+
+// quote returns an error with its age at the stop, or else at the end of the run.
+func (l Log) quote(e lastwords.Error) Line {
+	moment := "stop"
+	age := l.Run.Stop.Time.Sub(e.Time.Truncate(time.Second))
+	if l.Run.Stop.Time.IsZero() || age < 0 {
+		moment = "exit"
+		age = l.Run.Finished.Sub(e.Time.Truncate(time.Second))
+	}
+	if age < time.Second {
+		return Line{"log", e.Text}
+	}
+	return Line{"log, " + duration.Words(age) + " before the " + moment, e.Text}
+}

@@ -1,0 +1,384 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/text"
+	"example.io/coredump/pkg/plugin/crashlog"
+)
+
+// maxTimeline limits the lines of a timeline, and maxCores those of its cores.
+const maxTimeline, maxCores = 8, 3
+
+// Timeline shows what has happened in one run, in its order. No title is always right, so it has
+// each failure, and claims no cause.
+type Timeline struct {
+	// Heading says which run it is.
+	Heading string
+	Lines   []TimelineLine
+
+	// finished is the end of the run, and groups are the signatures of the groups in Lines.
+	finished time.Time
+	groups   []string
+	// estimated is crash.Course.Estimated.
+	estimated bool
+}
+
+// LineKind says what a line of a timeline describes.
+type LineKind string
+
+// The kinds of lines, in their order within one second. Lines that follow the stop come after it.
+const (
+	ErrorLine LineKind = "error"
+	TraceLine LineKind = "trace"
+	CoreLine  LineKind = "core"
+	StopLine  LineKind = "stop"
+	EndLine   LineKind = "end"
+)
+
+// TimelineLine is one line of a timeline. Repeats share the line of the first one.
+type TimelineLine struct {
+	Kind LineKind
+	// Offset is the time since the start of the run, such as 1:05, or "" if it is unknown.
+	Offset string
+	// Time is in whole seconds. It is zero if Offset is "".
+	Time time.Time
+	// Text can contain secrets if the Evidence has a log. It is not escaped.
+	Text string
+	// Record is the name of the record that the line describes, unless that is the explained one.
+	Record string
+}
+
+// These words begin the heading of a timeline.
+const (
+	ownRun     = "The run"
+	earlierRun = "An earlier run"
+	laterRun   = "A later run"
+	newestRun  = "The newest run"
+)
+
+// name sets Heading.
+func (t *Timeline) name(run string) {
+	t.Heading = run + ", from its start"
+	if t.estimated {
+		t.Heading = run + ", in its order"
+	}
+}
+
+// Text returns the lines for a terminal, with aligned times. They are not escaped. t can be nil.
+func (t *Timeline) Text() (lines []string) {
+	if t == nil {
+		return nil
+	}
+	width := 0
+	for _, l := range t.Lines {
+		width = max(width, len(l.Offset))
+	}
+	for _, l := range t.Lines {
+		line := l.Text
+		if width > 0 {
+			line = fmt.Sprintf("%*s  %s", width, l.Offset, line)
+		}
+		if l.Record != "" {
+			line += " (record " + l.Record + ")"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// Shows reports whether a line describes a crash of the group with a signature. t can be nil.
+func (t *Timeline) Shows(signature string) bool {
+	return t != nil && slices.Contains(t.groups, signature)
+}
+
+// NoteEnd changes the heading if the container has ended again at a time. t can be nil.
+func (t *Timeline) NoteEnd(at time.Time) {
+	if t != nil && at.After(t.finished) {
+		t.name(earlierRun)
+	}
+}
+
+// moment is a line with the time that orders it. That time can be an estimate, or zero.
+type moment struct {
+	TimelineLine
+	at time.Time
+}
+
+// setTimeline is the step of Complete that sets Timeline.
+func (e *Explanation) setTimeline(evidence *Evidence) {
+	course := evidence.Course
+	if course == nil {
+		return
+	}
+	log := evidence.LogOfExit(e.crash)
+	ownLog := log.IsFrom(e.crash.Spec.PodUID, course.End)
+	var errors []lastwords.Error
+	if ownLog {
+		errors = log.Errors()
+	}
+	fatal := slices.IndexFunc(errors, func(e lastwords.Error) bool { return e.Fatal })
+	otherTrace := fatal >= 0 && course.Exit != nil && !isUncaught(course.Exit)
+	if !course.Killed() && !course.HasTwoFailures() && !otherTrace {
+		return
+	}
+	t := &Timeline{finished: course.Finished, estimated: course.Estimated}
+	t.name(whichRun(course, e.crash, ownLog && !log.RepeatEnd.IsZero()))
+	e.Timeline = t
+	all := slices.Concat(e.coreMoments(course), traceMoments(course, errors), stopMoments(evidence, log, ownLog), e.endMoments(course))
+	if ownLog && e.crash.Spec.Process.Exit == nil {
+		errors = withLastWords(errors, log)
+	}
+	all = append(errorMoments(course.Stop, errors, maxTimeline-len(all)), all...)
+	t.Lines = inOrder(all, course)
+
+	if !log.IsOwnOrNewest() { // a similar crash can have had another cause
+		errors = nil
+	}
+	e.explainsProbe = explainsProbe(evidence, errors)
+	if e.crash.Spec.Process.Exit != nil {
+		e.Log.OmitsKubelet = course.Killed() && e.Log.ByKubelet
+	}
+	if !ownLog {
+		e.quoteOtherRun(log)
+	}
+}
+
+// whichRun says how a course relates to the explained crash. newest says that the course is known
+// to be that of the newest run.
+func whichRun(course *crash.Course, c *v1alpha1.PodCrash, newest bool) string {
+	switch last := c.LastTime(); {
+	case course.Finished.Before(last):
+		return earlierRun
+	case !course.Started.After(last):
+		return ownRun
+	case newest:
+		return newestRun
+	}
+	return laterRun
+}
+
+// inOrder returns the lines by their seconds. Within a second, a line keeps its place unless it is
+// known to follow the stop.
+func inOrder(all []moment, course *crash.Course) (lines []TimelineLine) {
+	phase := func(m moment) int {
+		switch {
+		case m.Kind == EndLine:
+			return 4
+		case m.Kind == TraceLine && m.at.IsZero(): // it explains the exit code
+			return 3
+		case m.Kind == StopLine:
+			return 1
+		case course.Stop.Precedes(m.at):
+			return 2
+		}
+		return 0
+	}
+	slices.SortStableFunc(all, func(a, b moment) int { return cmp.Or(phase(a)-phase(b), cmp.Compare(a.at.Unix(), b.at.Unix())) })
+	for _, m := range all {
+		if !course.Estimated && !m.at.IsZero() {
+			// The runtime dates a line when it reads it, which can be after the end.
+			m.Time = time.Unix(min(m.at.Unix(), course.Finished.Unix()), 0)
+			m.Offset = clock(max(m.Time.Unix()-course.Started.Unix(), 0))
+		}
+		lines = append(lines, m.TimelineLine)
+	}
+	return lines
+}
+
+// clock formats seconds as 1:05, 2:01:05 or 3d 2:01:05.
+func clock(s int64) string {
+	const minute, hour, day = 60, 60 * 60, 24 * 60 * 60
+	switch {
+	case s >= day:
+		return fmt.Sprintf("%dd %d:%02d:%02d", s/day, s%day/hour, s%hour/minute, s%minute)
+	case s >= hour:
+		return fmt.Sprintf("%d:%02d:%02d", s/hour, s%hour/minute, s%minute)
+	}
+	return fmt.Sprintf("%d:%02d", s/minute, s%minute)
+}
+
+// coreMoments returns a line for each of the last groups of cores. The explained one is among them.
+func (e *Explanation) coreMoments(course *crash.Course) (all []moment) {
+	explained := course.CoresLike(e.crash)
+	free := maxCores
+	if explained != nil {
+		free--
+	}
+	for i := range slices.Backward(course.Cores) {
+		cores := &course.Cores[i]
+		c := cores.Record
+		label := "crash"
+		if cores != explained {
+			if free--; free < 0 {
+				continue
+			}
+			if c.Spec.Process.PID != 1 {
+				label = AlsoCrashed(c)
+			}
+		}
+		line := TimelineLine{Kind: CoreLine, Text: label + ": " + Title(c) + times(cores.Count), Record: e.otherRecord(c)}
+		all = slices.Insert(all, 0, moment{line, cores.First})
+		e.Timeline.groups = append(e.Timeline.groups, crash.GroupSignature(c))
+	}
+	return all
+}
+
+// otherRecord returns TimelineLine.Record.
+func (e *Explanation) otherRecord(c *v1alpha1.PodCrash) string {
+	if crash.GroupSignature(c) == crash.GroupSignature(e.crash) || !IsCrashName(c.Namespace, c.Name) {
+		return ""
+	}
+	return c.Name
+}
+
+// traceMoments returns the line with the uncaught error, from the log or else from the record.
+func traceMoments(course *crash.Course, errors []lastwords.Error) []moment {
+	if i := slices.IndexFunc(errors, func(e lastwords.Error) bool { return e.Fatal }); i >= 0 {
+		return []moment{{TimelineLine{Kind: TraceLine, Text: "log: " + errors[i].Text}, errors[i].Time}}
+	}
+	c := course.Exit
+	if c == nil || !isUncaught(c) {
+		return nil
+	}
+	s := c.Status.Summary
+	m := moment{TimelineLine: TimelineLine{Kind: TraceLine, Text: "trace: " + join(" in ", s.Code, crash.CrashedIn(s))}}
+	if seconds := c.Spec.Process.Exit.TraceSeconds; seconds != nil {
+		m.at = course.Finished.Add(-time.Duration(*seconds) * time.Second)
+	}
+	return []moment{m}
+}
+
+func isUncaught(c *v1alpha1.PodCrash) bool {
+	return crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorUncaught
+}
+
+// stopMoments returns the line of the kubelet, if it has killed the run. log is that of the exit.
+func stopMoments(evidence *Evidence, log crashlog.Log, ownLog bool) []moment {
+	course := evidence.Course
+	if !course.Killed() {
+		return nil
+	}
+	quotes := []crashlog.Line{log.Kubelet()}
+	if !ownLog {
+		log.Similar = true
+		log.MarkOrigin(quotes)
+	}
+	ending := cmp.Or(course.Stop.Probe, course.Kill)
+	line := TimelineLine{Kind: StopLine, Text: "kubelet: " + text.Ending(ending)}
+	switch {
+	case quotes[0].Text != "":
+		line.Text = quotes[0].Label + ": " + quotes[0].Text
+	case evidence.ProbeOutput.Text != "":
+		line.Text = evidence.ProbeOutput.Label + ": " + evidence.ProbeOutput.Text
+	case ending == v1alpha1.EndingKubelet:
+		line.Text = "probably " + text.Ending(ending)
+	}
+	return []moment{{line, course.Stop.Time}}
+}
+
+// endMoments returns the line with the end of the run, if that is known.
+func (e *Explanation) endMoments(course *crash.Course) []moment {
+	if course.Code == crash.UnknownCode {
+		return nil
+	}
+	line := TimelineLine{Kind: EndLine, Text: crash.ExitError(course.Code, "")}
+	if c := course.Exit; c != nil {
+		if !course.Killed() && !isUncaught(c) { // no other line has its title
+			line.Text = Title(c)
+		}
+		line.Record = e.otherRecord(c)
+		e.Timeline.groups = append(e.Timeline.groups, crash.GroupSignature(c))
+	}
+	return []moment{{line, course.Finished}}
+}
+
+// withLastWords adds the best line of an exit to the errors of its log, if they lack it.
+func withLastWords(errors []lastwords.Error, log crashlog.Log) []lastwords.Error {
+	best := cmp.Or(log.Words.Lines...)
+	if log.ByKubelet || best == "" || slices.ContainsFunc(errors, func(e lastwords.Error) bool { return e.Text == best }) {
+		return errors
+	}
+	return append(errors, lastwords.Error{Time: log.Run.Finished.Add(-log.Words.Before), Text: best})
+}
+
+// errorMoments returns at most n lines for the different errors that were logged last. Only one of
+// them begins after the stop, because such errors are consequences.
+func errorMoments(stop crash.Stop, errors []lastwords.Error, n int) (all []moment) {
+	type repeats struct {
+		first lastwords.Error
+		count int64
+	}
+	var newest []*repeats
+	byGist := map[string]*repeats{}
+	for _, e := range slices.Backward(errors) {
+		if e.Fatal {
+			continue
+		}
+		gist := lastwords.Words{Lines: []string{e.Text}}.Gist()
+		if byGist[gist] == nil {
+			byGist[gist] = &repeats{}
+			newest = append(newest, byGist[gist])
+		}
+		byGist[gist].first = e
+		byGist[gist].count++
+	}
+	hasConsequence := false
+	for _, r := range newest {
+		isConsequence := stop.Precedes(r.first.Time)
+		if len(all) < n && (!isConsequence || !hasConsequence) {
+			hasConsequence = hasConsequence || isConsequence
+			all = append(all, moment{TimelineLine{Kind: ErrorLine, Text: "log: " + r.first.Text + times(r.count)}, r.first.Time})
+		}
+	}
+	slices.SortFunc(all, func(a, b moment) int { return a.at.Compare(b.at) })
+	return all
+}
+
+func times(count int64) string {
+	if count == 1 {
+		return ""
+	}
+	return fmt.Sprintf(" (%d times)", count)
+}
+
+// explainsProbe returns Explanation.explainsProbe. errors are those in the log of the run.
+func explainsProbe(evidence *Evidence, errors []lastwords.Error) bool {
+	stop := evidence.Course.Stop
+	for _, e := range errors {
+		if e.Fatal && !stop.Precedes(e.Time) && !stop.PassedSince(e.Time) {
+			return true
+		}
+	}
+	for _, cores := range evidence.Course.Cores {
+		if cores.Record.Spec.Process.Entered && !stop.PassedSince(cores.Last) {
+			return true
+		}
+	}
+	pair := evidence.Pair // the cores of the newest runs can wait on the node
+	return pair.Core != nil && pair.Core.Spec.Process.Entered && !pair.End.Stop.PassedSince(pair.End.Finished.Add(-pair.Gap))
+}
+
+// quoteOtherRun adds notes with the lines of an exit's log that the timeline cannot have, because
+// they are from another run.
+func (e *Explanation) quoteOtherRun(log crashlog.Log) {
+	var lines []crashlog.Line
+	if e.crash.Spec.Process.Exit == nil && !log.ByKubelet { // an exit has these lines in its head
+		lines, _ = log.Causes()
+	}
+	log.Similar = true
+	quotes := log.Quotes()
+	log.MarkOrigin(quotes)
+	for _, line := range slices.Concat(lines, quotes) {
+		e.Notes = append(e.Notes, line.Label+": "+line.Text)
+	}
+}

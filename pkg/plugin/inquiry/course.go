@@ -1,0 +1,216 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package inquiry
+
+import (
+	"context"
+	"io"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/crashlog"
+	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/podstate"
+)
+
+// usualGrace is the time after its stop in which a run is assumed to continue, if only the Events
+// show that run.
+const usualGrace = corev1.DefaultTerminationGracePeriodSeconds * time.Second
+
+// AddCourse sets the fields of the evidence that describe the run of a crash: Pair, Course, ExitLog,
+// ProbeOutput and ProbeBefore. Log must be set before, if the reader is Private. records is the
+// result of Session.RecordsAround, or nil if no other record can belong to the run.
+//
+// The facts about a run come from the first source that has it: the record of its exit, the status
+// of its pod, or the Event of its kill.
+func (r Reader) AddCourse(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) {
+	exit := c.Spec.Process.Exit
+	if !c.Spec.Process.HasGroup() || exit != nil && exit.Ending == v1alpha1.EndingWorkerKilled {
+		return
+	}
+	to.Pair = podstate.PairOf(c, records, r.Now())
+	records = with(records, c)
+	switch end := exitOf(c, to.Pair, records); {
+	case end == c:
+		to.Course = courseOfExit(c, c, to.Pair, records, to.Log)
+	case end != nil:
+		if r.Private {
+			to.ExitLog = r.CrashLog(ctx, cluster.RecordOfCrash(end.DeepCopy()))
+		}
+		to.Course = courseOfExit(c, end, to.Pair, records, &to.ExitLog)
+		if to.Pair.CoreLeads {
+			to.ProbeBefore = to.Pair.End.ProbeBefore(to.Pair.Core)
+		}
+	default:
+		r.addCourseOfCore(ctx, to, c, records)
+	}
+	r.addStop(ctx, to, c)
+}
+
+// with returns records that include c. It does not change their array.
+func with(records []v1alpha1.PodCrash, c *v1alpha1.PodCrash) []v1alpha1.PodCrash {
+	if slices.ContainsFunc(records, func(other v1alpha1.PodCrash) bool { return other.Name == c.Name }) {
+		return records
+	}
+	return append(slices.Clip(records), *c)
+}
+
+// exitOf returns the record of the exit that belongs to a crash, or nil.
+func exitOf(c *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha1.PodCrash) *v1alpha1.PodCrash {
+	if c.Spec.Process.Exit != nil {
+		return c
+	}
+	if pair.Exit != nil {
+		return pair.Exit
+	}
+	for i, other := range records { // an OOM kill is in no pair
+		exit := other.Spec.Process.Exit
+		if exit != nil && exit.Ending != v1alpha1.EndingWorkerKilled && crash.SameRun(other.Spec.ContainerID, c.Spec.ContainerID) {
+			return &records[i]
+		}
+	}
+	return nil
+}
+
+// courseOfExit returns the course of a run that has ended like an exit. c is the explained crash.
+// The runs of a loop are alike, so it prefers the one that has written the log, which can be nil,
+// and then the one of which the record has the times. That run must have the core of the answer,
+// unless it is a kill that the answer explains without the core.
+func courseOfExit(c, exit *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha1.PodCrash, log *crashlog.Log) *crash.Course {
+	ends := []crash.End{crash.RecordedEnd(exit, exit.Spec.Process.Time.Time)}
+	if log != nil && log.IsFrom(exit.Spec.PodUID, log.Run) {
+		ends = slices.Insert(ends, 0, log.Run)
+	}
+	core := pair.Core
+	if c != exit {
+		core = c
+	}
+	var course *crash.Course
+	for _, end := range ends {
+		course = crash.CourseOf(end, exit, records)
+		explainsKill := c == exit && course.Killed()
+		if core == nil || explainsKill || course.CoresLike(core) != nil {
+			return course
+		}
+	}
+	if pair.Core != nil {
+		course = crash.CourseOf(pair.End, exit, records)
+		course.Estimated = true
+	}
+	return course
+}
+
+// addCourseOfCore implements AddCourse for a core if no exit of its run has a record.
+func (r Reader) addCourseOfCore(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) {
+	runs, _ := r.RunsAround(ctx, c) // without the pod, its Events can still show a kill
+	var role podexit.Role
+	for i := range runs {
+		run := &runs[i]
+		role = podexit.RoleOf(run.Pod, run.Container)
+		if run.Terminated == nil || run.Lost() {
+			continue
+		}
+		course := crash.CourseOf(run.End(podexit.Events{}), nil, records)
+		if course.CrashTime(c).IsZero() {
+			continue
+		}
+		if onlyCore := run.DumpsCore() && role.ProbeAfter == 0 && !course.HasTwoFailures(); onlyCore {
+			return
+		}
+		if mayHideKill := r.addCourseOfRun(ctx, to, c, records, run); !mayHideKill {
+			return
+		}
+	}
+	if to.Course == nil && (runs == nil || role.ProbeAfter > 0) {
+		r.addCourseOfKill(ctx, to, c, &role)
+	}
+}
+
+// addCourseOfRun adds the course of a run in the status of a pod, if it was killed or had two
+// failures. It returns Run.MayHideKill.
+func (r Reader) addCourseOfRun(
+	ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash, records []v1alpha1.PodCrash, run *podstate.Run,
+) (mayHideKill bool) {
+	ended := Reader{Session: r.Quiet(), Private: r.Private}.Run(ctx, run)
+	end := ended.end
+	if ended.Record == nil {
+		return false
+	}
+	if hidesStop := run.DumpsCore() && end.Stop.Time.IsZero(); hidesStop { // the kill is only a guess
+		end.Kill = ""
+		end.Stop = crash.Stop{}
+	}
+	exit := ended.Record
+	endsWithCore := func(core v1alpha1.PodCrash) bool { return run.JoinEnd(end, &core, r.Now()) == crash.OwnRun }
+	if !ended.verdict.IsCrash() || end.CanFollowCore() && slices.ContainsFunc(records, endsWithCore) {
+		exit = nil
+	}
+	if course := crash.CourseOf(end, exit, records); course.Killed() || course.HasTwoFailures() {
+		to.Course = course
+		to.ExitLog = ended.Log
+		to.ProbeBefore = end.ProbeBefore(c)
+	}
+	return ended.MayHideKill
+}
+
+// addCourseOfKill adds the course of a run that the pod no longer shows, if the group of a core has
+// crashed after the Event of a kill. Later crashes inherit the probe while the kubelet omits
+// Events. role is zero without the pod.
+func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash, role *podexit.Role) {
+	last := c.LastTime()
+	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, &podexit.Run{Finished: last}, io.Discard)
+	kill := events.LastKill
+	if kill.Time.After(last) { // only the first and the last kill have a time
+		kill.Time = kill.First
+	}
+	if !kill.Ending.ByProbe() {
+		return
+	}
+	records := with(r.RecordsAround(ctx, c), c)
+	crashed, first := crash.FirstAfter(records, kill.Time)
+	sameGroup := first != nil && crash.GroupSignature(first) == crash.GroupSignature(c)
+	if !sameGroup || crashed.Sub(kill.Time) > usualGrace {
+		return
+	}
+	if inherits := events.AtNormalLimit || events.AtTotalLimit || events.Repeated != ""; last.After(crashed) && !inherits {
+		return
+	}
+	stop := crash.Stop{Probe: kill.Ending, Time: kill.Time, Threshold: role.Timing(kill.Ending).Threshold}
+	end := crash.End{Started: kill.Time, Finished: crashed, Code: crash.UnknownCode, Forced: true, Kill: kill.Ending, Stop: stop}
+	to.Course = crash.CourseOf(end, nil, records)
+	to.Course.Estimated = true
+	to.ProbeBefore = end.ProbeBefore(first)
+}
+
+// addStop adds what only the Events show about a failed probe: its output if the log lacks it, and
+// the time of the stop if the record lacks it.
+func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash) {
+	course := to.Course
+	if course == nil || !course.Kill.ByProbe() && course.Stop.Probe == "" {
+		return
+	}
+	needsOutput := r.Private && !to.LogOfExit(c).ByKubelet
+	if !needsOutput && !course.Stop.Time.IsZero() {
+		return
+	}
+	run := &podexit.Run{Started: course.Started, Finished: course.Finished}
+	if course.Code == crash.UnknownCode { // the last failure precedes the stop
+		run.Started = course.Stop.Time.Add(-usualGrace)
+	}
+	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard)
+	if course.Stop.Time.IsZero() && !course.Estimated {
+		course.Stop.Time = events.Stop
+	}
+	if needsOutput && events.Output != "" {
+		words := lastwords.Words{Lines: events.OutputLines()}
+		to.ProbeOutput = crashlog.Log{Words: words, ByKubelet: true}.Kubelet()
+	}
+}
