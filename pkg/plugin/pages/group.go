@@ -55,7 +55,7 @@ func (v View) Group(e explain.Explanation, g *v1alpha1.CrashGroup, crashes []v1a
 		}
 	}
 	return v.page(e.Heading+" - "+name(g.Spec.Workload),
-		top(&e, g.Namespace, badge(a.state, v.isActive(a)), a.text),
+		v.top(&e, g.Namespace, badge(a.state, v.isActive(a)), a.text),
 		class("div", "columns", el("div", nil,
 			part("Stack of a typical crash", trace, source), explainMemory(e.Memory),
 			v.downloads(&e, g.Namespace), endOfLog(e.Log), part("Debug", debug),
