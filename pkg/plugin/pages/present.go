@@ -14,7 +14,7 @@ import (
 )
 
 // maxPresentLines limits the overview on the first page. That of one namespace is shorter.
-const maxPresentLines = 60
+const maxPresentLines = 200
 
 // Present is the result of Cluster.Present: what fails now.
 type Present struct {
