@@ -5,7 +5,6 @@ package ui
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,16 +17,9 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/plugin/clustertest"
-	"example.io/coredump/pkg/plugin/pages"
 )
 
-func firstPage(c *clustertest.Cluster) string {
-	s := pages.NewServer(dataOf(c, "shop"), "127.0.0.1:1", "", c.App().Now)
-	w := httptest.NewRecorder()
-	s.ServeHTTP(w, httptest.NewRequest(http.MethodGet, s.URL(""), nil))
-	_, body, _ := strings.Cut(w.Body.String(), "<main>")
-	return body
-}
+func firstPage(c *clustertest.Cluster) string { return pageAt(c, "") }
 
 func activeGroup(c *clustertest.Cluster, deployment string) {
 	g := c.Group(deployment+"-0123456789", "open", 3, time.Minute)

@@ -6,6 +6,7 @@ package now
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -38,8 +39,18 @@ type Line struct {
 // String returns the line with its indentation.
 func (l Line) String() string { return strings.Repeat("  ", l.Depth) + l.Text }
 
-// Lines returns the text of an overview without the commands that follow it.
-func (o *Overview) Lines(now time.Time) (lines []Line) {
+// Lines returns the text of an overview for a terminal, without the commands that follow it.
+func (o *Overview) Lines(now time.Time) []Line {
+	return o.lines(printer{now: now, maxLines: maxLines, maxListed: maxListed})
+}
+
+// AllLines is like Lines, but has each failing workload with its details.
+func (o *Overview) AllLines(now time.Time) []Line {
+	return o.lines(printer{now: now, maxLines: math.MaxInt, maxListed: math.MaxInt})
+}
+
+// lines implements Lines with the time and the limits of p.
+func (o *Overview) lines(p printer) (lines []Line) {
 	if o.Namespace == "" {
 		lines = []Line{{Text: o.Counts.sentence("all namespaces")}}
 	}
@@ -47,7 +58,7 @@ func (o *Overview) Lines(now time.Time) (lines []Line) {
 		if lines != nil {
 			lines = append(lines, Line{})
 		}
-		lines = append(lines, n.lines(now)...)
+		lines = append(lines, n.lines(p)...)
 	}
 	var notes []string
 	if o.Failing == 0 && o.Workloads > 0 {
@@ -69,8 +80,10 @@ func (c Counts) sentence(scope string) string {
 	return fmt.Sprintf("%d of %s in %s fail now.", c.Failing, words.Count(c.Workloads, "workload"), scope)
 }
 
-func (n *Namespace) lines(now time.Time) []Line {
-	p := printer{home: n.Name, now: now, all: n.Failures, shown: map[*State]bool{}}
+func (n *Namespace) lines(p printer) []Line {
+	p.home = n.Name
+	p.all = n.Failures
+	p.shown = map[*State]bool{}
 	var items [][]Line
 	var abandoned []string
 	for _, s := range n.Failures {
@@ -81,7 +94,7 @@ func (n *Namespace) lines(now time.Time) []Line {
 			items = append(items, p.item(s))
 		}
 	}
-	lines, shortened := fit(items)
+	lines, shortened := p.fit(items)
 	var notes []string
 	hidden := len(n.Failures) - len(abandoned) - len(filter(lines, func(l Line) bool { return l.State != nil }))
 	if hidden > 0 {
@@ -103,11 +116,11 @@ func (n *Namespace) lines(now time.Time) []Line {
 	return slices.Concat([]Line{{Text: n.sentence(cli.Line(n.Name))}}, lines, paragraph(notes))
 }
 
-// fit joins items to at most maxLines. If they are too long, later ones have only their first line.
-func fit(items [][]Line) (lines []Line, shortened bool) {
+// fit joins items to at most p.maxLines. If they are too long, later ones have only one line.
+func (p *printer) fit(items [][]Line) (lines []Line, shortened bool) {
 	for i, item := range items {
 		reserved := min(len(items)-i-1, maxListed)
-		if i > 0 && len(lines)+1+len(item)+reserved+min(reserved, 1) > maxLines {
+		if i > 0 && len(lines)+1+len(item)+reserved+min(reserved, 1) > p.maxLines {
 			lines = append(lines, Line{})
 			for _, rest := range items[i:] {
 				first := rest[slices.IndexFunc(rest, func(l Line) bool { return l.State != nil })]
@@ -118,7 +131,7 @@ func fit(items [][]Line) (lines []Line, shortened bool) {
 		}
 		lines = append(append(lines, Line{}), item...)
 	}
-	return lines[:min(len(lines), maxLines)], shortened
+	return lines[:min(len(lines), p.maxLines)], shortened
 }
 
 // printer turns the failures of a namespace into items.
@@ -127,6 +140,8 @@ type printer struct {
 	now   time.Time
 	all   []*State
 	shown map[*State]bool
+	// maxLines limits the lines of all items, and maxListed the consequences below a cause.
+	maxLines, maxListed int
 }
 
 // item returns the lines about a failure without an earlier cause, and about its consequences.
@@ -190,11 +205,11 @@ func (p *printer) tree(s *State, depth int, details bool) []Line {
 // list returns the trees of the first workloads. With details, the first one has them.
 func (p *printer) list(all []*State, depth int, details bool) (lines []Line) {
 	for i, s := range all {
-		if tree := p.tree(s, depth, details && i == 0); i < maxListed {
+		if tree := p.tree(s, depth, details && i == 0); i < p.maxListed {
 			lines = append(lines, tree...)
 		}
 	}
-	if more := len(all) - maxListed; more > 0 {
+	if more := len(all) - p.maxListed; more > 0 {
 		lines = append(lines, Line{Depth: depth, Text: fmt.Sprintf("and %d more", more)})
 	}
 	return lines

@@ -30,10 +30,9 @@ const (
 // firstPage returns the page with all groups, which are the result of assess, and the snapshots. It
 // shows only those that contain all words of the filter.
 func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter string) []byte {
-	var overview node
-	var inOverview []*v1alpha1.CrashGroup
-	if filter == "" {
-		overview, inOverview = v.present(v.current, groups)
+	overview, inOverview := v.present(v.current, groups, filter)
+	if filter != "" { // each group that matches has a row
+		inOverview = nil
 	}
 	var sections [states][]row
 	crashes := int64(0)

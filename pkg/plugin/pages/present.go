@@ -5,6 +5,7 @@ package pages
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -13,7 +14,8 @@ import (
 	"example.io/coredump/pkg/util/words"
 )
 
-// maxPresentLines limits the overview on the first page. That of one namespace is shorter.
+// maxPresentLines limits the size of the first page. It fits the details of all workloads for which
+// package now reads logs.
 const maxPresentLines = 200
 
 // Present is the result of Cluster.Present: what fails now.
@@ -43,39 +45,98 @@ func (p Present) recovered(g assessedGroup) bool {
 }
 
 // present returns the overview with which the first page begins, and the groups that it shows.
-func (v View) present(p Present, groups []assessedGroup) (overview node, shown []*v1alpha1.CrashGroup) {
+func (v View) present(p Present, groups []assessedGroup, filter string) (overview node, shown []*v1alpha1.CrashGroup) {
 	if p.Problem != "" {
 		return class("p", "dim", text(p.Problem)), nil
 	} else if len(p.Lines) == 0 {
 		return nil, nil
 	}
-	lines := p.Lines[1:]
-	if len(lines) > maxPresentLines {
-		lines = append(lines[:maxPresentLines:maxPresentLines], PresentLine{}, PresentLine{Text: "kubectl coredump info -A" + v.Flags + " shows the rest."})
-	}
-	var items, item []node
-	kind := "note"
-	for _, l := range append(lines, PresentLine{}) {
-		unrelated := l.Workload != "" && l.Depth == 0 // a long overview has no empty line before it
-		if ends := l.Text == "" || unrelated; ends && item != nil {
-			items = append(items, class("div", kind, item...))
-			item = nil
-			kind = "note"
+	title := p.Lines[0].Text
+	items := itemsOf(p.Lines[1:])
+	if filter != "" {
+		title = "Failures that match the filter"
+		if items = slices.DeleteFunc(items, func(i item) bool { return !i.matches(filter) }); len(items) == 0 {
+			return nil, nil
 		}
+	}
+	var content []node
+	left := maxPresentLines
+	hidden := 0
+	for _, i := range items {
+		visible := i[:min(len(i), left)]
+		left -= len(visible)
+		hidden += i[len(visible):].workloads()
+		if len(visible) > 0 {
+			box, linked := v.box(visible, groups)
+			content = append(content, box)
+			shown = append(shown, linked...)
+		}
+	}
+	if hidden > 0 {
+		content = append(content, class("p", "dim", textf("Not shown: %s. Use the filter to find them.", words.Count(hidden, "failing workload"))))
+	}
+	return class("section", "present", heading(title), all(content...)), shown
+}
+
+// item contains the lines about a failure and its consequences, or a paragraph of notes.
+type item []PresentLine
+
+func itemsOf(lines []PresentLine) (items []item) {
+	begins := true
+	for _, l := range lines {
+		unrelated := l.Workload != "" && l.Depth == 0
 		switch {
-		case l.Workload != "":
-			kind = "failure"
-			content := v.failure(l)
-			if g := l.group(groups); g != nil {
-				content = v.failureWithGroup(l, g)
-				shown = append(shown, g.CrashGroup)
-			}
-			item = append(item, class("p", fmt.Sprint("d", min(l.Depth, 6)), content))
-		case l.Text != "":
-			item = append(item, class("p", fmt.Sprint("dim d", min(l.Depth, 6)), text(l.Text)))
+		case l.Text == "":
+		case begins, unrelated:
+			items = append(items, item{l})
+		default:
+			items[len(items)-1] = append(items[len(items)-1], l)
+		}
+		begins = l.Text == ""
+	}
+	return items
+}
+
+// workloads returns the number of lines that name a failing workload.
+func (i item) workloads() (n int) {
+	for _, l := range i {
+		if l.Workload != "" {
+			n++
 		}
 	}
-	return class("section", "present", el("h2", nil, text(p.Lines[0].Text)), all(items...)), shown
+	return n
+}
+
+// matches reports whether the line of a workload matches all words of a filter.
+func (i item) matches(filter string) bool {
+	return slices.ContainsFunc(i, func(l PresentLine) bool { return l.Workload != "" && matchesWords(filter, l.Namespace, l.Text) })
+}
+
+// box returns an item, and the groups to which it has links.
+func (v View) box(i item, groups []assessedGroup) (box node, linked []*v1alpha1.CrashGroup) {
+	kind := "note"
+	if i.workloads() > 0 {
+		kind = "failure"
+	}
+	var lines []node
+	for _, l := range i {
+		style := fmt.Sprint("d", min(l.Depth, 6))
+		content := text(l.Text)
+		g := l.group(groups)
+		switch {
+		case l.Workload == "":
+			style = "dim " + style
+		case g == nil:
+			content = v.failure(l)
+		default:
+			content = v.failureWithGroup(l, g)
+		}
+		if g != nil {
+			linked = append(linked, g.CrashGroup)
+		}
+		lines = append(lines, class("p", style, content))
+	}
+	return class("div", kind, lines...), linked
 }
 
 // failure returns the line of a workload. If that crashes, its name leads to its groups.
