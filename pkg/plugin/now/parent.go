@@ -41,7 +41,8 @@ func (r *reader) findChildCrash(ctx context.Context, w *workload, run *inquiry.R
 	// The answer about a single workload describes the other failure from its record.
 	onlyInPod := child.Explains() && child.Exit == nil
 	if needsNote := onlyInPod || !r.single; needsNote && r.probeBefore(ctx, w, child.Record) == "" {
-		w.Notes = append(w.Notes, otherFailure(child, run.Title, w.finding.run))
+		w.otherFailure = otherFailure(child, run.Title, w.finding.run)
+		w.Notes = append(w.Notes, w.otherFailure)
 	}
 	return child.Explains()
 }

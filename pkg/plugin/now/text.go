@@ -34,6 +34,8 @@ type Line struct {
 	// State is the workload that Text names at its beginning, or nil.
 	State *State
 	Text  string
+	// Group is set by AllLines if Text describes the other failure of a run with two failures.
+	Group *v1alpha1.CrashGroup
 }
 
 // String returns the line with its indentation.
@@ -46,7 +48,7 @@ func (o *Overview) Lines(now time.Time) []Line {
 
 // AllLines is like Lines, but has each failing workload with its details.
 func (o *Overview) AllLines(now time.Time) []Line {
-	return o.lines(printer{now: now, maxLines: math.MaxInt, maxListed: math.MaxInt})
+	return o.lines(printer{now: now, maxLines: math.MaxInt, maxListed: math.MaxInt, namesGroups: true})
 }
 
 // lines implements Lines with the time and the limits of p.
@@ -142,6 +144,8 @@ type printer struct {
 	shown map[*State]bool
 	// maxLines limits the lines of all items, and maxListed the consequences below a cause.
 	maxLines, maxListed int
+	// namesGroups is true if the lines have Line.Group.
+	namesGroups bool
 }
 
 // item returns the lines about a failure without an earlier cause, and about its consequences.
@@ -183,12 +187,15 @@ func (s *State) outside() []string {
 // tree returns the lines about a workload and its consequences.
 func (p *printer) tree(s *State, depth int, details bool) []Line {
 	p.shown[s] = true
-	lines := []Line{{depth, s, p.name(s) + ": " + s.Summary(p.now)}}
+	lines := []Line{{Depth: depth, State: s, Text: p.name(s) + ": " + s.Summary(p.now)}}
 	if details {
 		quotes := filter(s.Quotes, func(text string) bool { return !slices.Contains(s.routine, text) })
 		for _, text := range slices.Concat(quotes, s.facts()) {
 			lines = append(lines, Line{Depth: depth + 1, Text: text})
 		}
+	}
+	if p.namesGroups {
+		lines = s.withOtherGroup(lines, depth+1)
 	}
 	for _, first := range p.all {
 		if first.Cause() != s || p.shown[first] {

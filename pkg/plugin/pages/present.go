@@ -36,7 +36,8 @@ type PresentLine struct {
 	// Workload is the name with which Text begins, or "". Crashes is true if it fails by crashing.
 	Namespace, Workload string
 	Crashes             bool
-	// Group is the name of the crash group with which it fails, or "".
+	// Group is the name of the crash group with which it fails, or "". In a line without Workload, it
+	// is the group of the run's other failure.
 	Group string
 }
 
@@ -124,8 +125,11 @@ func (v View) box(i item, groups []assessedGroup) (box node, linked []*v1alpha1.
 		content := text(l.Text)
 		g := l.group(groups)
 		switch {
+		case l.Workload == "" && g == nil:
+			style = "dim " + style
 		case l.Workload == "":
 			style = "dim " + style
+			content = all(v.link(GroupPath(g.Namespace, g.Name), l.Text), text(" · "+words.Count(g.Status.Count, "crash")))
 		case g == nil:
 			content = v.failure(l)
 		default:
