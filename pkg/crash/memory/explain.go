@@ -26,6 +26,9 @@ type Explanation struct {
 	Next string
 	// LimitedHeap is the language for which Next advises a hard limit of the heap, or "".
 	LimitedHeap stacktrace.Language
+	// FullJavaHeap is true if the heap of Java has reached its own limit. A chart with the limit of
+	// the container would suggest that memory was free.
+	FullJavaHeap bool
 }
 
 func (e *Explanation) add(format string, args ...any) {

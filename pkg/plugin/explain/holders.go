@@ -28,6 +28,12 @@ func (e *Explanation) NameHolders() {
 	e.Title = cause.FullJavaHeap + ": " + holder
 	e.Heading = cause.FullJavaHeap
 	e.Location = holder
+	e.Holder = holder
+}
+
+// CanNameHolder reports whether NameHolders can change the title of a group.
+func CanNameHolder(g *v1alpha1.CrashGroup) bool {
+	return g.Status.Reason == memory.JavaError || g.Status.Reason == cause.FullJavaHeap
 }
 
 // dumpsCrashedProgram reports whether the heap dump is from the program that has crashed.

@@ -6,6 +6,8 @@ package explain
 import (
 	"cmp"
 
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/javaoptions"
 	"example.io/coredump/pkg/crash/memory"
 )
@@ -21,10 +23,14 @@ const (
 )
 
 // adviseJavaHeap replaces the general next step if the log shows that the heap of Java was full.
+// It also sets Memory.FullJavaHeap.
 func (e *Explanation) adviseJavaHeap() {
 	if e.diedOfJavaHeap() {
 		e.Memory = cmp.Or(e.Memory, &memory.Explanation{})
 		e.Memory.Next = javaHeapAdvice
+	}
+	if e.Memory != nil {
+		e.Memory.FullJavaHeap = e.diedOfJavaHeap() || crash.Reason(e.crash) == cause.FullJavaHeap
 	}
 }
 

@@ -245,6 +245,9 @@ func (s *State) Summary(now time.Time) string {
 	return text
 }
 
+// Title returns the part of Reason that is the title of a crash, or "".
+func (s *State) Title() string { return cli.Line(s.title) }
+
 // Context returns the sentences about the link, the cause and the notes of a workload alone.
 func (s *State) Context(now time.Time) []string {
 	lines := s.facts()

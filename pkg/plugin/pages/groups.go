@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/table"
 	"example.io/coredump/pkg/plugin/explain"
@@ -192,7 +193,7 @@ func (v View) describe(r row) map[string]node {
 			"history":  all(state, text(" "+words.Count(len(r.groups), "function"))),
 		}
 	}
-	title, location := explain.GroupHeading(g.CrashGroup)
+	title, location := v.groupHeading(g.CrashGroup)
 	subtitle := cmp.Or(location, v.logLines[GroupPath(g.Namespace, g.Name)])
 	var first node
 	shortLived := g.state == hasEnded && v.Now.Sub(g.Status.FirstTime.Time) < 7*day
@@ -204,6 +205,14 @@ func (v View) describe(r row) map[string]node {
 		"workload": v.qualified(name(g.Spec.Workload), g.Namespace),
 		"history":  all(state, text(" "+shorten(g.details)), first),
 	}
+}
+
+// groupHeading returns the heading and the location with which the page of a group begins.
+func (v View) groupHeading(g *v1alpha1.CrashGroup) (heading, location string) {
+	if holder := v.holders[GroupPath(g.Namespace, g.Name)]; holder != "" {
+		return cause.FullJavaHeap, holder
+	}
+	return explain.GroupHeading(g)
 }
 
 // qualified returns the name in a row, with its namespace unless all rows share that.
@@ -254,6 +263,9 @@ func (v View) matches(g assessedGroup, filter string) bool {
 	texts := []string{
 		g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title,
 		g.details, g.assessment.Label, titles[g.state], v.logLines[GroupPath(g.Namespace, g.Name)],
+	}
+	if holder := v.holders[GroupPath(g.Namespace, g.Name)]; holder != "" {
+		texts = append(texts, cause.FullJavaHeap, holder)
 	}
 	for _, f := range g.Status.Frames {
 		texts = append(texts, f.Function, f.File)

@@ -17,7 +17,11 @@ func explainMemory(e *memory.Explanation) node {
 	if e == nil {
 		return nil
 	}
-	return part("Memory", memoryChart(e.Curve, e.Limit), sentences(strings.Join(e.Sentences, " ")), holders(e.Holders))
+	var chart node
+	if !e.FullJavaHeap {
+		chart = memoryChart(e.Curve, e.Limit)
+	}
+	return part("Memory", chart, sentences(strings.Join(e.Sentences, " ")), holders(e.Holders))
 }
 
 // heapHolders describes the objects in a heap dump, or returns nil if e is nil.

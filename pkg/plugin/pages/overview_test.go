@@ -98,3 +98,14 @@ func TestLabelsOfANarrowChartDoNotCollide(t *testing.T) {
 		}
 	}
 }
+
+func TestCardWithATitleFromTheLogHasNoSecondTitle(t *testing.T) {
+	groups := newCluster(bugs[0]).groups
+	const title = ".NET heap is full"
+	v := view
+	v.current.Lines = []PresentLine{
+		{Text: "1 workload fails now."},
+		{Namespace: "shop", Workload: "pay", Text: "pay: " + title + ", 2 restarts", Title: title, Group: groups[0].Name},
+	}
+	contains(t, string(v.firstPage(v.assess(groups), Snapshots{}, "")), groups[0].Name+`">`+title+"</a>, 2 restarts<small>")
+}

@@ -9,8 +9,9 @@ import (
 	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/util/safetext"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -39,6 +40,8 @@ type PresentLine struct {
 	// Group is the name of the crash group with which it fails, or "". In a line without Workload, it
 	// is the group of the run's other failure.
 	Group string
+	// Title is the part of Text that is the title of the workload's crash, or "".
+	Title string
 }
 
 func (p Present) recovered(g assessedGroup) bool {
@@ -53,7 +56,7 @@ func (v View) present(p Present, groups []assessedGroup, filter string) (overvie
 		return nil, nil
 	}
 	title := p.Lines[0].Text
-	items := itemsOf(p.Lines[1:])
+	items := v.items(p.Lines[1:])
 	if filter != "" {
 		title = "Failures that match the filter"
 		if items = slices.DeleteFunc(items, func(i item) bool { return !i.matches(filter) }); len(items) == 0 {
@@ -82,9 +85,13 @@ func (v View) present(p Present, groups []assessedGroup, filter string) (overvie
 // item contains the lines about a failure and its consequences, or a paragraph of notes.
 type item []PresentLine
 
-func itemsOf(lines []PresentLine) (items []item) {
+// items divides the lines of an overview, and names the holders of full Java heaps in them.
+func (v View) items(lines []PresentLine) (items []item) {
 	begins := true
 	for _, l := range lines {
+		if holder := v.holders[GroupPath(l.Namespace, l.Group)]; holder != "" && l.Title != "" {
+			l.Text = strings.Replace(l.Text, l.Title, cause.FullJavaHeap+": "+safetext.Restore(holder), 1)
+		}
 		unrelated := l.Workload != "" && l.Depth == 0
 		switch {
 		case l.Text == "":
@@ -169,9 +176,13 @@ func (l PresentLine) group(groups []assessedGroup) *assessedGroup {
 
 // failureWithGroup is like failure, and replaces the row of the result of l.group.
 func (v View) failureWithGroup(l PresentLine, g *assessedGroup) node {
-	heading, _ := explain.GroupHeading(g.CrashGroup)
+	heading, _ := v.groupHeading(g.CrashGroup)
 	rest := strings.TrimPrefix(l.Text, l.Workload)
-	if !strings.Contains(rest, heading) { // the log has given a better title, but the link needs a text
+	switch {
+	case strings.Contains(rest, heading):
+	case l.Title != "" && strings.Contains(rest, l.Title): // the log has given a better title
+		heading = l.Title
+	default: // the link needs a text
 		rest += "; " + heading
 	}
 	before, after, _ := strings.Cut(rest, heading)
