@@ -85,6 +85,10 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 	if found > len(inOverview) || found+len(snapshots.Items) == 0 {
 		crashTable = v.sections(sections, found, filter)
 	}
+	var keepsWaiting node
+	if v.waits {
+		keepsWaiting = el("input", attributes{"type", "hidden", "name", waitParameter, "value", "true"})
+	}
 	return v.page("Crashes",
 		el("h1", attributes{"class", "hidden"}, text("Crashes")), overview,
 		el("form", attributes{"role", "search"},
@@ -92,9 +96,9 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 				"type", "search", "name", "filter", "id", "filter", "value", filter,
 				"aria-label", "Filter", "placeholder", "Function, workload, version, node …",
 			}),
-			el("button", nil, text("Filter")),
+			keepsWaiting, el("button", nil, text("Filter")),
 			v.filterLink(onlyActive, "Only active"), v.filterLink(onlyNew, "Only new"), class("span", "dim", text(summary))),
-		crashTable, v.snapshots(snapshots), v.namespaces(totals))
+		crashTable, v.snapshots(snapshots, filter), v.namespaces(totals))
 }
 
 func (v View) sections(sections [states][]row, found int, filter string) node {

@@ -4,7 +4,9 @@
 package pages
 
 import (
+	"context"
 	"errors"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,5 +50,26 @@ func TestCrashesOfAMonthEndTheWaitForSnapshots(t *testing.T) {
 		if !errors.Is(got.Err, errManyCrashes) {
 			t.Errorf("with 30,000 records, the search ends with %v, want %v", got.Err, errManyCrashes)
 		}
+	})
+}
+
+// slowSearch is a cluster that needs a minute to find one snapshot.
+type slowSearch struct{ *cluster }
+
+func (slowSearch) Snapshots(ctx context.Context) ([]v1alpha1.PodCrash, error) {
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(time.Minute):
+		return snapshots(1), nil
+	}
+}
+
+func TestLinkRepeatsTheSearchForSnapshotsWithoutATimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(slowSearch{newCluster(bugs[0])})
+		page := func(query string) string { return get(s, http.MethodGet, s.URL(query), nil).Body.String() }
+		contains(t, page("?filter=bank"), "the search takes more than 3s. <a ", `?filter=bank&amp;wait=true">Search without a time limit`)
+		contains(t, page("?filter=bank&wait=true"), `name="wait" value="true"`, "1 snapshot<")
 	})
 }
