@@ -141,6 +141,17 @@ func TestErrorBeforeTheFirstFailureComesFirstLateInALoop(t *testing.T) {
 	}
 }
 
+// The kubelet names the probe only if it restarts the container.
+func TestTimelineHasTheStopOfAContainerWithoutRestarts(t *testing.T) {
+	r := randomRun{errorLine: 100, trace: 119, code: 2, probe: usualProbe, records: "all"}
+	l, _ := r.play(t)
+	r.stop = 119
+	l.Events = r.events(l.looping, 0)
+	l.Events[1].Message = "Stopping container app"
+	l.Run("info", cart)
+	l.expectLines(cart+": "+panicTitle, "1:40  log: "+redisError, "1:59  kubelet: "+probeOutput, "1:59  log: "+panicLine)
+}
+
 func TestUncaughtErrorBeforeAKillReplacesTheAdviceForAHang(t *testing.T) {
 	for trace, advises := range map[int]bool{2: true, 100: false, 120: true} {
 		l, _ := randomRun{trace: trace, stop: 119, code: 143, probe: usualProbe, records: "all"}.play(t)

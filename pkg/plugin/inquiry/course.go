@@ -191,10 +191,11 @@ func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1
 }
 
 // addStop adds what only the Events show about a failed probe: its output if the log lacks it, and
-// the time of the stop if the record lacks it.
+// the stop if the record lacks it. A title needs an Event that names the probe, which a container
+// without restarts never gets. The timeline needs only a failure of the probe, and then a kill.
 func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash) {
 	course := to.Course
-	if course == nil || !course.Kill.ByProbe() && course.Stop.Probe == "" {
+	if course == nil || !canHaveStop(course) {
 		return
 	}
 	needsOutput := r.Private && !to.LogOfExit(c).ByKubelet
@@ -206,11 +207,22 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 		run.Started = course.Stop.Time.Add(-usualGrace)
 	}
 	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard)
-	if course.Stop.Time.IsZero() && !course.Estimated {
-		course.Stop.Time = events.Stop
+	if course.Stop.Time.IsZero() && !course.Estimated && events.Probe != "" {
+		course.Stop = crash.Stop{Probe: events.Probe, Time: events.Stop}
+		if runs, _ := r.RunsAround(ctx, c); len(runs) > 0 {
+			role := podexit.RoleOf(runs[0].Pod, runs[0].Container)
+			course.Stop.Threshold = role.Timing(events.Probe).Threshold
+		}
 	}
-	if needsOutput && events.Output != "" {
+	if needsOutput && course.Killed() && events.Output != "" {
 		words := lastwords.Words{Lines: events.OutputLines()}
 		to.ProbeOutput = crashlog.Log{Words: words, ByKubelet: true}.Kubelet()
 	}
+}
+
+// canHaveStop reports whether a probe has ended a run, or can have preceded its uncaught error.
+func canHaveStop(course *crash.Course) bool {
+	exit := course.Exit
+	uncaught := exit != nil && crash.KindOf("", exit.Status.Summary) == v1alpha1.ErrorUncaught && !exit.Spec.Process.DuringStop()
+	return course.Kill.ByProbe() || course.Stop.Probe != "" || uncaught && course.Kill == ""
 }
