@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # build-image.sh FILE writes the files of the image for all tickets to a tar file. It needs
-# Debian 12, javac, and Node.js with npm in /usr.
+# Debian 12, javac, micromamba, and Node.js with npm in /usr.
 set -euo pipefail
 here=$(dirname "${BASH_SOURCE[0]}")
 work=$(mktemp -d)
@@ -12,7 +12,8 @@ ln -s usr/{bin,sbin,lib,lib64} "$root"
 apt-get -qq install --yes --download-only --no-install-recommends -o Debug::NoLocking=1 -o APT::Sandbox::User="$(id -un)" \
   -o Dir::State::status=/dev/null -o Dir::Cache="$work" -o Dir::Cache::archives=. \
   bash dash coreutils grep hostname sed curl libstdc++6 gunicorn python3-{uvicorn,flask,fastapi} nginx mariadb-server \
-  openjdk-17-jre-headless libspring-{context,aop,expression}-java liblogback-java libslf4j-java php8.2-cli supervisor
+  openjdk-17-jre-headless libspring-{context,aop,expression}-java liblogback-java libslf4j-java php8.2-cli supervisor \
+  redis-server git make tini
 for package in "$work"/*.deb; do
   dpkg --fsys-tarfile "$package" | tar -x -C "$root" --keep-directory-symlink --exclude=./usr/share/{doc,info,locale,man}
 done
@@ -24,6 +25,11 @@ cp /usr/bin/node "$root/usr/bin"
 cp -a /usr/lib/node_modules/npm "$root/usr/lib/node_modules"
 ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/bin/npm"
 npm install --prefix="$root/opt/verdaccio" --ignore-scripts --no-audit --no-fund --loglevel=error verdaccio@5.1.6
+
+# The tickets need the failed assertion of implode in jq 1.6, which Debian has fixed.
+micromamba create --quiet --yes --prefix="$work/jq" --channel=conda-forge jq=1.6
+cp "$work/jq/bin/jq" "$root/usr/bin"
+cp "$work/jq/lib/libonig.so.5" "$root/usr/lib"
 
 ln -sr "$root"/usr/lib/jvm/java-17-*/bin/java "$root/usr/bin"
 cp "$root"/usr/share/java/{spring3-{core,beans,context,aop,expression},logback-{core,classic},slf4j-api,commons-logging}.jar "$root/opt/jars"
