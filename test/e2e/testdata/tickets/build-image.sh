@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # build-image.sh FILE writes the files of the image for all tickets to a tar file. It needs
-# Debian 12, javac, micromamba, and Node.js with npm in /usr.
+# Debian 12, javac, jq, and Node.js with npm in /usr.
 set -euo pipefail
 here=$(dirname "${BASH_SOURCE[0]}")
 work=$(mktemp -d)
@@ -26,10 +26,11 @@ cp -a /usr/lib/node_modules/npm "$root/usr/lib/node_modules"
 ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/bin/npm"
 npm install --prefix="$root/opt/verdaccio" --ignore-scripts --no-audit --no-fund --loglevel=error verdaccio@5.1.6
 
-# The tickets need the failed assertion of implode in jq 1.6, which Debian has fixed.
-micromamba create --quiet --yes --prefix="$work/jq" --channel=conda-forge jq=1.6
-cp "$work/jq/bin/jq" "$root/usr/bin"
-cp "$work/jq/lib/libonig.so.5" "$root/usr/lib"
+# The tickets order-* need the failed assertion of implode, which Debian's 1.6-2.1+deb12u2 has fixed.
+if grep -qa "can't be imploded" /usr/lib/*/libjq.so.1; then
+  echo "warning: the jq of this machine does not crash, so order-children and order-stops will fail" >&2
+fi
+cp --dereference --parents /usr/bin/jq /usr/lib/*/lib{jq.so.1,onig.so.5} "$root"
 
 ln -sr "$root"/usr/lib/jvm/java-17-*/bin/java "$root/usr/bin"
 cp "$root"/usr/share/java/{spring3-{core,beans,context,aop,expression},logback-{core,classic},slf4j-api,commons-logging}.jar "$root/opt/jars"
