@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -49,6 +50,10 @@ type script struct {
 //	info NAME TITLE [TEXT...]
 //		repeats "coredump info NAME" until its first line contains the title, and its output the
 //		texts.
+//	steady WORKLOAD TITLE RESTARTS
+//		repeats "coredump info WORKLOAD" and the overview until the only container of the namespace
+//		has restarted that many more times. Each answer must have the title, and no other crash.
+//		The overview can leave out the workload while it is ready.
 //	record WORKLOAD
 //		waits for the first crash without a core of a workload such as job/report, and sets $CRASH
 //		and $POD to its name and its pod.
@@ -64,6 +69,7 @@ func (s *script) commands() map[string]func(*testscript.TestScript, bool, []stri
 		"coredump": s.once("coredump"),
 		"await":    waiting(2, s.await),
 		"info":     waiting(2, s.info),
+		"steady":   waiting(3, s.steady),
 		"record":   waiting(1, s.record),
 		"crashes":  waiting(0, s.crashes),
 	}
@@ -221,6 +227,37 @@ func (s *script) info(ts *testscript.TestScript, args []string) error {
 		lacksText := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(out, text) })
 		if first == "" || !strings.Contains(first, title) || lacksText {
 			return fmt.Errorf("info must begin with the title %q, and contain the texts %q", title, texts)
+		}
+		return nil
+	})
+}
+
+func (s *script) steady(ts *testscript.TestScript, args []string) error {
+	workload := args[0]
+	hasOnlyTitle := func(out string) bool {
+		return strings.Contains(out, workload+": "+args[1]) && !strings.Contains(out, "Another crash")
+	}
+	more, err := strconv.Atoi(args[2])
+	if err != nil {
+		return err
+	}
+	restarts := func() int {
+		r := s.run(ts, "kubectl", "get", "pods", "-o", "jsonpath={..containerStatuses[0].restartCount}")
+		ts.Check(r.err)
+		n, err := strconv.Atoi(r.stdout)
+		ts.Check(err)
+		return n
+	}
+	last := restarts() + more
+	return s.poll(func(context.Context) error {
+		if r := s.run(ts, "coredump", "info", workload); !hasOnlyTitle(r.stdout) {
+			ts.Fatalf("info must print the title %q, and no other crash:\n%s%s", args[1], r.stdout, r.stderr)
+		}
+		if r := s.run(ts, "coredump", "info"); strings.Contains(r.stdout, workload+":") && !hasOnlyTitle(r.stdout) {
+			ts.Fatalf("the overview must print the title %q, and no other crash:\n%s", args[1], r.stdout)
+		}
+		if n := restarts(); n < last {
+			return fmt.Errorf("the container has %d restarts, want %d", n, last)
 		}
 		return nil
 	})
