@@ -173,7 +173,7 @@ func TestAnyOrderOfFailuresIsShownAndNoWordClaimsAnother(t *testing.T) {
 			text := l.Out.String()
 			fail := func(format string, args ...any) {
 				t.Helper()
-				t.Fatalf("%s\n%s\n%s", r, fmt.Sprintf(format, args...), text)
+				t.Fatalf("the run has: %s\n%s\ninfo prints:\n%s", r, fmt.Sprintf(format, args...), text)
 			}
 			if lines := strings.Count(text, "\n"); lines > 30 {
 				fail("info prints %d lines, want at most 30", lines)

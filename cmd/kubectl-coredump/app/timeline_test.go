@@ -11,7 +11,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
 )
 
@@ -124,6 +126,33 @@ func TestFatalExitNamesItsProbeWhileTheEventsExist(t *testing.T) {
 	l.Events = nil
 	l.Run("info", cart)
 	l.expectNone("probe", "The run")
+}
+
+// The exit of the first run has no record yet, and a worker crashes early in the second one.
+func TestCoreOfTheNextRunDoesNotFollowThePreviousStop(t *testing.T) {
+	for _, source := range []string{"pod", "Events"} {
+		r := randomRun{core: 5, stop: 119, probe: usualProbe, records: "none"}
+		l, _ := r.play(t)
+		l.cores(1, 1)
+		started := metav1.NewTime(startOfRun(1))
+		l.looping.Status.ContainerStatuses[0].State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: started}}
+		if source == "Events" {
+			l.Events[2].LastTimestamp = started
+			clear(l.Pods)
+		}
+		for _, name := range []string{cart, l.Crashes[0].Name} {
+			l.Expect(0, []string{childTitle}, "info", name)
+			l.expectNone(afterProbe, "in its order", "The kubelet killed")
+		}
+	}
+}
+
+func TestTimelineOfAnEarlierRunNamesTheRecordsOfThatRun(t *testing.T) {
+	l, _ := randomRun{core: 110, errorLine: 100, stop: 119, probe: usualProbe, last: 1, records: "only"}.play(t)
+	l.Crashes[3].Status.Log = v1alpha1.LogSkipped
+	l.Run("info", cart)
+	l.expectLines("An earlier run, from its start", redisError, "exit code 0 (record "+l.Crashes[1].Name, "End of the log")
+	l.expectNone("The log is missing")
 }
 
 func TestErrorBeforeTheFirstFailureComesFirstLateInALoop(t *testing.T) {

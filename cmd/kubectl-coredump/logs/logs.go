@@ -87,8 +87,10 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 	if err == nil {
 		r, err = s.FindRecord(ctx, t)
 	}
+	exit, hasExit := logOfExit(ctx, s, r.PodCrash, t.Crash == "")
 	if t.Crash+t.Group == "" && cli.ExitCode(ctx, err) != cli.ExitUsage {
-		if end := podstate.LastEnd(s.Runs(ctx, o.filter, args...)); end != nil && end.Follows(r.PodCrash, s.Now()) {
+		end := podstate.LastEnd(s.Runs(ctx, o.filter, args...))
+		if end != nil && end.Follows(r.PodCrash, s.Now()) && end.EndTime().After(exit.Run.Finished) {
 			text, podErr := s.RunLog(ctx, end, end.EndTime())
 			note := fmt.Sprintf("This is the log of the last exit of container %s in pod %s. No record of it was found.",
 				end.Container, end.Pod.Name)
@@ -101,7 +103,7 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 	if err != nil {
 		return log, s.OrUnknownName(ctx, t, err)
 	}
-	if exit, ok := logOfExit(ctx, s, r.PodCrash, t.Crash == ""); ok {
+	if hasExit {
 		return exit, nil
 	}
 	if log, err = s.ReadLog(ctx, r, timeout); err != nil {
@@ -111,9 +113,10 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 }
 
 // logOfExit returns the log of the exit that has followed a core, because the log of a core ends
-// with its crash. anyRun also accepts another run of the loop that has had both failures.
+// with its crash. anyRun also accepts another run of the loop that has had both failures. c can be
+// nil.
 func logOfExit(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash, anyRun bool) (log crashlog.Log, ok bool) {
-	if !crash.IsCoreCrash(c) {
+	if c == nil || !crash.IsCoreCrash(c) {
 		return log, false
 	}
 	var e explain.Evidence
@@ -123,6 +126,9 @@ func logOfExit(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash, an
 		log.Note = ""
 		return log, true
 	}
-	log.Note = "This is the log of another run with the same crash, because it continues up to the exit."
-	return log, anyRun && e.Pair.Exit != nil && len(log.Text) > 0
+	if !anyRun || e.Pair.Exit == nil || len(log.Text) == 0 {
+		return crashlog.Log{}, false
+	}
+	log.Note = "This is the log of a run with a core and an exit. The newest core is from another run."
+	return log, true
 }

@@ -100,7 +100,7 @@ func ReadEvents(r *Run, container string, all []corev1.Event) Events {
 	var ordinary, total int64
 	for i := range all {
 		e := &all[i]
-		if strings.HasSuffix(e.InvolvedObject.FieldPath, "{"+container+"}") || strings.HasPrefix(e.Message, "Container "+container+" ") {
+		if isAbout(e, container) {
 			own = append(own, e)
 		}
 		if failure := failureOf(e.Reason, e.Message); failure != "" && !e.FirstTimestamp.After(r.Finished) {
@@ -137,6 +137,20 @@ func ReadEvents(r *Run, container string, all []corev1.Event) Events {
 		}
 	}
 	return found
+}
+
+// Starts returns the seconds at which the Events of a pod show a start of a container.
+func Starts(container string, all []corev1.Event) (times []time.Time) {
+	for i := range all {
+		if e := &all[i]; e.Reason == "Started" && isAbout(e, container) {
+			times = append(times, e.FirstTimestamp.Time, e.LastTimestamp.Time)
+		}
+	}
+	return times
+}
+
+func isAbout(e *corev1.Event, container string) bool {
+	return strings.HasSuffix(e.InvolvedObject.FieldPath, "{"+container+"}") || strings.HasPrefix(e.Message, "Container "+container+" ")
 }
 
 // readProbes sets the fields about probes from the container's Events, sorted by their last time.

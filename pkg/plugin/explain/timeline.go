@@ -136,7 +136,8 @@ func (e *Explanation) setTimeline(evidence *Evidence) {
 	e.Timeline = t
 	all := slices.Concat(e.coreMoments(course), traceMoments(course, errors), stopMoments(evidence, log, ownLog), e.endMoments(course))
 	if ownLog && e.crash.Spec.Process.Exit == nil {
-		errors = withLastWords(errors, log)
+		inHead := func(line lastwords.Error) bool { return slices.Contains(e.Log.Words.Lines, line.Text) && !line.Fatal }
+		errors = slices.DeleteFunc(withLastWords(errors, log), inHead)
 	}
 	all = append(errorMoments(course.Stop, errors, maxTimeline-len(all)), all...)
 	t.Lines = inOrder(all, course)

@@ -19,15 +19,16 @@ import (
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/podstate"
+	"example.io/coredump/pkg/util/duration"
 )
 
 // usualGrace is the time after its stop in which a run is assumed to continue, if only the Events
 // show that run.
 const usualGrace = corev1.DefaultTerminationGracePeriodSeconds * time.Second
 
-// AddCourse sets the fields of the evidence that describe the run of a crash: Pair, Course, ExitLog,
-// ProbeOutput and ProbeBefore. Log must be set before, if the reader is Private. records is the
-// result of Session.RecordsAround, or nil if no other record can belong to the run.
+// AddCourse sets the fields of the evidence that describe the run of a crash: Pair, Course,
+// ExitLog, ProbeOutput and ProbeBefore. Log must be set before, if the reader is Private. records
+// is the result of Session.RecordsAround, or nil if no other record can belong to the run.
 //
 // The facts about a run come from the first source that has it: the record of its exit, the status
 // of its pod, or the Event of its kill.
@@ -95,7 +96,7 @@ func courseOfExit(c, exit *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha
 	}
 	var course *crash.Course
 	for _, end := range ends {
-		course = crash.CourseOf(end, exit, records)
+		course = crash.CourseOf(end, recordOf(end, exit, records), records)
 		explainsKill := c == exit && course.Killed()
 		if core == nil || explainsKill || course.CoresLike(core) != nil {
 			return course
@@ -108,13 +109,21 @@ func courseOfExit(c, exit *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha
 	return course
 }
 
+// recordOf returns the record of an exit that begins with an end, or else like.
+func recordOf(end crash.End, like *v1alpha1.PodCrash, records []v1alpha1.PodCrash) *v1alpha1.PodCrash {
+	for i, c := range records {
+		if c.Spec.Process.Time.Time.Equal(end.Finished) && crash.GroupSignature(&c) == crash.GroupSignature(like) {
+			return &records[i]
+		}
+	}
+	return like
+}
+
 // addCourseOfCore implements AddCourse for a core if no exit of its run has a record.
 func (r Reader) addCourseOfCore(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) {
 	runs, _ := r.RunsAround(ctx, c) // without the pod, its Events can still show a kill
-	var role podexit.Role
 	for i := range runs {
 		run := &runs[i]
-		role = podexit.RoleOf(run.Pod, run.Container)
 		if run.Terminated == nil || run.Lost() {
 			continue
 		}
@@ -122,15 +131,15 @@ func (r Reader) addCourseOfCore(ctx context.Context, to *explain.Evidence, c *v1
 		if course.CrashTime(c).IsZero() {
 			continue
 		}
-		if onlyCore := run.DumpsCore() && role.ProbeAfter == 0 && !course.HasTwoFailures(); onlyCore {
+		if onlyCore := run.DumpsCore() && roleIn(runs).ProbeAfter == 0 && !course.HasTwoFailures(); onlyCore {
 			return
 		}
 		if mayHideKill := r.addCourseOfRun(ctx, to, c, records, run); !mayHideKill {
 			return
 		}
 	}
-	if to.Course == nil && (runs == nil || role.ProbeAfter > 0) {
-		r.addCourseOfKill(ctx, to, c, &role)
+	if to.Course == nil && (runs == nil || roleIn(runs).ProbeAfter > 0) {
+		r.addCourseOfKill(ctx, to, c, runs)
 	}
 }
 
@@ -161,10 +170,10 @@ func (r Reader) addCourseOfRun(
 	return ended.MayHideKill
 }
 
-// addCourseOfKill adds the course of a run that the pod no longer shows, if the group of a core has
-// crashed after the Event of a kill. Later crashes inherit the probe while the kubelet omits
-// Events. role is zero without the pod.
-func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash, role *podexit.Role) {
+// addCourseOfKill adds the course of a run that the pod does not show as ended, if the group of a
+// core has crashed after the Event of a kill, and before the next start. While the kubelet omits
+// Events, later crashes inherit the probe if they end their runs too. runs is nil without the pod.
+func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash, runs []podstate.Run) {
 	last := c.LastTime()
 	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, &podexit.Run{Finished: last}, io.Discard)
 	kill := events.LastKill
@@ -177,17 +186,56 @@ func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1
 	records := with(r.RecordsAround(ctx, c), c)
 	crashed, first := crash.FirstAfter(records, kill.Time)
 	sameGroup := first != nil && crash.GroupSignature(first) == crash.GroupSignature(c)
-	if !sameGroup || crashed.Sub(kill.Time) > usualGrace {
+	if !sameGroup || kill.Time.Before(r.earliestStop(ctx, c, crashed)) {
 		return
 	}
-	if inherits := events.AtNormalLimit || events.AtTotalLimit || events.Repeated != ""; last.After(crashed) && !inherits {
+	omitted := events.AtNormalLimit || events.AtTotalLimit || events.Repeated != ""
+	if inherits := omitted && endWithCores(runs, records, kill.Time); last.After(crashed) && !inherits {
 		return
 	}
-	stop := crash.Stop{Probe: kill.Ending, Time: kill.Time, Threshold: role.Timing(kill.Ending).Threshold}
+	stop := crash.Stop{Probe: kill.Ending, Time: kill.Time, Threshold: roleIn(runs).Timing(kill.Ending).Threshold}
 	end := crash.End{Started: kill.Time, Finished: crashed, Code: crash.UnknownCode, Forced: true, Kill: kill.Ending, Stop: stop}
 	to.Course = crash.CourseOf(end, nil, records)
 	to.Course.Estimated = true
 	to.ProbeBefore = end.ProbeBefore(first)
+}
+
+// earliestStop returns the first second in which the kubelet can have begun to stop the run that
+// had a crash at a time. That follows each start that the pod or its Events show before the crash.
+func (r Reader) earliestStop(ctx context.Context, c *v1alpha1.PodCrash, crashed time.Time) time.Time {
+	var starts []time.Time
+	runs, _ := r.RunsAround(ctx, c)
+	for _, run := range runs {
+		if run.Running != nil {
+			starts = append(starts, run.Running.StartedAt.Time)
+		} else if run.Terminated != nil {
+			starts = append(starts, run.Terminated.StartedAt.Time)
+		}
+	}
+	events, _ := r.PodEvents(ctx, c.Namespace, c.Spec.PodUID)
+	earliest := crashed.Add(-usualGrace)
+	for _, start := range slices.Concat(starts, podexit.Starts(c.Spec.ContainerName, events)) {
+		if !start.After(crashed) {
+			earliest = duration.Later(earliest, start.Add(time.Second))
+		}
+	}
+	return earliest
+}
+
+// endWithCores reports whether no run of a container is known to have ended without a core since a
+// time.
+func endWithCores(runs []podstate.Run, records []v1alpha1.PodCrash, since time.Time) bool {
+	hasOtherCode := func(run podstate.Run) bool { return run.Terminated != nil && !run.DumpsCore() }
+	isLaterExit := func(c v1alpha1.PodCrash) bool { return c.Spec.Process.Exit != nil && c.LastTime().After(since) }
+	return !slices.ContainsFunc(runs, hasOtherCode) && !slices.ContainsFunc(records, isLaterExit)
+}
+
+// roleIn returns the role of the container with some runs. It is zero without them.
+func roleIn(runs []podstate.Run) *podexit.Role {
+	if len(runs) == 0 {
+		return &podexit.Role{}
+	}
+	return new(podexit.RoleOf(runs[0].Pod, runs[0].Container))
 }
 
 // addStop adds what only the Events show about a failed probe: its output if the log lacks it, and
@@ -208,11 +256,8 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 	}
 	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard)
 	if course.Stop.Time.IsZero() && !course.Estimated && events.Probe != "" {
-		course.Stop = crash.Stop{Probe: events.Probe, Time: events.Stop}
-		if runs, _ := r.RunsAround(ctx, c); len(runs) > 0 {
-			role := podexit.RoleOf(runs[0].Pod, runs[0].Container)
-			course.Stop.Threshold = role.Timing(events.Probe).Threshold
-		}
+		runs, _ := r.RunsAround(ctx, c)
+		course.Stop = crash.Stop{Probe: events.Probe, Time: events.Stop, Threshold: roleIn(runs).Timing(events.Probe).Threshold}
 	}
 	if needsOutput && course.Killed() && events.Output != "" {
 		words := lastwords.Words{Lines: events.OutputLines()}

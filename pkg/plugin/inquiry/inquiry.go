@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
@@ -65,6 +66,9 @@ func (r Reader) failedProbe(ctx context.Context, c *v1alpha1.PodCrash) []string 
 	}
 	if !unexplained {
 		return nil
+	}
+	if p.Exit == nil {
+		run.Started = r.earliestStop(ctx, c, run.Finished).Add(-time.Second)
 	}
 	because := func(probe v1alpha1.Ending) string {
 		return " killed the container, because its " + strings.ToLower(strings.TrimSuffix(string(probe), "Probe")) + " probe failed."
