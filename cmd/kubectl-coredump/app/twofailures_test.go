@@ -67,6 +67,7 @@ var rows = map[string]twoFailures{
 	"2 probe":                             {coreAt: 118, edit: entered, code: 1, log: scriptError, title: "exit code 1", other: "A probe, hook or exec also crashed"},
 	"2 SIGQUIT":                           {coreAt: 120, edit: quit, code: 1, log: scriptError, title: "exit code 1", other: "A child process also crashed"},
 	"2 the liveness command crashes":      {coreAt: 119, edit: entered, code: 143, killed: true, title: probeTitle, other: childTitle},
+	"2 a hook crashes after the stop":     {coreAt: 120, edit: entered, code: 143, killed: true, title: probeTitle, other: childTitle, advice: hangAdvice},
 	"2 wrong: a watchdog ends the server": {coreAt: 119, edit: quit, code: 1, log: scriptError, title: "exit code 1", other: childTitle},
 
 	"3 cut core":        {coreAt: 5, edit: cut, code: 137, killed: true, title: childTitle, other: probeOutput, advice: graceAdvice},

@@ -123,10 +123,12 @@ func logOfExit(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash, an
 	inquiry.Reader{Session: s, Private: true}.AddCourse(ctx, &e, c, s.RecordsAround(ctx, c))
 	log = e.ExitLog
 	if e.ContinuesLogOf(c) {
+		own, _ := s.ReadLog(ctx, cluster.Record{PodCrash: c}, timeout) // the rest is useful without it
+		log.Text = own.Continue(log.Text)
 		log.Note = ""
 		return log, true
 	}
-	if !anyRun || e.Pair.Exit == nil || len(log.Text) == 0 {
+	if !anyRun || !e.HasLogOfCourse(c) || e.Course.CoresLike(c) == nil {
 		return crashlog.Log{}, false
 	}
 	log.Note = "This is the log of a run with a core and an exit. The newest core is from another run."

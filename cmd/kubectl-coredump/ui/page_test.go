@@ -19,7 +19,7 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// pageAt returns the content of a page about the namespace shop. With -artifacts, it keeps the page.
+// pageAt returns the content of a page about the namespace shop. With -artifacts, it saves it.
 func pageAt(c *clustertest.Cluster, path string) string {
 	s := pages.NewServer(dataOf(c, "shop"), "127.0.0.1:1", "", c.App().Now)
 	w := httptest.NewRecorder()

@@ -90,6 +90,26 @@ func TestExcerptOfAKillHasTheLinesBeforeTheStop(t *testing.T) {
 	}
 }
 
+func TestLogOfAnExitContinuesThatOfItsCore(t *testing.T) {
+	log := func(lines string) (text []byte) {
+		for _, second := range lines {
+			text = append(text, "2026-11-21T04:20:0"+string(second)+"Z stderr line "+string(second)+"\n"...)
+		}
+		return text
+	}
+	for _, c := range []struct{ core, exit, want string }{
+		{"123", "234", "line 1|line 2|line 3|line 4"},
+		{"23", "1234", "line 1|line 2|line 3|line 4"},
+		{"12", "89", "line 1|line 2|(lines can be missing here)|line 8|line 9"},
+		{"", "89", "line 8|line 9"},
+	} {
+		whole := Log{Text: Log{Text: log(c.core)}.Continue(log(c.exit))}
+		if got := strings.Join(whole.All(false), "|"); got != c.want {
+			t.Errorf("the logs %s and %s become %q, want %q", c.core, c.exit, got, c.want)
+		}
+	}
+}
+
 func FuzzLogIsSafeForTerminals(f *testing.F) {
 	f.Add(stamp + "\x1b[2J\x1b]0;x\a\u202e\u009b\x9b\r\x1b\x1b[0m[2J\n")
 	f.Fuzz(func(t *testing.T, input string) {

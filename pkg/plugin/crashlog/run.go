@@ -4,12 +4,14 @@
 package crashlog
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"time"
 
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -25,12 +27,12 @@ const lastBeforeKill = 2
 func (l Log) InRun(podUID string, run crash.End) Log {
 	l.PodUID = podUID
 	l.Run = run
-	if run.Kill == "" && !lastwords.Signaled(run.Code) {
+	if hasStopCode := run.Code == 0 || lastwords.Signaled(run.Code); run.Kill == "" && !hasStopCode {
 		return l
 	}
 	var last lastwords.Error
 	for _, e := range l.Errors() {
-		if e.Fatal {
+		if e.Fatal && !slices.Contains(l.Words.Lines, e.Text) {
 			l.errors = []Line{l.quote(e)}
 		}
 		if run.Kill.ByProbe() && !run.Stop.Precedes(e.Time) && !run.Stop.PassedSince(e.Time) {
@@ -46,6 +48,25 @@ func (l Log) InRun(podUID string, run crash.End) Log {
 		l.Last = lines[max(len(lines)-lastBeforeKill, 0):]
 	}
 	return l
+}
+
+// gap is the line that Continue adds. It has no time, so no program can write it.
+const gap = "(lines can be missing here)\n"
+
+// Continue returns the text of the log of a core, followed by later, which is the end of the same
+// run. Both are only the last lines before their moments, so they can overlap or leave a gap.
+func (l Log) Continue(later []byte) []byte {
+	own := logline.Last(l.Text, len(l.Text))
+	rest := logline.Last(later, len(later))
+	if l.Similar || len(own) == 0 || len(rest) == 0 {
+		return later
+	}
+	i := slices.IndexFunc(own, func(line logline.Line) bool { return !line.Time.Before(rest[0].Time) })
+	if i < 0 {
+		return slices.Concat(bytes.TrimSuffix(l.Text, []byte("\n")), []byte("\n"+gap), later)
+	}
+	lines := slices.Collect(bytes.Lines(l.Text))
+	return slices.Concat(append(lines[:own[i].Index], later)...)
 }
 
 // Quotes returns the errors that InRun has found for an excerpt.

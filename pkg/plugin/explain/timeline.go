@@ -208,24 +208,29 @@ func clock(s int64) string {
 	return fmt.Sprintf("%d:%02d", s/minute, s%minute)
 }
 
-// coreMoments returns a line for each of the last groups of cores. The explained one is among them.
+// coreMoments returns a line for each of the last groups of cores. The core that is explained,
+// or that has the title of the run, is among them.
 func (e *Explanation) coreMoments(course *crash.Course) (all []moment) {
 	explained := course.CoresLike(e.crash)
+	needed := explained
+	if needed == nil && e.pair.CoreLeads {
+		needed = course.CoresLike(e.pair.Core)
+	}
 	free := maxCores
-	if explained != nil {
+	if needed != nil {
 		free--
 	}
 	for i := range slices.Backward(course.Cores) {
 		cores := &course.Cores[i]
 		c := cores.Record
-		label := "crash"
-		if cores != explained {
+		if cores != needed {
 			if free--; free < 0 {
 				continue
 			}
-			if c.Spec.Process.PID != 1 {
-				label = AlsoCrashed(c)
-			}
+		}
+		label := AlsoCrashed(c)
+		if cores == explained || c.Spec.Process.PID == 1 {
+			label = "crash"
 		}
 		line := TimelineLine{Kind: CoreLine, Text: label + ": " + Title(c) + times(cores.Count), Record: e.otherRecord(c)}
 		all = slices.Insert(all, 0, moment{line, cores.First})
@@ -354,19 +359,20 @@ func times(count int64) string {
 
 // explainsProbe returns Explanation.explainsProbe. errors are those in the log of the run.
 func explainsProbe(evidence *Evidence, errors []lastwords.Error) bool {
-	stop := evidence.Course.Stop
+	course := evidence.Course
 	for _, e := range errors {
-		if e.Fatal && !stop.Precedes(e.Time) && !stop.PassedSince(e.Time) {
+		if e.Fatal && !course.Stop.Precedes(e.Time) && !course.Stop.PassedSince(e.Time) {
 			return true
 		}
 	}
-	for _, cores := range evidence.Course.Cores {
-		if cores.Record.Spec.Process.Entered && !stop.PassedSince(cores.Last) {
+	for _, cores := range course.Cores {
+		if cores.Record.Spec.Process.Entered && course.CanExplainStop(cores.First, cores.Last) {
 			return true
 		}
 	}
 	pair := evidence.Pair // the cores of the newest runs can wait on the node
-	return pair.Core != nil && pair.Core.Spec.Process.Entered && !pair.End.Stop.PassedSince(pair.End.Finished.Add(-pair.Gap))
+	crashed := pair.End.Finished.Add(-pair.Gap)
+	return pair.Core != nil && pair.Core.Spec.Process.Entered && pair.End.CanExplainStop(crashed, crashed)
 }
 
 // quoteOtherRun adds notes with the lines of an exit's log that the timeline cannot have, because

@@ -240,7 +240,7 @@ func roleIn(runs []podstate.Run) *podexit.Role {
 
 // addStop adds what only the Events show about a failed probe: its output if the log lacks it, and
 // the stop if the record lacks it. A title needs an Event that names the probe, which a container
-// without restarts never gets. The timeline needs only a failure of the probe, and then a kill.
+// without restarts never gets. The timeline needs only a recent failure, and then a kill.
 func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash) {
 	course := to.Course
 	if course == nil || !canHaveStop(course) {
@@ -255,7 +255,9 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 		run.Started = course.Stop.Time.Add(-usualGrace)
 	}
 	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard)
-	if course.Stop.Time.IsZero() && !course.Estimated && events.Probe != "" {
+	// Without a name in the Event, the kubelet can have stopped the container for another reason.
+	isStop := events.Probe != "" && (!events.Implied || events.Failing || course.Killed())
+	if isStop && course.Stop.Time.IsZero() && !course.Estimated {
 		runs, _ := r.RunsAround(ctx, c)
 		course.Stop = crash.Stop{Probe: events.Probe, Time: events.Stop, Threshold: roleIn(runs).Timing(events.Probe).Threshold}
 	}

@@ -37,8 +37,8 @@ type PresentLine struct {
 	// Workload is the name with which Text begins, or "". Crashes is true if it fails by crashing.
 	Namespace, Workload string
 	Crashes             bool
-	// Group is the name of the crash group with which it fails, or "". In a line without Workload, it
-	// is the group of the run's other failure.
+	// Group is the name of the crash group with which it fails, or "". In a line without Workload,
+	// it is the group of the run's other failure.
 	Group string
 	// Title is the part of Text that is the title of the workload's crash, or "".
 	Title string

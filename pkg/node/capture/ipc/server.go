@@ -21,7 +21,7 @@ import (
 type Handler interface {
 	// Decide returns the decision about a dump. The kernel holds the process meanwhile, so Decide
 	// must return soon after ctx ends: at the end of the connection, or after four fifths of
-	// Request.Wait. The rest of that time is for the way of both messages.
+	// Request.Wait. The rest of that time is for sending both messages.
 	Decide(ctx context.Context, request *Request) capture.Decision
 	// Opened is called after Decide with the mapped files of the process, if the dump is kept and
 	// the files are available. Further calls add less important files. The Handler closes them.
