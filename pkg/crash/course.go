@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/util/duration"
 )
 
 // Course is what the records and the Events show about one run that has ended.
@@ -55,7 +56,7 @@ func CourseOf(end End, exit *v1alpha1.PodCrash, records []v1alpha1.PodCrash) *Co
 	slices.SortStableFunc(all, func(a, b Cores) int { return a.First.Compare(b.First) })
 	for _, cores := range all {
 		if same := course.CoresLike(cores.Record); same != nil {
-			same.Last = slices.MaxFunc([]time.Time{same.Last, cores.Last}, time.Time.Compare)
+			same.Last = duration.Later(same.Last, cores.Last)
 			same.Count += cores.Count
 		} else {
 			course.Cores = append(course.Cores, cores)

@@ -90,6 +90,11 @@ func SetDetails(s *v1alpha1.CrashSummary, details string) {
 	}
 }
 
+// IsUncaught reports whether a record describes an exit with the trace of an error.
+func IsUncaught(c *v1alpha1.PodCrash) bool {
+	return KindOf("", c.Status.Summary) == v1alpha1.ErrorUncaught
+}
+
 // GroupExitKind returns Uncaught, OutOfMemory or Exit for a group of containers that ended without
 // a core, and "" for other groups.
 func GroupExitKind(g *v1alpha1.CrashGroup) v1alpha1.ErrorKind {

@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/lastwords"
+	"example.io/coredump/pkg/util/duration"
 )
 
 // Pair contains the records of a run with two failures. The zero value means that there are none.
@@ -123,7 +124,7 @@ func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
 		if join == Beside || p.CoreLeads || !end.SetupError.IsZero() {
 			p.Gap = end.Finished.Sub(at)
 			p.End = end
-			p.End.Started = slices.MinFunc([]time.Time{end.Started, at}, time.Time.Compare)
+			p.End.Started = duration.Earlier(end.Started, at)
 			return p
 		}
 	}

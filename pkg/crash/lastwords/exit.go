@@ -21,6 +21,9 @@ const Killed, Terminated = 137, 143
 // Signaled reports whether an exit code shows that another process has ended the program.
 func Signaled(code int32) bool { return code == Killed || code == Terminated }
 
+// IsStopCode reports whether an exit code is a usual one after SIGTERM or SIGKILL.
+func IsStopCode(code int32) bool { return code == 0 || Signaled(code) }
+
 const (
 	// burstPause is the longest time between two errors of one failure. Programs retry each second.
 	burstPause = 1500 * time.Millisecond

@@ -209,8 +209,7 @@ func (e *Evidence) repeatsCode() bool {
 	return !previous.Time.IsZero() && previous.Code == e.Code
 }
 
-// hasStopCode reports whether the exit code is a usual one after SIGTERM or SIGKILL.
-func (e *Evidence) hasStopCode() bool { return e.Code == 0 || lastwords.Signaled(e.Code) }
+func (e *Evidence) hasStopCode() bool { return lastwords.IsStopCode(e.Code) }
 
 // trace returns the trace in the log if it can explain the exit code, or nil.
 func (e *Evidence) trace() *logtrace.Trace {

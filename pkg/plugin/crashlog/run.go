@@ -27,7 +27,7 @@ const lastBeforeKill = 2
 func (l Log) InRun(podUID string, run crash.End) Log {
 	l.PodUID = podUID
 	l.Run = run
-	if hasStopCode := run.Code == 0 || lastwords.Signaled(run.Code); run.Kill == "" && !hasStopCode {
+	if run.Kill == "" && !lastwords.IsStopCode(run.Code) {
 		return l
 	}
 	var last lastwords.Error

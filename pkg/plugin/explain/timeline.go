@@ -74,11 +74,8 @@ func (t *Timeline) name(run string) {
 	}
 }
 
-// Text returns the lines for a terminal, with aligned times. They are not escaped. t can be nil.
+// Text returns the lines for a terminal, with aligned times. They are not escaped.
 func (t *Timeline) Text() (lines []string) {
-	if t == nil {
-		return nil
-	}
 	width := 0
 	for _, l := range t.Lines {
 		width = max(width, len(l.Offset))
@@ -101,9 +98,9 @@ func (t *Timeline) Shows(signature string) bool {
 	return t != nil && slices.Contains(t.groups, signature)
 }
 
-// NoteEnd changes the heading if the container has ended again at a time. t can be nil.
+// NoteEnd changes the heading if the container has ended again at a time.
 func (t *Timeline) NoteEnd(at time.Time) {
-	if t != nil && at.After(t.finished) {
+	if at.After(t.finished) {
 		t.name(earlierRun)
 	}
 }
@@ -127,7 +124,7 @@ func (e *Explanation) setTimeline(evidence *Evidence) {
 		errors = log.Errors()
 	}
 	fatal := slices.IndexFunc(errors, func(e lastwords.Error) bool { return e.Fatal })
-	otherTrace := fatal >= 0 && course.Exit != nil && !isUncaught(course.Exit)
+	otherTrace := fatal >= 0 && course.Exit != nil && !crash.IsUncaught(course.Exit)
 	if !course.Killed() && !course.HasTwoFailures() && !otherTrace {
 		return
 	}
@@ -253,7 +250,7 @@ func traceMoments(course *crash.Course, errors []lastwords.Error) []moment {
 		return []moment{{TimelineLine{Kind: TraceLine, Text: "log: " + errors[i].Text}, errors[i].Time}}
 	}
 	c := course.Exit
-	if c == nil || !isUncaught(c) {
+	if c == nil || !crash.IsUncaught(c) {
 		return nil
 	}
 	s := c.Status.Summary
@@ -262,10 +259,6 @@ func traceMoments(course *crash.Course, errors []lastwords.Error) []moment {
 		m.at = course.Finished.Add(-time.Duration(*seconds) * time.Second)
 	}
 	return []moment{m}
-}
-
-func isUncaught(c *v1alpha1.PodCrash) bool {
-	return crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorUncaught
 }
 
 // stopMoments returns the line of the kubelet, if it has killed the run. log is that of the exit.
@@ -299,7 +292,7 @@ func (e *Explanation) endMoments(course *crash.Course) []moment {
 	}
 	line := TimelineLine{Kind: EndLine, Text: crash.ExitError(course.Code, "")}
 	if c := course.Exit; c != nil {
-		if !course.Killed() && !isUncaught(c) { // no other line has its title
+		if !course.Killed() && !crash.IsUncaught(c) { // no other line has its title
 			line.Text = Title(c)
 		}
 		line.Record = e.otherRecord(c)

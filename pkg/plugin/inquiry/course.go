@@ -270,6 +270,6 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 // canHaveStop reports whether a probe has ended a run, or can have preceded its uncaught error.
 func canHaveStop(course *crash.Course) bool {
 	exit := course.Exit
-	uncaught := exit != nil && crash.KindOf("", exit.Status.Summary) == v1alpha1.ErrorUncaught && !exit.Spec.Process.DuringStop()
+	uncaught := exit != nil && crash.IsUncaught(exit) && !exit.Spec.Process.DuringStop()
 	return course.Kill.ByProbe() || course.Stop.Probe != "" || uncaught && course.Kill == ""
 }

@@ -203,7 +203,7 @@ func isKill(c *v1alpha1.PodCrash) bool {
 // can be nil. The record of an uncaught error can lend its probe to any end in its group. Those of
 // release 0.7.0 have the probe only in the title.
 func namesKill(record, end *v1alpha1.PodCrash) bool {
-	if end == nil || crash.KindOf("", record.Status.Summary) != v1alpha1.ErrorUncaught {
+	if end == nil || !crash.IsUncaught(record) {
 		return isKill(record)
 	}
 	hasProbe := record.Status.Summary.Title != end.Status.Summary.Title
