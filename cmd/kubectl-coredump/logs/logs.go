@@ -119,6 +119,7 @@ func logOfExit(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash, an
 	if c == nil || !crash.IsCoreCrash(c) {
 		return log, false
 	}
+	s = s.ForAnswer() // several steps need the pod and its Events
 	var e explain.Evidence
 	inquiry.Reader{Session: s, Private: true}.AddCourse(ctx, &e, c, s.RecordsAround(ctx, c))
 	log = e.ExitLog

@@ -63,7 +63,7 @@ func TraceTime(log []byte, trace *logtrace.Trace, end time.Time) time.Time {
 func LastBefore(log []byte, n int, t time.Time) (texts []string) {
 	lines := logline.Last(log, Window)
 	for i, l := range slices.Backward(lines) {
-		if len(texts) < n && l.Time.Before(t) && !isFrame(lines, i) {
+		if len(texts) < n && l.Time.Before(t) && !isFrame(logline.Read(l), lines[:i]) {
 			texts = slices.Insert(texts, 0, l.Head())
 		}
 	}
