@@ -56,6 +56,10 @@
 //	test/e2e/testdata/tickets/build-image.sh /tmp/tickets.tar
 //	COREDUMP_TICKETS=/tmp/tickets.tar make e2e E2E=TestTickets
 //
+// TestUnsafeFrontProxyOfTheClusterIsLogged in package integration needs Kubernetes 1.34, because
+// later versions refuse its configuration. "make test-all" runs it only with micromamba and without
+// COREDUMP_COMPILE. Otherwise it is NOT TESTED.
+//
 // The tests of .NET, Erlang and cgo need time, so they run only with "make e2e RUNTIMES=all".
 //
 // With COREDUMP_BACKOFF=1, the kubelet uses its default back-off of five minutes. This command
