@@ -8,6 +8,7 @@
 //	platforms    on nested nodes that imitate k3s, Docker and kind, with the Helm chart
 //	demo         runs "make demo", and checks that it leaves nothing behind
 //	snapshots    with running programs, also on emulated processors
+//	artifacts    with the rendered chart, the manifests and the scripts of the folder artifacts
 //	policies     with the accounts and policies of artifacts/s3; "make test-ceph" adds Ceph RGW
 //	released     with data and settings of the releases
 //	corpus       with crashes of packaged programs
