@@ -34,6 +34,8 @@ func Find(log []byte, crash time.Time) (w Words) {
 	found := lastError(lines, crash)
 	if len(found) == 0 {
 		found = lastSentence(lines, crash)
+	} else {
+		found = append(abortReason(lines, found[0]), found...)
 	}
 	seen := map[string]bool{}
 	found = slices.DeleteFunc(found, func(i int) bool {

@@ -44,7 +44,7 @@ func EndsWithReport(log []byte) bool {
 }
 
 // reportedReason returns the line with the error or the signal in a report just before an end, or
-// nil. A failed assertion outranks the signal of its abort.
+// nil. The reason for an abort outranks its signal.
 func reportedReason(all []*message, end time.Time) *message {
 	for i, m := range slices.Backward(all) {
 		switch {
@@ -57,8 +57,18 @@ func reportedReason(all []*message, end time.Time) *message {
 			if first := slices.IndexFunc(all[:i], explains); first >= 0 && abortSignal.MatchString(m.Text) {
 				return all[first]
 			}
+			if reason := abortReason(linesOf(all), i); reason != nil {
+				return all[reason[0]]
+			}
 			return m
 		}
 	}
 	return nil
+}
+
+func linesOf(all []*message) (lines []logline.Line) {
+	for _, m := range all {
+		lines = append(lines, m.Line)
+	}
+	return lines
 }
