@@ -25,9 +25,10 @@ const (
 	previousCrash = "(an earlier crash ended here)\n"
 )
 
-// Find returns the last words before a crash. They contain no line twice, and none of an earlier
-// crash that the log shows.
+// Find returns the last words before a crash. They contain no line twice, none of an earlier crash
+// that the log shows, and none after the line AfterCrash.
 func Find(log []byte, crash time.Time) (w Words) {
+	log, _ = Split(log)
 	lines := slices.DeleteFunc(sincePrevious(log, crash), func(l logline.Line) bool {
 		return l.Time.After(crash.Add(2*pause)) || l.Empty()
 	})

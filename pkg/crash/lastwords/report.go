@@ -32,6 +32,7 @@ const erlangDump = "Crash dump is being written to: "
 // EndsWithReport reports whether a log ends with the long report of a program about its crash. The
 // last lines of such a report do not explain the crash: they contain a memory map, for example.
 func EndsWithReport(log []byte) bool {
+	log, _ = Split(log)
 	lines := logline.Last(log, Window)
 	if len(lines) == 0 {
 		return false

@@ -24,8 +24,6 @@ const (
 	// gatherTimeout limits the time to gather a crash context. In a scan, other crashes wait for
 	// it.
 	gatherTimeout = 10 * time.Second
-	// relayDelay is the time that a supervisor gets to print the last words of its child.
-	relayDelay = 2 * time.Second
 	// maxContext limits the size of the files of the crash context in memory, in bytes.
 	maxContext = 8 << 20
 )
@@ -72,6 +70,9 @@ func (o *Options) gather(ctx context.Context, c *publish.Crash, pod identity.Con
 // readContext returns the files of the crash context. Those that could not be saved, as on a full
 // disk, are gathered again.
 func (f *file) readContext(ctx context.Context) (files []contextarchive.File, err error) {
+	if f.laterLog.read != nil {
+		f.laterLog.read() // at a shutdown, the upload begins before that is due
+	}
 	names, err := f.entry.ContextFiles()
 	if err != nil {
 		return nil, err
@@ -94,25 +95,5 @@ func (f *file) readContext(ctx context.Context) (files []contextarchive.File, er
 			}
 		}
 	}
-	f.opts.addRelayed(ctx, f.crash, files)
 	return files, nil
-}
-
-// addRelayed replaces the log if a supervisor has printed the last words of the process since it
-// was read. It waits at most until relayDelay after the end of the process.
-func (o *Options) addRelayed(ctx context.Context, c *publish.Crash, files []contextarchive.File) {
-	i := slices.IndexFunc(files, func(f contextarchive.File) bool { return f.Name == contextarchive.LogFile })
-	_, end, crashed := released(c)
-	if i < 0 || !crashed || !c.Container.Verified || !lastwords.IsRelayed(c.Meta.Exe) {
-		return
-	}
-	select {
-	case <-ctx.Done():
-		return
-	case <-time.After(min(time.Until(end), 0) + relayDelay):
-	}
-	log := contextarchive.Find(o.gather(ctx, c, c.Container), contextarchive.LogFile)
-	if lines, _ := lastwords.Relayed(log, c.Meta.PID); lines != nil {
-		files[i].Data = log
-	}
 }

@@ -40,31 +40,3 @@ func TestLastWordsOfThePreviousCrashAreNotRepeated(t *testing.T) {
 		must(t, ledger.AddCrash(id.ContainerID, c.Time().Add(-4*time.Second)))
 	}
 }
-
-func TestUploadHasTheLastWordsThatVarnishPrintsAfterTheDump(t *testing.T) {
-	const saved, late = "saved\n", "Child (7) Panic at: Fri\n2026-01-02T03:04:05Z stderr Assert error\n"
-	f := newFixture(t)
-	e, err := f.spool.Entry(f.entry(t, 0, spool.Outcome{Answered: true}))
-	must(t, err)
-	defer e.Close()
-	must(t, e.WriteFile(spool.ContextDir+"/"+contextarchive.LogFile, []byte(saved)))
-	c, err := publish.Load(e)
-	must(t, err)
-	c.Container.Verified = true
-	c.Meta.CrashTime -= int64(time.Hour)
-	o := &Options{Gather: func(context.Context, cgroup.ID, identity.Container) ([]contextarchive.File, error) {
-		return []contextarchive.File{{Name: contextarchive.LogFile, Data: []byte(late)}}, nil
-	}}
-	for _, p := range []struct {
-		exe  string
-		pid  int64
-		want string
-	}{{"/sbin/varnishd", 7, late}, {"/sbin/varnishd", 8, saved}, {"/app", 7, saved}} {
-		c.Meta.Exe = p.exe
-		c.Meta.PID = p.pid
-		files, err := (&file{opts: o, entry: e, crash: c}).readContext(t.Context())
-		if got := string(contextarchive.Find(files, contextarchive.LogFile)); err != nil || got != p.want {
-			t.Errorf("the log of %s with the PID %d is %q, %v; want %q", p.exe, p.pid, got, err, p.want)
-		}
-	}
-}

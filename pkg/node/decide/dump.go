@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"sync/atomic"
+	"time"
 
 	"k8s.io/klog/v2"
 
@@ -30,6 +31,8 @@ type dump struct {
 	result atomic.Pointer[result]
 	// unsaved is true if a scan has failed to save a file of the crash context.
 	unsaved atomic.Bool
+	// laterLog is for the scans. Uploads use its copy in result.
+	laterLog laterLog
 	// attempts counts the runs of the steps. done is true if the entry only waits for its upload.
 	attempts       int
 	reported, done bool
@@ -40,6 +43,7 @@ type dump struct {
 type result struct {
 	container  identity.Container
 	clusterUID string
+	laterLog   laterLog
 	err        error
 }
 
@@ -53,6 +57,9 @@ func (d *dump) ID() string { return d.name }
 
 // Namespace returns the namespace that the last scan has found.
 func (d *dump) Namespace() string { return d.result.Load().container.Namespace }
+
+// Due implements upload.Delayed.
+func (d *dump) Due() time.Time { return d.result.Load().laterLog.due }
 
 // Path returns the name of the entry, with the prefix spool/.
 func (d *dump) Path() string { return "spool/" + d.name }
@@ -93,7 +100,10 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 		core.Close()
 		return nil, err
 	}
-	f := &file{Reader: spool.NewCoreReader(core, st.Size()), core: core, opts: d.opts, entry: e, crash: c, unsaved: d.unsaved.Load()}
+	f := &file{
+		Reader: spool.NewCoreReader(core, st.Size()), core: core, opts: d.opts, entry: e, crash: c,
+		unsaved: d.unsaved.Load(), laterLog: r.laterLog,
+	}
 	opened = &upload.Opened{
 		Core: upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: st.Size(), Stacks: c.Trace, LogTrace: c.LogTrace},
 		File: f, Context: f.readContext,
@@ -111,8 +121,9 @@ type file struct {
 	opts  *Options
 	entry *spool.Entry
 	crash *publish.Crash
-	// unsaved is that of the dump.
-	unsaved bool
+	// unsaved and laterLog are from the dump.
+	unsaved  bool
+	laterLog laterLog
 }
 
 func (f *file) ReadAt(p []byte, offset int64) (int, error) { return f.core.ReadAt(p, offset) }

@@ -70,8 +70,8 @@ type Recorder interface {
 	LogOf(c *publish.Crash) []byte
 }
 
-// Options configure a Handler. All fields except Exits, Files, Collecting, Memory and Holders are
-// required.
+// Options configure a Handler. All fields except Exits, Files, Collecting, Memory, ExtendLog and
+// Holders are required.
 type Options struct {
 	Spool    *spool.Spool
 	Node     identity.Node
@@ -102,7 +102,9 @@ type Options struct {
 	// LogEnd returns the last lastwords.Window bytes of the log of a container, or
 	// podcontext.ErrLogRemoved.
 	LogEnd func(id cgroup.ID, c identity.Container) ([]byte, error)
-	Copier *podcopy.Copier
+	// ExtendLog is podcontext.Logs.Extend.
+	ExtendLog func(id cgroup.ID, c identity.Container, saved []byte, end time.Time) []byte
+	Copier    *podcopy.Copier
 	// Trace finds the stack traces of a core if corepipe has not; see Tracer.
 	Trace    func(ctx context.Context, core *os.File, files []corestack.File) (*stacktrace.Report, error)
 	Reporter Reporter
@@ -129,8 +131,10 @@ type Handler struct {
 	echoes   echoes
 	// logTurns contains, by namespace, a channel that is closed when a session has read its log.
 	logTurns sync.Map
-	started  time.Time
-	files    coreFiles
+	// extending allows one call of ExtendLog at a time, which limits their memory.
+	extending sync.Mutex
+	started   time.Time
+	files     coreFiles
 
 	mu       sync.Mutex
 	sessions map[string]*session // by entry

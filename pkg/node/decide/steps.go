@@ -60,6 +60,7 @@ var steps = []struct {
 	{(*Handler).report, scanned},                   // told
 	{(*Handler).record, traced | scanned | exited}, // recorded
 	{(*Handler).reportExit, exited},
+	{(*Handler).planLaterLog, scanned}, // context/log.txt
 	{(*Handler).offer, scanned},
 }
 
@@ -165,7 +166,7 @@ func (h *Handler) record(ctx context.Context, j *job) error {
 // offer offers a dump for upload.
 func (h *Handler) offer(_ context.Context, j *job) error {
 	if j.Suppressed() == "" {
-		j.dump.result.Store(&result{container: j.Container, clusterUID: j.ClusterUID})
+		j.dump.result.Store(&result{container: j.Container, clusterUID: j.ClusterUID, laterLog: j.dump.laterLog})
 		j.dump.done = !j.again
 		h.opts.Offer(j.dump)
 	}

@@ -55,7 +55,9 @@ const gap = "(lines can be missing here)\n"
 
 // Continue returns the text of the log of a core, followed by later, which is the end of the same
 // run. Both are only the last lines before their moments, so they can overlap or leave a gap.
+// The result lacks the line lastwords.AfterCrash, so that End shows the end of the run.
 func (l Log) Continue(later []byte) []byte {
+	l.Text = slices.Concat(lastwords.Split(l.Text))
 	own := logline.Last(l.Text, len(l.Text))
 	rest := logline.Last(later, len(later))
 	if l.Similar || len(own) == 0 || len(rest) == 0 {

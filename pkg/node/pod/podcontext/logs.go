@@ -19,7 +19,7 @@ import (
 // searchFactor times Logs.Bytes are read, to find the beginning of a long stack trace.
 const searchFactor = 4
 
-// omitted is the line between the beginning of a stack trace and its end.
+// omitted replaces the lines that exceed the limits, such as the middle of a stack trace.
 const omitted = "(lines omitted)\n"
 
 // Logs reads the logs of containers. Their path is
@@ -51,6 +51,15 @@ func (l Logs) Tail(id cgroup.ID, c identity.Container) ([]byte, error) {
 
 // tail is like Tail, but can return ErrLogRemoved.
 func (l Logs) tail(id cgroup.ID, c identity.Container) ([]byte, error) {
+	lines, err := l.readLines(id, c)
+	if len(lines) == 0 {
+		return nil, err
+	}
+	return l.join(lines), nil
+}
+
+// readLines returns the lines at the end of the log of a container. They can exceed the limits.
+func (l Logs) readLines(id cgroup.ID, c identity.Container) ([][]byte, error) {
 	f, err := l.locate(id, c)
 	if f == nil {
 		return nil, err
@@ -69,7 +78,7 @@ func (l Logs) tail(id cgroup.ID, c identity.Container) ([]byte, error) {
 			lines = parseCRILog(append(older, last...))
 		}
 	}
-	return l.join(lines), nil
+	return lines, nil
 }
 
 // join returns the last lines that are within the limits. If a long stack trace would displace the
@@ -110,8 +119,12 @@ func (l Logs) last(lines [][]byte) []byte {
 		line := lines[first-1] // longer than l.Bytes
 		return append(bytes.Clone(line[len(line)-l.Bytes+1:]), '\n')
 	}
-	text := make([]byte, 0, size)
-	for _, line := range lines[first:] {
+	return asText(lines[first:])
+}
+
+// asText joins lines, and ends each with a newline.
+func asText(lines [][]byte) (text []byte) {
+	for _, line := range lines {
 		text = append(append(text, line...), '\n')
 	}
 	return text

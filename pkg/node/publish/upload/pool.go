@@ -91,7 +91,11 @@ func (p *Pool) Offer(d Dump) bool {
 	p.waiting[d.ID()] = t
 	p.counts[t.namespace]++
 	queueLength.Set(float64(len(p.waiting)))
-	p.queue.Add(t)
+	var delay time.Duration
+	if delayed, ok := d.(Delayed); ok {
+		delay = time.Until(delayed.Due())
+	}
+	p.queue.AddAfter(t, delay)
 	return true
 }
 

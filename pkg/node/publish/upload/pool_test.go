@@ -173,3 +173,27 @@ func TestBackoffGrowsToLimit(t *testing.T) {
 		}
 	}
 }
+
+// delayedDump is due in an hour.
+type delayedDump struct{ *fakeDump }
+
+func (delayedDump) Due() time.Time { return time.Now().Add(time.Hour) }
+
+func TestDelayedDumpDelaysNeitherOthersNorTheShutdown(t *testing.T) {
+	r := start(t, func(o *Options, _ *storagetest.Faulty) {
+		o.Workers = 1
+		o.Grace = testTimeout
+	})
+	delayed := newDump("delayed")
+	next := newDump("next")
+	r.Offer(delayedDump{delayed})
+	r.Offer(next)
+	eventually(t, "the next dump is uploaded", next.removed)
+	if delayed.opens.Load() > 0 {
+		t.Error("the delayed dump was opened, want no attempt before it is due")
+	}
+	r.stop()
+	if r.stored(t)["delayed"] == nil {
+		t.Error("the delayed dump is not stored, want its upload at the shutdown")
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/stacktrace"
@@ -35,6 +36,12 @@ type Dump interface {
 	// Release is called when the pool no longer has the dump, because it is stored, quarantined,
 	// gone or changed. It is not called at a shutdown.
 	Release()
+}
+
+// Delayed is a Dump that should not be uploaded at once. It needs no worker while it waits.
+type Delayed interface {
+	// Due returns the earliest time of the upload, or zero. A shutdown ignores it.
+	Due() time.Time
 }
 
 // Core describes the core file of a dump.
