@@ -46,6 +46,7 @@
 //	the rule for groups                      frames; never change a row of a released rule
 //	the log line that counts as last words   lastwords/dump.go, lastwords/exit.go
 //	the class of an error                    lastwords/class.go; it determines groups
+//	an error of the kernel that gets advice  lastwords/refusal.go
 //	the level or meaning of a log line       pkg/stacktrace/logline; its roles determine groups
 //	when a logged trace is the cause         pkg/stacktrace/logtrace/logged.go
 //	evidence about an exit                   podexit/evidence.go

@@ -25,6 +25,7 @@
 //	which log is shown                       cluster/logs.go
 //	which heap dump or file is offered       explain/offer.go
 //	the settings for the dump of a runtime   explain/runtimes.go
+//	advice for a restriction of the pod      explain/restrictions.go
 //	an exit without a record                 inquiry/runs.go
 //	when a container has recovered           podstate/health.go
 //	when a workload fails, or is linked      now/state.go, now/evidence.go, now/link.go

@@ -1,0 +1,76 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/plugin/clustertest"
+)
+
+// expectOnly checks that of all texts, the last output has exactly the wanted ones.
+func expectOnly(t *testing.T, c *clustertest.Cluster, all []string, want ...string) {
+	t.Helper()
+	for _, text := range all {
+		if wanted := slices.Contains(want, text); strings.Contains(c.Out.String(), text) != wanted {
+			t.Errorf("the output must contain %q: %t\n%s", text, wanted, &c.Out)
+		}
+	}
+}
+
+func TestRefusalOfTheKernelHasAdviceWithAndWithoutARecord(t *testing.T) {
+	const capability, pids, seccomp, volume = "capabilities.add", "podPidsLimit", "seccompProfile", "volume is full"
+	all := []string{capability, pids, seccomp, volume, "Unconfined"}
+	for line, want := range map[string]string{
+		"exec /httpd: operation not permitted":                      capability,
+		"Failed to create thread: Resource temporarily unavailable": pids,
+		"pthread_create failed: Operation not permitted":            seccomp,
+		"[signal SIGBUS: bus error code=0x2 addr=0x7f pc=0x1]":      volume,
+		"chown: Operation not permitted":                            "",
+	} {
+		c := clustertest.New(t, Command)
+		c.Restarted(time.Minute, line)
+		c.Expect(4, []string{line}, "info", "pay-0")
+		expectOnly(t, c, all, want)
+		record := c.Exit("pay-0", time.Minute, line)
+		for _, target := range []string{record.Name, "group/" + crashgroup.Name(record)} {
+			c.Expect(0, []string{line}, "info", target)
+			expectOnly(t, c, all, want)
+		}
+	}
+}
+
+func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
+	const signal, user, file, itself = "usually follows SIGABRT", "runAsUser", "allowPrivilegeEscalation: false", "PR_SET_DUMPABLE"
+	abort := clustertest.Death{Code: 134, Reason: "Error"}
+	for name, test := range map[string]struct {
+		death        clustertest.Death
+		reason, spec string
+		want         []string
+	}{
+		"deleted pod":  {abort, "exited", "", []string{signal, user, file}},
+		"root":         {abort, "exited", "securityContext: {runAsUser: 0}", []string{signal, user, file}},
+		"user":         {abort, "exited", "securityContext: {runAsUser: 1000}", []string{signal, file}},
+		"restricted":   {abort, "exited", "securityContext: {runAsNonRoot: true, allowPrivilegeEscalation: false}", []string{signal, itself}},
+		"mode none":    {abort, crash.ReasonModeNone, "", []string{signal}},
+		"mode file":    {abort, crash.ReasonNotCapturing, "", []string{signal}},
+		"caught fault": {clustertest.Death{Code: 134, Signal: "SIGABRT"}, "exited", "", nil},
+		"no fault":     {clustertest.ExitCode, "exited", "", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := clustertest.New(t, Command)
+			end := endWithSpec(t, c, test.death, "", test.spec)
+			end.Status.Core.Reason = test.reason
+			for _, target := range []string{end.Name, "group/" + crashgroup.Name(end)} {
+				c.Expect(0, nil, "info", target)
+				expectOnly(t, c, []string{signal, user, file, itself}, test.want...)
+			}
+		})
+	}
+}

@@ -1,0 +1,104 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package lastwords
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.io/coredump/pkg/stacktrace/logline"
+)
+
+// Refusal is a request that the kernel has refused, often because of a restriction of the pod. It
+// only selects advice. Unlike a Class, it is not stored, and determines no group.
+type Refusal int
+
+const (
+	// NoRefusal means that the log shows none.
+	NoRefusal Refusal = iota
+	// ExecDenied is EPERM from execve(2). See "capability-dumb binaries" in capabilities(7).
+	ExecDenied
+	// NoMoreTasks is EAGAIN from fork(2) or pthread_create(3).
+	NoMoreTasks
+	// ThreadDenied is EPERM from pthread_create(3).
+	ThreadDenied
+	// NoPage is SIGBUS with the code BUS_ADRERR, as Go reports it. See mmap(2).
+	NoPage
+)
+
+// These patterns match calls and errors, in lower case. Add no words of single programs.
+const (
+	newThread = `(?:thread_create|\bthread creation|` +
+		`\b(?:creat(?:e|ing)|start(?:ing)?|spawn(?:ing)?) (?:[\w-]+ ){0,3}threads?\b)`
+	newProcess = `(?:^|[^a-z/-])(?:v?fork(?:ing|[_/]exec)?|spawn(?:sync)?)\b`
+	program    = `(?:^|[ "])(?:fork/)?exec(?:v[ep]?)?[:( ]+(?:user process caused|container process \S+|\S+)(?: failed)?:? "?`
+
+	eagain = `(?:resource temporarily unavailable|\beagain\b|\b(?:errno|os error|os \{ code)\W{1,3}11\b)`
+	eperm  = `(?:operation not permitted|\beperm\b|\b(?:errno|os error|os \{ code)\W{1,3}1\b)`
+)
+
+// failed matches a call with its error, in either order. In a chain such as "start thread: lock:
+// ERROR", the error belongs to the last call.
+func failed(call, err string) *regexp.Regexp {
+	return regexp.MustCompile(call + `[^:]*:?(?: retry:)?[^:]*` + err + `|` + err + `.*` + call)
+}
+
+var refusals = []struct {
+	refusal Refusal
+	pattern *regexp.Regexp
+}{
+	{ExecDenied, regexp.MustCompile(program + eperm)},
+	{NoMoreTasks, failed(`(?:`+newThread+`|`+newProcess+`)`, eagain)},
+	{ThreadDenied, failed(newThread, eperm)},
+	{NoPage, regexp.MustCompile(`^\[signal sigbus: bus error code=0x2 |^sigbus: bus error pc=\S+ m=\d+ sigcode=2\b`)},
+}
+
+// cannotExecute is the exit code of a shell that has found a command, but cannot execute it.
+const cannotExecute = 126
+
+// Refusal returns the refusal in the last words. Unless their class names another cause, it also
+// searches the last moment of the log, because a runtime often logs the kernel's error just before
+// its own. code is the exit code, or 0 for a dump.
+func (w Words) Refusal(log []byte, code int32) Refusal {
+	texts := w.Lines
+	hasOtherCause := w.Class != "" && w.Class != permissionDenied
+	if hasOtherCause {
+		texts = texts[:min(len(texts), 1)]
+	} else if len(texts) > 0 {
+		texts = slices.Concat(texts, lastMoment(log))
+	}
+	for _, text := range texts {
+		text = strings.ToLower(text)
+		for _, row := range refusals {
+			if row.pattern.MatchString(text) {
+				return row.refusal
+			}
+		}
+		if code == cannotExecute && strings.HasSuffix(text, ": operation not permitted") {
+			return ExecDenied
+		}
+	}
+	return NoRefusal
+}
+
+// lastMoment returns the last messages before a crash that the program has not tolerated, newest
+// first. An exception begins with the source line of its call, and Go's code with its signal.
+func lastMoment(log []byte) (texts []string) {
+	log, _ = Split(log)
+	all := logline.Messages(logline.Last(log, Window))
+	for i, m := range slices.Backward(all) {
+		continues := i > 0 && (m.NamesException() && all[i-1].Indented() || beginsGoReport(all[i-1].Line))
+		switch {
+		case all[len(all)-1].Time.Sub(m.Time) > pause:
+			return texts
+		case m.Is(logline.Tolerated):
+		case continues:
+			texts = append(texts, all[i-1].Text+" "+m.Text)
+		default:
+			texts = append(texts, m.Text)
+		}
+	}
+	return texts
+}

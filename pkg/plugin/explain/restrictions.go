@@ -1,0 +1,89 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package explain
+
+import (
+	"cmp"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/lastwords"
+)
+
+// refusalAdvice has the probable causes of each refusal, and their remedies. It never advises to
+// turn seccomp off.
+var refusalAdvice = map[lastwords.Refusal]string{
+	lastwords.ExecDenied: "The file probably has a capability that the container lacks; getcap FILE shows it. " +
+		"Add it to securityContext.capabilities.add, or remove it in the image with setcap -r FILE.",
+	lastwords.NoMoreTasks: "A thread or a process could not start, probably because of the pod's limit on PIDs. " +
+		"Start fewer of them, or ask an administrator to raise the kubelet's podPidsLimit. " +
+		"A low ulimit -u or ulimit -v has the same effect.",
+	lastwords.ThreadDenied: "A thread could not start, probably because seccomp refuses clone3, or because the thread " +
+		"requests a real-time priority. Allow clone3 in the seccompProfile, or use RuntimeDefault with a current " +
+		"container runtime. If the program sets a priority, turn that off.",
+	lastwords.NoPage: "The signal was SIGBUS, so probably a mapped file was truncated, or its volume is full. " +
+		"Enlarge that volume or its sizeLimit, and check what shortens the file.",
+}
+
+// restrictionAdvice returns the advice for a refusal in the log, or "".
+func (e *Explanation) restrictionAdvice() string {
+	exit := cmp.Or(e.crash.Spec.Process.Exit, &v1alpha1.ContainerExit{})
+	return refusalAdvice[e.Log.Words.Refusal(e.Log.Text, exit.Code)]
+}
+
+// SignalNote returns a sentence with the signal for which an exit code stands, or "".
+func SignalNote(code int32) string {
+	if signal := corefile.SignalName(int(crash.ExitSignal(code).Signal)); signal != "" {
+		return fmt.Sprintf("Exit code %d usually follows %s.", code, signal)
+	}
+	return ""
+}
+
+// isRecordedFault reports whether a node has recorded an exit with the code of a fault that the
+// program has not reported itself.
+func isRecordedFault(c *v1alpha1.PodCrash) bool {
+	exit := c.Spec.Process.Exit
+	return c.Name != "" && exit != nil && crash.IsFault(exit.Code) && !isOOMKill(c) && nativeCrash(c, nil) == nil
+}
+
+// faultNote returns SignalNote for a recorded fault, or "".
+func faultNote(c *v1alpha1.PodCrash) string {
+	if !isRecordedFault(c) {
+		return ""
+	}
+	return SignalNote(c.Spec.Process.Exit.Code)
+}
+
+// lacksCoreOfFault reports whether a fault has left no core on a node that captures cores.
+func (e *Explanation) lacksCoreOfFault() bool {
+	reason := e.crash.Status.Core.Reason
+	captures := reason != crash.ReasonModeNone && reason != crash.ReasonNotCapturing
+	return isRecordedFault(e.crash) && captures && e.pair.Core == nil
+}
+
+// dumpableAdvice says why the kernel can have refused a core, and how to get one. It omits the
+// causes that the spec rules out. See PR_SET_DUMPABLE in prctl(2).
+func (s *setup) dumpableAdvice() string {
+	own := cmp.Or(s.container.SecurityContext, &corev1.SecurityContext{})
+	pod := cmp.Or(s.pod.Spec.SecurityContext, &corev1.PodSecurityContext{})
+	isNonRoot := *cmp.Or(own.RunAsUser, pod.RunAsUser, new(int64)) != 0 || *cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))
+	var causes, steps []string
+	if !isNonRoot {
+		causes = append(causes, "the process changed its user")
+		steps = append(steps, "Start it as its final user with runAsUser, and remove its own setting for the user.")
+	}
+	if *cmp.Or(own.AllowPrivilegeEscalation, new(true)) {
+		causes = append(causes, "the program has file capabilities")
+		steps = append(steps, "If it works without file capabilities, set allowPrivilegeEscalation: false.")
+	}
+	if causes == nil {
+		causes = []string{"the program chose this exit code itself, or turned its dumps off"}
+		steps = []string{"Check its signal handlers, and its calls of prctl(PR_SET_DUMPABLE)."}
+	}
+	return "There is no core, probably because " + join(", or ", causes...) + ". " + join(" ", steps...)
+}
