@@ -140,6 +140,11 @@ func pullSecretsOf(ctx context.Context, d *download.Downloader, dump *v1alpha1.C
 	return names
 }
 
+// pullAdvice follows a failed pull. Since Kubernetes 1.35, the kubelet also checks the credentials
+// for an image that it has already pulled (KEP-2535).
+const pullAdvice = "A private image can need --image-pull-secret once the crashed pod is gone, " +
+	"even if the node has that image."
+
 // waitForPod waits until all containers of the pod run. Its errors contain advice.
 func waitForPod(ctx context.Context, d *download.Downloader, name string, o *options) error {
 	advice := "The debugger image needs sh and sleep. " +
@@ -167,6 +172,8 @@ func waitForPod(ctx context.Context, d *download.Downloader, name string, o *opt
 		err = fmt.Errorf("%w%s", context.Cause(limited), cli.Enclose(": ", cli.Line(reason), ""))
 		if pod != nil && pod.Spec.NodeName == "" {
 			advice = "If the nodes have too few free resources, use smaller --requests."
+		} else if strings.Contains(reason, "ImagePull") { // ErrImagePull or ImagePullBackOff
+			advice = pullAdvice + "\n" + advice
 		}
 	}
 	if err != nil {

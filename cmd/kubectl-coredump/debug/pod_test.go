@@ -183,3 +183,17 @@ func TestDebugPodOmitsItsIDsOnlyAfterTheirRefusal(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedPullOfTheDebugPodNamesThePullSecret(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Dump("checkout", time.Hour, []byte("core"))
+	c.Serve = func(http.ResponseWriter, *http.Request) bool {
+		for _, pod := range c.Pods {
+			pod.Spec.NodeName = "node-1"
+			waiting := &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff"}
+			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{State: corev1.ContainerState{Waiting: waiting}}}
+		}
+		return false
+	}
+	c.Expect(1, []string{"ImagePullBackOff", "--image-pull-secret"}, "debug", "checkout", "--debugger-image=gdb", "--wait=100ms")
+}
