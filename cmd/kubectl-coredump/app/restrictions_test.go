@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/clustertest"
@@ -72,5 +75,20 @@ func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
 				expectOnly(t, c, []string{signal, user, file, itself}, test.want...)
 			}
 		})
+	}
+}
+
+func TestKillWithoutARecordOmitsALimitThatMayHaveChanged(t *testing.T) {
+	const limit, changed = "512Mi", "limit may have changed"
+	for generation, want := range map[int64]string{0: limit, 1: limit, 2: changed} {
+		c := clustertest.New(t, Command)
+		end := c.Restarted(time.Minute).LastTerminationState.Terminated
+		end.ExitCode = clustertest.OOMKill.Code
+		end.Reason = clustertest.OOMKill.Reason
+		limits := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("512Mi")}
+		c.Pods["pay-0"].Spec.Containers = []corev1.Container{{Name: "app", Resources: corev1.ResourceRequirements{Limits: limits}}}
+		c.Pods["pay-0"].Generation = generation
+		c.Expect(4, []string{"out of memory"}, "info", "pay-0")
+		expectOnly(t, c, []string{limit, changed, "has no limit"}, want)
 	}
 }

@@ -73,6 +73,17 @@ func Explain(c *v1alpha1.PodCrash) *Explanation {
 	return e
 }
 
+// ExplainUnknownLimit is like Explain, for an exit from the status of a pod that has changed.
+func ExplainUnknownLimit(c *v1alpha1.PodCrash) *Explanation {
+	if newKill(c) == nil {
+		return Explain(c)
+	}
+	return &Explanation{
+		Sentences: []string{"The pod was modified, so its memory limit may have changed since the kill."},
+		Next:      "Raise the limit, unless you already have. " + afterRaising,
+	}
+}
+
 // explainFullHeap returns nil unless the runtime has ended the program for lack of memory.
 func explainFullHeap(c *v1alpha1.PodCrash) (e *Explanation) {
 	p := &c.Spec.Process

@@ -9,6 +9,10 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
+// afterRaising says what a higher limit shows.
+const afterRaising = "If the memory then levels off, the limit was too low. " +
+	"If the kill only comes later, look for a leak."
+
 // raise returns the advice to raise a limit, without a capital letter or a period.
 func raise(limit int64) string { return "raise the limit of " + quantity(limit) }
 
@@ -59,8 +63,7 @@ func (k *kill) next() (advice string, limitedHeap stacktrace.Language) {
 			"If the kills continue, the memory is outside of the heap.", quantity(k.limit), h.collector.limitTo(k.limit/2)), h.language
 	}
 	return unlessEmpty("Check what %s allocates, also through libraries. ", k.running()) +
-		"To find the cause, " + raised + ". If the memory then levels off, the limit was too low. " +
-		"If the kill only comes later, look for a leak." + k.collectEarlier(), ""
+		"To find the cause, " + raised + ". " + afterRaising + k.collectEarlier(), ""
 }
 
 // collectEarlier returns a sentence with a leading space if GOMEMLIMIT could prevent the kill. That

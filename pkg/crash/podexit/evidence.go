@@ -33,7 +33,7 @@ type Run struct {
 	// Unseen is true if the runtime has not seen the end, as after a power failure of the node.
 	// Code and Finished then say nothing.
 	Unseen bool `json:"unseen,omitempty"`
-	// MemoryLimit is in bytes, or 0 without a limit.
+	// MemoryLimit is in bytes, or 0 without a limit. FromPod omits a limit that may have changed.
 	MemoryLimit int64 `json:"memoryLimit,omitempty"`
 	// Ending is StartFailed, WorkerKilled or "".
 	Ending v1alpha1.Ending `json:"ending,omitempty"`

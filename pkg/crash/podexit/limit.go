@@ -23,3 +23,10 @@ func MemoryLimit(pod *corev1.Pod, c *corev1.Container) int64 {
 	limit := Limit(pod, c, corev1.ResourceMemory)
 	return limit.Value()
 }
+
+// LimitMayHaveChanged reports whether an ended run can have had another memory limit than the spec
+// has now. A resize raises the generation of a pod, as do other changes. It cannot remove a limit.
+func LimitMayHaveChanged(pod *corev1.Pod, container string) bool {
+	spec, _ := find(pod, container)
+	return pod.Generation > 1 && MemoryLimit(pod, spec) > 0
+}

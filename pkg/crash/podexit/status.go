@@ -125,7 +125,9 @@ func FromPod(pod *corev1.Pod, container string, end *corev1.ContainerStateTermin
 	e.JobExpired = new(false)
 	e.Log = &Log{}
 	spec, _ := find(pod, container)
-	e.MemoryLimit = MemoryLimit(pod, spec)
+	if !LimitMayHaveChanged(pod, container) {
+		e.MemoryLimit = MemoryLimit(pod, spec)
+	}
 	if e.Ending == "" {
 		s.Termination = end.Message
 	}
