@@ -66,3 +66,14 @@ func (c Curve) until(age time.Duration) Curve {
 	}
 	return c
 }
+
+// Growth returns by how much the memory has grown after the first fifth of the time, or 0, and the
+// rest of that time. All programs grow at their start.
+func (c Curve) Growth() (int64, time.Duration) {
+	for _, s := range c {
+		if Age(s) <= Age(c[0])/5*4 {
+			return max(Used(c.Last())-Used(s), 0), Age(s)
+		}
+	}
+	return 0, 0
+}

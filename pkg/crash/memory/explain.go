@@ -143,8 +143,11 @@ func (k *kill) explain() *Explanation {
 	if k.leftover > k.limit/10 {
 		e.add("Ended runs have left %s in %s, which counts toward the limit of the pod.", MiB(k.leftover), Shared)
 	}
+	if k.pod != nil {
+		k.describePod(e)
+	}
 	e.Next, e.LimitedHeap = k.next()
-	if k.cause() == inShared && k.limit > 0 { // the processes do not matter
+	if k.cause() >= inOtherContainer && k.limit > 0 { // its own processes do not matter
 		return e
 	}
 	switch {

@@ -54,7 +54,7 @@ func ExplainGroup(crashes []v1alpha1.PodCrash) *Explanation {
 	e.Sentences = append(e.Sentences, run...)
 	if runs, longest := shortRuns(kills); longest > 0 && shown.cause() == atStart {
 		e.Next = fmt.Sprintf("The container was %s in the last %s: %s.",
-			killedWithin(longest), runs, raise(shown.limit))
+			killedWithin(longest), runs, shown.raise())
 	}
 	if i := slices.IndexFunc(kills, shown.needsMore); i >= 0 {
 		size, _ := kills[i].curve.plateau()

@@ -22,16 +22,17 @@ const maxProfileAge = 10 * time.Minute
 type cause int
 
 const (
-	unknown       cause = iota
-	onlyCurve           // the samples have a shape, which can be unclear
-	atStart             // the run was too short for a shape
-	largestHolder       // a variable holds a part of the memory, and may have grown
-	inProcesses         // several processes share the memory
-	largeHeap           // the heap of Java and the rest do not fit into the limit
-	outsideHeap         // most of the memory is outside of the heap of Java or Node.js
-	inHolder            // a function or a variable holds much of the memory, or has grown
-	inGoroutines        // the stacks of goroutines hold much of it
-	inShared            // tmpfs or shared memory does
+	unknown          cause = iota
+	onlyCurve              // the samples have a shape, which can be unclear
+	atStart                // the run was too short for a shape
+	largestHolder          // a variable holds a part of the memory, and may have grown
+	inProcesses            // several processes share the memory
+	largeHeap              // the heap of Java and the rest do not fit into the limit
+	outsideHeap            // most of the memory is outside of the heap of Java or Node.js
+	inHolder               // a function or a variable holds much of the memory, or has grown
+	inGoroutines           // the stacks of goroutines hold much of it
+	inOtherContainer       // another container has grown into the limit of the pod
+	inShared               // tmpfs or shared memory holds much of the memory
 )
 
 // kill contains the evidence in the record of an OOM kill.
@@ -45,6 +46,8 @@ type kill struct {
 	worker bool
 	// leftover is the part of limit that files take which the samples do not show.
 	leftover int64
+	// pod is nil unless other containers have taken much of limit.
+	pod *v1alpha1.PodMemory
 	// curve is nil without samples. The remaining fields are then empty.
 	curve      Curve
 	shape      shape
@@ -68,6 +71,7 @@ func newKill(c *v1alpha1.PodCrash) *kill {
 	}
 	k := &kill{record: c, limit: e.MemoryLimit, curve: Of(e), ran: time.Duration(e.RunMilliseconds) * time.Millisecond}
 	k.leftover = min(max(e.LeftoverBytes, 0), k.limit)
+	k.pod = sharedLimit(e)
 	if k.ran == 0 && !e.StartTime.IsZero() {
 		k.ran = max(c.Spec.Process.Time.Sub(e.StartTime.Time)+time.Second, 0) // both are rounded down
 	}
@@ -76,7 +80,7 @@ func newKill(c *v1alpha1.PodCrash) *kill {
 	}
 	if k.curve != nil {
 		k.last = k.curve.Last()
-		k.top = max(k.limit, Used(k.last))
+		k.top = max(k.available(), Used(k.last))
 		k.shape, k.from = k.curve.shape(k.top)
 		k.stall = k.curve.stall(k.top)
 		k.heap = newHeap(cmp.Or(e.Memory.Heap, e.Memory.OtherHeap))
@@ -91,6 +95,8 @@ func (k *kill) cause() cause {
 	switch blamed, _ := k.blame(); {
 	case mostlyFiles:
 		return inShared
+	case k.otherGrew():
+		return inOtherContainer
 	case blamed != unknown:
 		return blamed
 	case k.short():
@@ -130,6 +136,8 @@ func (k *kill) details() string {
 		return ""
 	case cause == inShared:
 		return share(k.last.Shared+k.leftover, k.limit) + " in " + Shared
+	case cause == inOtherContainer:
+		return "container " + k.pod.Largest + " grew to " + share(k.pod.LargestBytes, k.pod.Limit) + ", the pod's limit"
 	case cause == inGoroutines:
 		return "about " + words.Count(holder.goroutines, "goroutine") + " wait in " + holder.Name
 	case cause == inHolder && k.heap.Python != nil:

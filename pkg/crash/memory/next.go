@@ -21,13 +21,16 @@ func raise(limit int64) string { return "raise the limit of " + quantity(limit) 
 func (k *kill) next() (advice string, limitedHeap stacktrace.Language) {
 	h := k.heap
 	_, holder := k.blame()
-	raised := raise(k.limit)
+	raised := k.raise()
 	switch cause := k.cause(); {
 	case k.limit == 0:
 		return "Set a memory request that covers what the container needs, and a limit.", ""
 	case cause == inShared:
 		return "Remove the files in /dev/shm and in emptyDir volumes with the medium Memory, or replace the pod, " +
 			"because they survive restarts of the container. If the program needs them, move them to a disk, or " + raised + ".", ""
+	case cause == inOtherContainer:
+		return fmt.Sprintf("Check why container %s grows, because it has probably caused this kill. If it needs that much, %s. "+
+			"If not, give it its own memory limit and a small request.", k.pod.Largest, raised), ""
 	case cause == inGoroutines:
 		return fmt.Sprintf("Check why the goroutines in %s do not end, and add a timeout or a cancellation. "+
 			"If the program needs all of them, %s.", holder.Name, raised), ""

@@ -59,6 +59,7 @@ func GetOpenAPIDefinitions(ref common.ReferenceCallback) map[string]common.OpenA
 		v1alpha1.PodCrashList{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_PodCrashList(ref),
 		v1alpha1.PodCrashLog{}.OpenAPIModelName():            schema_pkg_apis_coredump_v1alpha1_PodCrashLog(ref),
 		v1alpha1.PodCrashStatus{}.OpenAPIModelName():         schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref),
+		v1alpha1.PodMemory{}.OpenAPIModelName():              schema_pkg_apis_coredump_v1alpha1_PodMemory(ref),
 		v1alpha1.PresignedURL{}.OpenAPIModelName():           schema_pkg_apis_coredump_v1alpha1_PresignedURL(ref),
 		v1alpha1.PresignedURLStatus{}.OpenAPIModelName():     schema_pkg_apis_coredump_v1alpha1_PresignedURLStatus(ref),
 		v1alpha1.Process{}.OpenAPIModelName():                schema_pkg_apis_coredump_v1alpha1_Process(ref),
@@ -340,12 +341,18 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 							Format:      "int64",
 						},
 					},
+					"podMemory": {
+						SchemaProps: spec.SchemaProps{
+							Description: "podMemory is set after an OOM kill if the other containers have left less of the pod's memory limit than memoryLimit. Older records lack it.",
+							Ref:         ref(v1alpha1.PodMemory{}.OpenAPIModelName()),
+						},
+					},
 				},
 				Required: []string{"code"},
 			},
 		},
 		Dependencies: []string{
-			v1alpha1.FailedProbe{}.OpenAPIModelName(), v1alpha1.MemoryUsage{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
+			v1alpha1.FailedProbe{}.OpenAPIModelName(), v1alpha1.MemoryUsage{}.OpenAPIModelName(), v1alpha1.PodMemory{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
 	}
 }
 
@@ -2883,6 +2890,66 @@ func schema_pkg_apis_coredump_v1alpha1_PodCrashStatus(ref common.ReferenceCallba
 		},
 		Dependencies: []string{
 			v1alpha1.CoreStatus{}.OpenAPIModelName(), v1alpha1.CrashRepeats{}.OpenAPIModelName(), v1alpha1.CrashSummary{}.OpenAPIModelName(), v1.Time{}.OpenAPIModelName()},
+	}
+}
+
+func schema_pkg_apis_coredump_v1alpha1_PodMemory(ref common.ReferenceCallback) common.OpenAPIDefinition {
+	return common.OpenAPIDefinition{
+		Schema: spec.Schema{
+			SchemaProps: spec.SchemaProps{
+				Description: "PodMemory describes the other containers that shared the memory limit of a pod at an OOM kill. Sizes are in bytes, and count the same memory as a MemorySample.",
+				Type:        []string{"object"},
+				Properties: map[string]spec.Schema{
+					"limit": {
+						SchemaProps: spec.SchemaProps{
+							Description: "limit is the memory limit of the pod.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"otherBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "otherBytes is the memory of all other containers.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"largest": {
+						SchemaProps: spec.SchemaProps{
+							Description: "largest is the name of the largest other container.",
+							Default:     "",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
+					"largestBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "largestBytes is the memory of that container.",
+							Default:     0,
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"growthBytes": {
+						SchemaProps: spec.SchemaProps{
+							Description: "growthBytes is by how much that container has grown in growthSeconds, or 0.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+					"growthSeconds": {
+						SchemaProps: spec.SchemaProps{
+							Description: "growthSeconds is a time before the kill. It omits the start of that container.",
+							Type:        []string{"integer"},
+							Format:      "int64",
+						},
+					},
+				},
+				Required: []string{"limit", "otherBytes", "largest", "largestBytes"},
+			},
+		},
 	}
 }
 

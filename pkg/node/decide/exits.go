@@ -199,7 +199,11 @@ func (h *Handler) lastDump(exit *exits.Exit) (last time.Time, err error) {
 
 // readKills adds what the cgroups show about OOM kills at an exit. They change while it waits.
 func (h *Handler) readKills(ctx context.Context, e *exits.Exit) {
-	mayLackMemory := e.Ending == v1alpha1.EndingStartFailed || e.Ending == "" && (e.Reason == crash.OOMKilled || e.Code == lastwords.Killed)
+	mayBeOOMKill := e.Reason == crash.OOMKilled || e.Code == lastwords.Killed
+	if mayBeOOMKill && e.PodMemory == nil {
+		e.PodMemory = h.opts.Memory.PodMemory(e.PodUID, h.opts.Exits.OtherNames(e), e.Finished, e.MemoryLimit)
+	}
+	mayLackMemory := e.Ending == v1alpha1.EndingStartFailed || e.Ending == "" && mayBeOOMKill
 	if mayLackMemory && e.Leftover == 0 {
 		e.Leftover = h.opts.Memory.Leftover(e.ID, e.MemoryLimit)
 	}

@@ -56,6 +56,9 @@ func (c *Crash) exitRecord(p *v1alpha1.PodCrash) {
 		crash.SetDetails(p.Status.Summary, cmp.Or(c.LastSnapshot.HangTitle, c.LastSnapshot.Location))
 	}
 	p.Spec.Process.Exit.LeftoverBytes = e.Leftover
+	if p.Status.Summary.Code == crash.OutOfMemory {
+		p.Spec.Process.Exit.PodMemory = e.PodMemory
+	}
 	memory.Set(p, e.Memory)
 }
 

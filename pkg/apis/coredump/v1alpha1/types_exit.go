@@ -64,6 +64,29 @@ type ContainerExit struct {
 	// if it is unknown, or if the trace does not explain the end.
 	// +optional
 	TraceSeconds *int64 `json:"traceSeconds,omitempty"`
+	// podMemory is set after an OOM kill if the other containers have left less of the pod's memory
+	// limit than memoryLimit. Older records lack it.
+	// +optional
+	PodMemory *PodMemory `json:"podMemory,omitempty"`
+}
+
+// PodMemory describes the other containers that shared the memory limit of a pod at an OOM kill.
+// Sizes are in bytes, and count the same memory as a MemorySample.
+type PodMemory struct {
+	// limit is the memory limit of the pod.
+	Limit int64 `json:"limit"`
+	// otherBytes is the memory of all other containers.
+	OtherBytes int64 `json:"otherBytes"`
+	// largest is the name of the largest other container.
+	Largest string `json:"largest"`
+	// largestBytes is the memory of that container.
+	LargestBytes int64 `json:"largestBytes"`
+	// growthBytes is by how much that container has grown in growthSeconds, or 0.
+	// +optional
+	GrowthBytes int64 `json:"growthBytes,omitempty"`
+	// growthSeconds is a time before the kill. It omits the start of that container.
+	// +optional
+	GrowthSeconds int64 `json:"growthSeconds,omitempty"`
 }
 
 // FailedProbe describes the probe after which the kubelet has stopped a run. The stop is the time

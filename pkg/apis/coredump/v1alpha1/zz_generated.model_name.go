@@ -204,6 +204,11 @@ func (in PodCrashStatus) OpenAPIModelName() string {
 }
 
 // OpenAPIModelName returns the OpenAPI model name for this type.
+func (in PodMemory) OpenAPIModelName() string {
+	return "io.example.coredump.v1alpha1.PodMemory"
+}
+
+// OpenAPIModelName returns the OpenAPI model name for this type.
 func (in PresignedURL) OpenAPIModelName() string {
 	return "io.example.coredump.v1alpha1.PresignedURL"
 }

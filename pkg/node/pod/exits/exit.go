@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/identity"
 )
 
@@ -41,6 +42,8 @@ type Exit struct {
 	Memory *v1alpha1.MemoryUsage `json:"memory,omitempty"`
 	// Leftover is v1alpha1.ContainerExit.LeftoverBytes.
 	Leftover int64 `json:"leftover,omitempty"`
+	// PodMemory is v1alpha1.ContainerExit.PodMemory.
+	PodMemory *v1alpha1.PodMemory `json:"podMemory,omitempty"`
 
 	// Join is nil unless the exit is joined with a core file; see Watcher.Join.
 	Join *Join `json:"join,omitempty"`
@@ -132,6 +135,17 @@ func (w *Watcher) OthersKilled(ctx context.Context, e *Exit, since time.Time) bo
 		killed := s.Reason == crash.OOMKilled || s.ExitCode == lastwords.Killed
 		return ran && killed
 	})
+}
+
+// OtherNames returns the names of the other containers in the pod of an exit, by their runs.
+func (w *Watcher) OtherNames(e *Exit) map[cgroup.ID]string {
+	names := map[cgroup.ID]string{}
+	for _, c := range w.others(e) {
+		if c.Name != e.Name {
+			names[c.ID] = c.Name
+		}
+	}
+	return names
 }
 
 // others returns the other runs in the sandbox of an exit, oldest first.

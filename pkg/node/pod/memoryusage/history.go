@@ -74,6 +74,22 @@ func (h history) until(end time.Time) history {
 	return nil
 }
 
+// milliseconds returns the time from t to an end. h must have a sample. Only end lacks the
+// monotonic clock, so a change of the time does not alter the curve.
+func (h history) milliseconds(t, end time.Time) int64 {
+	last := h[len(h)-1].time
+	return max(end.Sub(last)+last.Sub(t), 0).Milliseconds()
+}
+
+// samples returns the history before an end in the form of the API.
+func (h history) samples(end time.Time) (all []v1alpha1.MemorySample) {
+	for _, m := range h {
+		age := h.milliseconds(m.time, end)
+		all = append(all, v1alpha1.MemorySample{MillisecondsBeforeExit: age, Anonymous: m.anonymous, Shared: m.shared})
+	}
+	return all
+}
+
 // sinceKill returns the samples since the last OOM kill before a time. Earlier ones belong to
 // another worker, and would make the steady growth of each worker look like a spike.
 func (c *container) sinceKill(before time.Time) history {
@@ -103,18 +119,13 @@ func (s *Sampler) Usage(id cgroup.ID, end time.Time) *v1alpha1.MemoryUsage {
 		return nil
 	}
 	last := h[len(h)-1].time
-	// Only end lacks the monotonic clock, so a change of the time does not alter the curve.
-	before := func(t time.Time) int64 { return max(end.Sub(last)+last.Sub(t), 0).Milliseconds() }
-	usage := &v1alpha1.MemoryUsage{}
-	for _, m := range h {
-		usage.Samples = append(usage.Samples, v1alpha1.MemorySample{MillisecondsBeforeExit: before(m.time), Anonymous: m.anonymous, Shared: m.shared})
-	}
+	usage := &v1alpha1.MemoryUsage{Samples: h.samples(end)}
 	if r := c.heap.keptAt(end); r.validAt(last) { // a later one is of the next worker
 		usage.Heap = r.profile.DeepCopy()
-		usage.Heap.MillisecondsBeforeExit = before(r.time)
+		usage.Heap.MillisecondsBeforeExit = h.milliseconds(r.time, end)
 		if r.earlier.validAt(last) {
 			usage.EarlierHeap = r.earlier.profile.DeepCopy()
-			usage.EarlierHeap.MillisecondsBeforeExit = before(r.earlier.time)
+			usage.EarlierHeap.MillisecondsBeforeExit = h.milliseconds(r.earlier.time, end)
 		}
 	}
 	return usage

@@ -9,7 +9,6 @@
 package memoryusage
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -52,7 +51,7 @@ type Sampler struct {
 // container is a run of a container. The mutex of the Sampler guards history, limit, kills and
 // heap.
 type container struct {
-	// dir is the cgroup, or "" if it has not been found.
+	// dir is the cgroup, or "" if it has not been found. It is constant after the first sample.
 	dir     string
 	history history
 	limit   int64
@@ -97,7 +96,9 @@ func (s *Sampler) step(ctx context.Context, start time.Time) time.Duration {
 				found = map[cgroup.ID]string{}
 				s.cgroups.find("", found)
 			}
-			c.dir = cmp.Or(c.dir, found[id])
+			if c.dir == "" {
+				c.dir = found[id]
+			}
 			c.interval = s.sample(ctx, id, c)
 			c.due = elapsed.Truncate(c.interval) + c.interval
 		}
