@@ -61,6 +61,7 @@ func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
 		"root":         {abort, "exited", "securityContext: {runAsUser: 0}", []string{signal, user, file}},
 		"user":         {abort, "exited", "securityContext: {runAsUser: 1000}", []string{signal, file}},
 		"restricted":   {abort, "exited", "securityContext: {runAsNonRoot: true, allowPrivilegeEscalation: false}", []string{signal, itself}},
+		"privileged":   {abort, "exited", "securityContext: {privileged: true}", []string{signal, user}},
 		"mode none":    {abort, crash.ReasonModeNone, "", []string{signal}},
 		"mode file":    {abort, crash.ReasonNotCapturing, "", []string{signal}},
 		"caught fault": {clustertest.Death{Code: 134, Signal: "SIGABRT"}, "exited", "", nil},

@@ -35,8 +35,9 @@ const (
 	newProcess = `(?:^|[^a-z/-])(?:v?fork(?:ing|[_/]exec)?|spawn(?:sync)?)\b`
 	program    = `(?:^|[ "])(?:fork/)?exec(?:v[ep]?)?[:( ]+(?:user process caused|container process \S+|\S+)(?: failed)?:? "?`
 
-	eagain = `(?:resource temporarily unavailable|\beagain\b|\b(?:errno|os error|os \{ code)\W{1,3}11\b)`
-	eperm  = `(?:operation not permitted|\beperm\b|\b(?:errno|os error|os \{ code)\W{1,3}1\b)`
+	number = `\b(?:errno|os error|os \{ code|returned)\W{1,3}`
+	eagain = `(?:resource temporarily unavailable|\beagain\b|` + number + `11\b)`
+	eperm  = `(?:operation not permitted|\beperm\b|` + number + `1\b)`
 )
 
 // failed matches a call with its error, in either order. In a chain such as "start thread: lock:
@@ -58,25 +59,31 @@ var refusals = []struct {
 // cannotExecute is the exit code of a shell that has found a command, but cannot execute it.
 const cannotExecute = 126
 
-// Refusal returns the refusal in the last words. Unless their class names another cause, it also
-// searches the last moment of the log, because a runtime often logs the kernel's error just before
-// its own. code is the exit code, or 0 for a dump.
+// Refusal returns the refusal in the last words. Unless they name another cause, it also searches
+// the last moment of the log, because a runtime often logs the kernel's error just before its own.
+// code is the exit code, or 0 for a dump.
 func (w Words) Refusal(log []byte, code int32) Refusal {
-	texts := w.Lines
-	hasOtherCause := w.Class != "" && w.Class != permissionDenied
-	if hasOtherCause {
-		texts = texts[:min(len(texts), 1)]
-	} else if len(texts) > 0 {
-		texts = slices.Concat(texts, lastMoment(log))
+	if len(w.Lines) == 0 {
+		return NoRefusal
 	}
-	for _, text := range texts {
+	best := logline.Plain(w.Lines[0])
+	otherClass := w.Class != "" && w.Class != permissionDenied
+	otherException := best.NamesException() && !best.Mentions("thread")
+	last := lastMoment(log)
+	for _, text := range slices.Concat(w.Lines, last) {
+		if survived := otherClass || otherException; survived && !strings.HasSuffix(text, best.Text) {
+			continue
+		}
 		text = strings.ToLower(text)
 		for _, row := range refusals {
 			if row.pattern.MatchString(text) {
 				return row.refusal
 			}
 		}
-		if code == cannotExecute && strings.HasSuffix(text, ": operation not permitted") {
+	}
+	if code == cannotExecute {
+		i := slices.IndexFunc(last, func(text string) bool { return ClassOf(text) != "" }) // the shell's error
+		if i >= 0 && strings.HasSuffix(last[i], ": Operation not permitted") {
 			return ExecDenied
 		}
 	}

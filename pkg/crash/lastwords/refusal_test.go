@@ -17,6 +17,7 @@ var refusalLogs = map[Refusal][]string{
 		"Failed to create thread: Resource temporarily unavailable",
 		"bash: fork: retry: Resource temporarily unavailable",
 		"fork/exec /bin/ls: resource temporarily unavailable",
+		"Thread creation failed: pthread_create returned 11",
 		"Error: spawn ls EAGAIN",
 		"app.rb:1:in `fork': Resource temporarily unavailable - fork(2) (Errno::EAGAIN)",
 		`failed to spawn thread: Os { code: 11, kind: WouldBlock, message: "Resource temporarily unavailable" }`,
@@ -40,6 +41,7 @@ var refusalLogs = map[Refusal][]string{
 		"cannot start the writer thread: flock: Resource temporarily unavailable",
 		"thread 'main' panicked at 'lock: Resource temporarily unavailable'",
 		"    fcntl.flock(f, fcntl.LOCK_NB)\nBlockingIOError: [Errno 11] Resource temporarily unavailable",
+		"fork failed: Resource temporarily unavailable\nTraceback (most recent call last):\n  File \"a.py\", line 1, in f\nKeyError: 1",
 		"sched_setscheduler: Operation not permitted",
 		"cannot create thread, errno=12",
 		"cannot create thread: Resource temporarily unavailable\nFATAL: connection refused",
@@ -68,6 +70,10 @@ func TestExitCodeOfAShellStandsForExec(t *testing.T) {
 		if got := refusalOf(log, code); got != want {
 			t.Errorf("with the exit code %d, the refusal is %d, want %d", code, got, want)
 		}
+	}
+	log = logOf(0, "stderr", "chown: /data: Operation not permitted\nsh: 1: exec: ./app: Permission denied")
+	if got := refusalOf(log, cannotExecute); got != NoRefusal {
+		t.Errorf("after a failed chown, the refusal is %d, want none", got)
 	}
 }
 

@@ -19,7 +19,8 @@ import (
 // turn seccomp off.
 var refusalAdvice = map[lastwords.Refusal]string{
 	lastwords.ExecDenied: "The file probably has a capability that the container lacks; getcap FILE shows it. " +
-		"Add it to securityContext.capabilities.add, or remove it in the image with setcap -r FILE.",
+		"Add it to securityContext.capabilities.add, or remove it in the image with setcap -r FILE. " +
+		"If it has none, its parent may lack one, such as SETUID to change the user.",
 	lastwords.NoMoreTasks: "A thread or a process could not start, probably because of the pod's limit on PIDs. " +
 		"Start fewer of them, or ask an administrator to raise the kubelet's podPidsLimit. " +
 		"A low ulimit -u or ulimit -v has the same effect.",
@@ -79,11 +80,16 @@ func (s *setup) dumpableAdvice() string {
 	}
 	if *cmp.Or(own.AllowPrivilegeEscalation, new(true)) {
 		causes = append(causes, "the program has file capabilities")
-		steps = append(steps, "If it works without file capabilities, set allowPrivilegeEscalation: false.")
+		step := "set allowPrivilegeEscalation: false"
+		if *cmp.Or(own.Privileged, new(false)) { // the API refuses that combination
+			step = "remove them in the image with setcap -r FILE"
+		}
+		steps = append(steps, "If it works without file capabilities, "+step+".")
 	}
 	if causes == nil {
-		causes = []string{"the program chose this exit code itself, or turned its dumps off"}
-		steps = []string{"Check its signal handlers, and its calls of prctl(PR_SET_DUMPABLE)."}
+		causes = []string{"the program has turned its dumps off"}
+		steps = []string{"Check its calls of prctl(PR_SET_DUMPABLE)."}
 	}
+	steps = append(steps, "The program can also have chosen this exit code itself.")
 	return "There is no core, probably because " + join(", or ", causes...) + ". " + join(" ", steps...)
 }
