@@ -67,11 +67,11 @@ func (c Curve) until(age time.Duration) Curve {
 	return c
 }
 
-// Growth returns by how much the memory has grown after the first fifth of the time, or 0, and the
-// rest of that time. All programs grow at their start.
+// Growth returns by how much the memory has grown after the start, or 0, and in which time. All
+// programs grow at their start, which is the first fifth of the time, but at most two minutes.
 func (c Curve) Growth() (int64, time.Duration) {
 	for _, s := range c {
-		if Age(s) <= Age(c[0])/5*4 {
+		if Age(c[0])-Age(s) >= min(Age(c[0])/5, 2*time.Minute) {
 			return max(Used(c.Last())-Used(s), 0), Age(s)
 		}
 	}

@@ -75,13 +75,16 @@ func Explain(c *v1alpha1.PodCrash) *Explanation {
 
 // ExplainUnknownLimit is like Explain, for an exit from the status of a pod that has changed.
 func ExplainUnknownLimit(c *v1alpha1.PodCrash) *Explanation {
-	if newKill(c) == nil {
+	k := newKill(c)
+	if k == nil {
 		return Explain(c)
 	}
-	return &Explanation{
-		Sentences: []string{"The pod was modified, so its memory limit may have changed since the kill."},
-		Next:      "Raise the limit, unless you already have. " + afterRaising,
+	e := &Explanation{Next: "Raise the limit, unless you already have. " + afterRaising}
+	if k.ran > 0 {
+		e.add("The container was %s of its start.", killedWithin(k.ran))
 	}
+	e.add("The pod was modified, so its memory limit may have changed since the kill.")
+	return e
 }
 
 // explainFullHeap returns nil unless the runtime has ended the program for lack of memory.

@@ -46,7 +46,7 @@ type kill struct {
 	worker bool
 	// leftover is the part of limit that files take which the samples do not show.
 	leftover int64
-	// pod is nil unless other containers have taken much of limit.
+	// pod is nil unless other containers have left less than limit.
 	pod *v1alpha1.PodMemory
 	// curve is nil without samples. The remaining fields are then empty.
 	curve      Curve
@@ -71,7 +71,7 @@ func newKill(c *v1alpha1.PodCrash) *kill {
 	}
 	k := &kill{record: c, limit: e.MemoryLimit, curve: Of(e), ran: time.Duration(e.RunMilliseconds) * time.Millisecond}
 	k.leftover = min(max(e.LeftoverBytes, 0), k.limit)
-	k.pod = sharedLimit(e)
+	k.pod = e.PodMemory
 	if k.ran == 0 && !e.StartTime.IsZero() {
 		k.ran = max(c.Spec.Process.Time.Sub(e.StartTime.Time)+time.Second, 0) // both are rounded down
 	}

@@ -6,20 +6,11 @@ package memory
 import (
 	"time"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/util/duration"
 )
 
 // At the limit of a pod, the kernel kills the largest process of any of its containers. That need
 // not be the process that has grown.
-
-// sharedLimit returns the other containers of an exit, or nil if they took little of its limit.
-func sharedLimit(e *v1alpha1.ContainerExit) *v1alpha1.PodMemory {
-	if p := e.PodMemory; p != nil && p.Limit-p.OtherBytes < e.MemoryLimit/10*9 {
-		return p
-	}
-	return nil
-}
 
 // available returns the memory that the container could use, or 0 if it has no limit.
 func (k *kill) available() int64 {
@@ -35,12 +26,17 @@ func (k *kill) podWasFull() bool { return Used(k.last)+k.pod.OtherBytes >= k.pod
 // otherGrew reports whether the growth of another container explains the kill better than this
 // container's own. After a restart, the memory that is left can be too little for a start.
 func (k *kill) otherGrew() bool {
-	if k.pod == nil || k.pod.GrowthBytes <= k.pod.Limit/10 {
+	if k.pod == nil || k.pod.GrowthBytes <= k.pod.Limit/20 {
 		return false
 	}
 	own, _ := k.curve.Growth()
 	grewMore := k.podWasFull() && k.pod.GrowthBytes > own
-	return grewMore || k.short()
+	grewBefore := k.short() && k.growthTime() >= minSpan && k.pod.GrowthBytes > k.pod.Limit/4
+	return grewMore || grewBefore
+}
+
+func (k *kill) growthTime() time.Duration {
+	return time.Duration(max(k.pod.GrowthSeconds, 1)) * time.Second
 }
 
 // describePod adds what the other containers used.
@@ -49,14 +45,14 @@ func (k *kill) describePod(e *Explanation) {
 	if k.podWasFull() {
 		e.add("Together, the containers were near the pod's limit of %s.", quantity(p.Limit))
 	} else {
-		e.add("The other containers left only %s of the pod's limit of %s.", MiB(k.available()), quantity(p.Limit))
+		e.add("The other containers left %s of the pod's limit of %s.", MiB(k.available()), quantity(p.Limit))
 	}
 	growth := "had not grown"
 	if p.GrowthBytes >= 1<<20 {
 		growth = "had grown by " + MiB(p.GrowthBytes)
 	}
 	e.add("The largest other container, %s, used %s, and %s in the last %s.", p.Largest, MiB(p.LargestBytes), growth,
-		duration.Words(time.Duration(max(p.GrowthSeconds, 1))*time.Second))
+		duration.Words(k.growthTime()))
 }
 
 // raise is like the function raise, for the limit that the container has reached.
