@@ -23,8 +23,7 @@ func (l Logs) Extend(id cgroup.ID, c identity.Container, saved []byte, end time.
 	if _, later := lastwords.Split(saved); len(later) > 0 {
 		return saved
 	}
-	// On a busy node, the first reading can itself be after the end.
-	before, later := splitAfter(bytes.FieldsFunc(saved, func(r rune) bool { return r == '\n' }), end)
+	before, later := splitSaved(saved, end)
 	lastSaved := end
 	if dated := logline.Parse(before); len(dated) > 0 {
 		lastSaved = dated[len(dated)-1].Time
@@ -44,6 +43,18 @@ func (l Logs) Extend(id cgroup.ID, c identity.Container, saved []byte, end time.
 	return slices.Concat(head, []byte(lastwords.AfterCrash+"\n"), l.firstAfter(later, end))
 }
 
+// splitSaved splits the first reading at the end of the process, because a busy node can read it
+// late. The runtime can be late too, so a fatal error right after that time is the process's own.
+func splitSaved(saved []byte, end time.Time) (before, later [][]byte) {
+	all := bytes.FieldsFunc(saved, func(r rune) bool { return r == '\n' })
+	if before, later = splitAfter(all, end); len(later) > 0 {
+		if m := logline.Read(logline.Parse(later[:1])[0]); m.Is(logline.Abort) && !m.Is(logline.ChildCrashed) {
+			return all, nil
+		}
+	}
+	return before, later
+}
+
 // firstAfter returns lines within a fifth of the limits, and marks what it omits. If they do not
 // fit, it begins with the parent's report, or else with the last moment of the process: the
 // container also logs while a large core is copied.
@@ -51,8 +62,11 @@ func (l Logs) firstAfter(lines [][]byte, end time.Time) (text []byte) {
 	const precision = 100 * time.Millisecond // of end
 	maxLines := max(l.Lines/5, 1)
 	if _, recent := splitAfter(lines, end.Add(-precision)); len(lines) > maxLines && len(recent) > 0 {
-		dated := logline.Parse(recent)
-		if recent = recent[dated[lastwords.ParentReport(dated)].Index:]; len(recent) < len(lines) {
+		soon, _ := splitAfter(recent, end.Add(time.Second)) // a later report is about another child
+		if dated := logline.Parse(soon); len(dated) > 0 {
+			recent = recent[dated[lastwords.ParentReport(dated)].Index:]
+		}
+		if len(recent) < len(lines) {
 			text = []byte(omitted)
 		}
 		lines = recent

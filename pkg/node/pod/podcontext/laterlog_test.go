@@ -61,9 +61,11 @@ func TestSecondReadingAddsTheReportAndKeepsTheLastWords(t *testing.T) {
 		"many lines after it":      {own, flooded, long},
 		"many lines before it":     {own, own + logged(10, work...) + report, short},
 		"many lines during a copy": {own, own + logged(-400, work...) + logged(20, job), []string{words, lastwords.AfterCrash, job}},
-		"late first reading":       {own + report, own + report, short},
-		"late, and then removed":   {own + report, "", short},
-		"late, with many lines":    {logged(30, work...), flooded, long},
+		"report about another child": {own, own + logged(20, job) + logged(30, work...) + logged(1800, died),
+			[]string{words, lastwords.AfterCrash, job, work[0], work[1], "..."}},
+		"late first reading":     {own + report, own + report, short},
+		"late, and then removed": {own + report, "", short},
+		"late, with many lines":  {logged(30, work...), flooded, long},
 	} {
 		log := extended(t, test.first, test.second)
 		if got := lastwords.Tail(log); !slices.Equal(got, test.want) {
@@ -89,6 +91,15 @@ func TestSecondReadingHasTheLastWordsThatVarnishPrintsAfterTheDump(t *testing.T)
 		if got := lastwords.Of(p, log).Lines; !slices.Equal(got, want) {
 			t.Errorf("the last words of the PID %d are %q, want %q", pid, got, want)
 		}
+	}
+}
+
+func TestSecondReadingKeepsAnErrorThatTheRuntimeHasDatedLate(t *testing.T) {
+	const words = "Assertion `n > 0' failed."
+	first := logged(-500, "has shipped an order") + logged(3, words)
+	log := extended(t, first, first+logged(900, "starting another worker"))
+	if got := lastwords.Find(log, childEnd).Lines; !slices.Equal(got, []string{words}) {
+		t.Errorf("the last words are %q, want %q", got, words)
 	}
 }
 
