@@ -57,6 +57,7 @@ openssl     openssl         node    artifacts/make-certs.sh
 visualvm    visualvm        node    reads a downloaded heap dump
 tomcat      libtomcat10-java node fills its heap in a pod
 rclone      rclone          node    lists the bucket in the README
+/sbin/setcap libcap2-bin    node    gives a file in a pod a capability
 gcc         libseccomp-dev  node    required by runc
 ip          iproute2        nested  connects the nodes
 openssl     openssl         nested  creates the certificates of the cluster

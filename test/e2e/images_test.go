@@ -45,6 +45,7 @@ var images = map[string]func(*testing.T) image.Image{
 	toolImage:                                  buildDebugger,
 	"registry.example.com/reports-base:1":      buildDebian,
 	"registry.example.com/faults:1":            buildFaults,
+	"registry.example.com/restricted:1":        buildRestricted,
 	"registry.example.com/user/cart:3.0.0":     buildCart,
 	"registry.example.com/user/catalog:2.0.0":  buildCatalog,
 	"registry.example.com/user/checkout:1.0.0": buildCheckout,
@@ -128,6 +129,25 @@ func buildFaults(t *testing.T) image.Image {
 		file := add(name)
 		copyFile(t, sources+name+".go.txt", file+".go")
 		stacktest.Run(t, "go", "build", "-o", file, file+".go")
+	}
+	return i
+}
+
+// buildRestricted returns an image with a few tools, and with the programs of
+// testdata/images/restricted in its root.
+func buildRestricted(t *testing.T) image.Image {
+	const sources = imageFiles + "restricted/"
+	i := imageWith(t, "sh", "sleep", "busybox", "prlimit", "/sbin/setcap")
+	dir := t.TempDir()
+	for _, name := range []string{"refuse", "take"} {
+		i.Files[name] = filepath.Join(dir, name)
+		stacktest.Run(t, "gcc", "-o", i.Files[name], sources+name+".c")
+	}
+	for _, name := range []string{"mapped", "threads"} {
+		file := filepath.Join(dir, name)
+		i.Files[name] = file
+		copyFile(t, sources+name+".go.txt", file+".go")
+		stacktest.Run(t, "env", "CGO_ENABLED=1", "go", "build", "-o", file, file+".go")
 	}
 	return i
 }

@@ -13,7 +13,7 @@ apt-get -qq install --yes --download-only --no-install-recommends -o Debug::NoLo
   -o Dir::State::status=/dev/null -o Dir::Cache="$work" -o Dir::Cache::archives=. \
   bash dash coreutils grep hostname sed curl libstdc++6 gunicorn python3-{uvicorn,flask,fastapi} nginx mariadb-server \
   openjdk-17-jre-headless libspring-{context,aop,expression}-java liblogback-java libslf4j-java php8.2-cli supervisor \
-  redis-server git make tini
+  redis-server git make tini postgresql-15
 for package in "$work"/*.deb; do
   dpkg --fsys-tarfile "$package" | tar -x -C "$root" --keep-directory-symlink --exclude=./usr/share/{doc,info,locale,man}
 done
