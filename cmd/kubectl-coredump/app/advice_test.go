@@ -172,7 +172,7 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 			[]string{"For a heap dump, set the environment variables DOTNET_DbgEnableMiniDump=1 DOTNET_DbgMiniDumpName=/dumps/dump.%t.", mount}},
 		"not .NET": {abort, "Out of memory.", "securityContext: {runAsUser: 1}", []string{"There is no core, probably because " +
 			"the program has file capabilities. If it works without file capabilities, set allowPrivilegeEscalation: false. " +
-			"The program can also have chosen this exit code itself."}},
+			"The program may also have chosen this exit code itself."}},
 	} {
 		c := clustertest.New(t, Command)
 		end := endWithSpec(t, c, test.death, test.log, test.spec)

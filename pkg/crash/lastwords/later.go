@@ -11,7 +11,7 @@ import (
 )
 
 // AfterCrash is the line in the log of a dump that precedes what the container has logged after the
-// end of the process. It has no time, so no program can write it. It is a part of the stored format.
+// end of the process. It has no time, so no program can write it. It is part of the stored format.
 const AfterCrash = "(logged after the crash)"
 
 // Split returns the parts of a log before and after the line AfterCrash. Without that line, later
@@ -27,15 +27,17 @@ func Split(log []byte) (before, later []byte) {
 	return log, nil
 }
 
-// ParentReport returns the index of the first line in which a parent reports the crash of its
-// child, or 0 if there is none.
-func ParentReport(lines []logline.Line) int { return max(slices.IndexFunc(lines, reportsCrash), 0) }
+// LinesBeforeReport returns the number of lines before a parent's report of a crash, or 0 without
+// a report.
+func LinesBeforeReport(lines []logline.Line) int {
+	return max(slices.IndexFunc(lines, reportsCrash), 0)
+}
 
 // firstLater returns at most n of the lines after a crash, from the parent's report on.
 func firstLater(later []byte, n int) (texts []string) {
 	lines := logline.Last(later, Window)
 	if len(lines) > n {
-		lines = lines[ParentReport(lines):]
+		lines = lines[LinesBeforeReport(lines):]
 	}
 	for i, l := range lines {
 		switch m := logline.Read(l); {

@@ -24,8 +24,8 @@ const (
 	NoMoreTasks
 	// ThreadDenied is EPERM from pthread_create(3).
 	ThreadDenied
-	// NoPage is SIGBUS with the code BUS_ADRERR, as Go reports it. See mmap(2).
-	NoPage
+	// MappedFileFault is SIGBUS with the code BUS_ADRERR, as Go reports it. See mmap(2).
+	MappedFileFault
 )
 
 // These patterns match calls and errors, in lower case. Add no words of single programs.
@@ -33,7 +33,8 @@ const (
 	newThread = `(?:thread_create|\bthread creation|` +
 		`\b(?:creat(?:e|ing)|start(?:ing)?|spawn(?:ing)?) (?:[\w-]+ ){0,3}threads?\b)`
 	newProcess = `(?:^|[^a-z/-])(?:v?fork(?:ing|[_/]exec)?|spawn(?:sync)?)\b`
-	program    = `(?:^|[ "])(?:fork/)?exec(?:v[ep]?)?[:( ]+(?:user process caused|container process \S+|\S+)(?: failed)?:? "?`
+	execCall   = `(?:^|[ "])(?:fork/)?exec(?:v[ep]?)?[:( ]+` +
+		`(?:user process caused|container process \S+|\S+)(?: failed)?:? "?`
 
 	number = `\b(?:errno|os error|os \{ code|returned)\W{1,3}`
 	eagain = `(?:resource temporarily unavailable|\beagain\b|` + number + `11\b)`
@@ -50,10 +51,10 @@ var refusals = []struct {
 	refusal Refusal
 	pattern *regexp.Regexp
 }{
-	{ExecDenied, regexp.MustCompile(program + eperm)},
+	{ExecDenied, regexp.MustCompile(execCall + eperm)},
 	{NoMoreTasks, failed(`(?:`+newThread+`|`+newProcess+`)`, eagain)},
 	{ThreadDenied, failed(newThread, eperm)},
-	{NoPage, regexp.MustCompile(`^\[signal sigbus: bus error code=0x2 |^sigbus: bus error pc=\S+ m=\d+ sigcode=2\b`)},
+	{MappedFileFault, regexp.MustCompile(`^\[signal sigbus: bus error code=0x2 |^sigbus: bus error pc=\S+ m=\d+ sigcode=2\b`)},
 }
 
 // cannotExecute is the exit code of a shell that has found a command, but cannot execute it.

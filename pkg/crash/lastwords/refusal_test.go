@@ -28,7 +28,7 @@ var refusalLogs = map[Refusal][]string{
 		"runtime/cgo: pthread_create failed: Operation not permitted",
 		`[0.01s][warning][os,thread] Failed to start thread "GC Thread#0" - pthread_create failed (EPERM) for attributes: stacksize: 1024k`,
 	},
-	NoPage: {
+	MappedFileFault: {
 		"fatal error: fault\n[signal SIGBUS: bus error code=0x2 addr=0x7f pc=0x1]",
 		"SIGBUS: bus error\nPC=0x7f m=0 sigcode=2 addr=0x7f",
 	},

@@ -5,6 +5,7 @@ package memory
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -150,7 +151,7 @@ func (k *kill) explain() *Explanation {
 		k.describePod(e)
 	}
 	e.Next, e.LimitedHeap = k.next()
-	if k.cause() >= inOtherContainer && k.limit > 0 { // its own processes do not matter
+	if slices.Contains([]cause{inOtherContainer, inShared}, k.cause()) && k.limit > 0 { // its own processes do not matter
 		return e
 	}
 	switch {

@@ -343,7 +343,7 @@ func schema_pkg_apis_coredump_v1alpha1_ContainerExit(ref common.ReferenceCallbac
 					},
 					"podMemory": {
 						SchemaProps: spec.SchemaProps{
-							Description: "podMemory is set after an OOM kill if the other containers have left less of the pod's memory limit than memoryLimit. Older records lack it.",
+							Description: "podMemory is set after an OOM kill if the pod's memory limit, minus the memory of the other containers, was below memoryLimit. Older records lack it.",
 							Ref:         ref(v1alpha1.PodMemory{}.OpenAPIModelName()),
 						},
 					},
@@ -2941,7 +2941,7 @@ func schema_pkg_apis_coredump_v1alpha1_PodMemory(ref common.ReferenceCallback) c
 					},
 					"growthSeconds": {
 						SchemaProps: spec.SchemaProps{
-							Description: "growthSeconds is a time before the kill. It omits the start of that container.",
+							Description: "growthSeconds is the length of a period that ends at the kill. It excludes the startup of that container.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},

@@ -40,7 +40,7 @@ func (h *Handler) planLaterLog(ctx context.Context, j *job) error {
 	if !isChild || !hasContext || h.opts.ExtendLog == nil || j.dump.laterLog.read != nil {
 		return nil
 	}
-	name := j.Entry // the job has the stacks, which must not stay in memory
+	name := j.Entry // the closure must not refer to j, which holds the stack traces
 	pod := j.pod
 	end := j.ExactTime().Add(time.Duration(j.Outcome.HoldMicros) * time.Microsecond)
 	read := sync.OnceFunc(func() {

@@ -20,14 +20,14 @@ import (
 var refusalAdvice = map[lastwords.Refusal]string{
 	lastwords.ExecDenied: "The file probably has a capability that the container lacks; getcap FILE shows it. " +
 		"Add it to securityContext.capabilities.add, or remove it in the image with setcap -r FILE. " +
-		"If it has none, its parent may lack one, such as SETUID to change the user.",
+		"If the file has none, the process that starts it may lack a capability, such as SETUID.",
 	lastwords.NoMoreTasks: "A thread or a process could not start, probably because of the pod's limit on PIDs. " +
 		"Start fewer of them, or ask an administrator to raise the kubelet's podPidsLimit. " +
 		"A low ulimit -u or ulimit -v has the same effect.",
-	lastwords.ThreadDenied: "A thread could not start, probably because seccomp refuses clone3, or because the thread " +
-		"requests a real-time priority. Allow clone3 in the seccompProfile, or use RuntimeDefault with a current " +
-		"container runtime. If the program sets a priority, turn that off.",
-	lastwords.NoPage: "The signal was SIGBUS, so probably a mapped file was truncated, or its volume is full. " +
+	lastwords.ThreadDenied: "A thread could not start, probably because seccomp refuses clone3, or because the " +
+		"thread requests a real-time priority. Allow clone3 in the seccompProfile, or use RuntimeDefault with a " +
+		"current container runtime. If the program sets a priority, turn that off.",
+	lastwords.MappedFileFault: "The signal was SIGBUS, so probably a mapped file was truncated, or its volume is full. " +
 		"Enlarge that volume or its sizeLimit, and check what shortens the file.",
 }
 
@@ -72,11 +72,12 @@ func (e *Explanation) lacksCoreOfFault() bool {
 func (s *setup) dumpableAdvice() string {
 	own := cmp.Or(s.container.SecurityContext, &corev1.SecurityContext{})
 	pod := cmp.Or(s.pod.Spec.SecurityContext, &corev1.PodSecurityContext{})
-	isNonRoot := *cmp.Or(own.RunAsUser, pod.RunAsUser, new(int64)) != 0 || *cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))
+	user := *cmp.Or(own.RunAsUser, pod.RunAsUser, new(int64))
+	isNonRoot := user != 0 || *cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))
 	var causes, steps []string
 	if !isNonRoot {
 		causes = append(causes, "the process changed its user")
-		steps = append(steps, "Start it as its final user with runAsUser, and remove its own setting for the user.")
+		steps = append(steps, "Start it as its final user with runAsUser, and remove the user from its configuration.")
 	}
 	if *cmp.Or(own.AllowPrivilegeEscalation, new(true)) {
 		causes = append(causes, "the program has file capabilities")
@@ -90,6 +91,6 @@ func (s *setup) dumpableAdvice() string {
 		causes = []string{"the program has turned its dumps off"}
 		steps = []string{"Check its calls of prctl(PR_SET_DUMPABLE)."}
 	}
-	steps = append(steps, "The program can also have chosen this exit code itself.")
+	steps = append(steps, "The program may also have chosen this exit code itself.")
 	return "There is no core, probably because " + join(", or ", causes...) + ". " + join(" ", steps...)
 }

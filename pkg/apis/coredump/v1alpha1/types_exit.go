@@ -64,8 +64,8 @@ type ContainerExit struct {
 	// if it is unknown, or if the trace does not explain the end.
 	// +optional
 	TraceSeconds *int64 `json:"traceSeconds,omitempty"`
-	// podMemory is set after an OOM kill if the other containers have left less of the pod's memory
-	// limit than memoryLimit. Older records lack it.
+	// podMemory is set after an OOM kill if the pod's memory limit, minus the memory of the other
+	// containers, was below memoryLimit. Older records lack it.
 	// +optional
 	PodMemory *PodMemory `json:"podMemory,omitempty"`
 }
@@ -84,7 +84,8 @@ type PodMemory struct {
 	// growthBytes is by how much that container has grown in growthSeconds, or 0.
 	// +optional
 	GrowthBytes int64 `json:"growthBytes,omitempty"`
-	// growthSeconds is a time before the kill. It omits the start of that container.
+	// growthSeconds is the length of a period that ends at the kill. It excludes the startup of
+	// that container.
 	// +optional
 	GrowthSeconds int64 `json:"growthSeconds,omitempty"`
 }

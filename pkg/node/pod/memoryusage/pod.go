@@ -13,9 +13,11 @@ import (
 )
 
 // PodMemory describes the other containers of a pod at the end of a run. others has their names,
-// and limit is the run's own limit in bytes. PodMemory returns nil unless they have left less than
-// that of the pod's limit, and if the end is older than KillTime. s may be nil.
-func (s *Sampler) PodMemory(podUID string, others map[cgroup.ID]string, end time.Time, limit int64) *v1alpha1.PodMemory {
+// and limit is the run's own limit in bytes. PodMemory returns nil if the pod's limit minus their
+// memory is at least limit, or if the end is older than KillTime. s may be nil.
+func (s *Sampler) PodMemory(
+	podUID string, others map[cgroup.ID]string, end time.Time, limit int64,
+) *v1alpha1.PodMemory {
 	if s == nil || time.Since(end) > KillTime {
 		return nil
 	}

@@ -64,7 +64,7 @@ func (l Logs) firstAfter(lines [][]byte, end time.Time) (text []byte) {
 	if _, recent := splitAfter(lines, end.Add(-precision)); len(lines) > maxLines && len(recent) > 0 {
 		soon, _ := splitAfter(recent, end.Add(time.Second)) // a later report is about another child
 		if dated := logline.Parse(soon); len(dated) > 0 {
-			recent = recent[dated[lastwords.ParentReport(dated)].Index:]
+			recent = recent[dated[lastwords.LinesBeforeReport(dated)].Index:]
 		}
 		if len(recent) < len(lines) {
 			text = []byte(omitted)
