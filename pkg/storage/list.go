@@ -112,6 +112,8 @@ func (d *Dumps) Namespaces(ctx context.Context) iter.Seq2[string, error] {
 
 // Pods yields the pods with objects in the bucket in the namespace after the name after, in the
 // order of their keys ("a-b" before "a").
+//
+// Deprecated: Use Bucket.ListDirs and ValidPod.
 func (d *Dumps) Pods(ctx context.Context, namespace, after string) iter.Seq2[string, error] {
 	if !ValidNamespace(namespace) {
 		return func(func(string, error) bool) {} // always empty

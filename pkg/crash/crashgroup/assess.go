@@ -47,13 +47,17 @@ type Assessment struct {
 	podsKnown bool
 }
 
+// ActiveWithPods reports whether a crash loop can be in progress in a version that is known to have
+// pods. Active is also true if the pods are unknown.
+func (a Assessment) ActiveWithPods() bool { return a.State != Ended && a.Active && a.podsKnown }
+
 // Activity returns "active", "quiet" or "ended". If it is unknown whether the versions that crashed
 // still have pods, it returns "recent" instead of "active".
 func (a Assessment) Activity() string {
 	switch {
 	case a.State == Ended:
 		return "ended"
-	case a.Active && a.podsKnown:
+	case a.ActiveWithPods():
 		return "active"
 	case a.Active:
 		return "recent"

@@ -57,18 +57,18 @@ type bug struct {
 }
 
 func (t *Timeline) bug(s *v1alpha1.CrashGroupStatus) bug {
-	b := bug{first: len(t.runs)}
+	b := bug{first: len(t.periods)}
 	for _, v := range s.Versions {
 		i := t.indexOf(&v)
 		b.first = min(b.first, i)
 		b.last = max(b.last, i)
-		b.end = duration.Later(b.end, t.runs[i].seen)
-		b.running = b.running || t.runs[i].Running
+		b.end = duration.Later(b.end, t.periods[i].seen)
+		b.running = b.running || t.periods[i].Running
 	}
 	switch {
 	case t.rollback(b.last) >= 0 && !b.running: // it had ended before the next version began
-	case b.last+1 < len(t.runs):
-		b.end = duration.Later(b.end, t.runs[b.last+1].start)
+	case b.last+1 < len(t.periods):
+		b.end = duration.Later(b.end, t.periods[b.last+1].start)
 	case b.running || t.current() < 0:
 		b.end = t.now
 	}
@@ -81,8 +81,8 @@ func (t *Timeline) isNew(b bug, s *v1alpha1.CrashGroupStatus) bool {
 	if b.first == 0 {
 		return false
 	}
-	version := t.runs[b.first]
-	without := t.time(b.first-1, s.ObservedTime.Time)
+	version := t.periods[b.first]
+	without := t.ranAlone(b.first-1, s.ObservedTime.Time)
 	// A crash loop is a single incident. What its first crash has proven stays true while it lasts.
 	wait := s.FirstTime.Sub(version.after)
 	if 0 <= wait && wait <= soon && differs(max(wait, time.Minute), without, 1) {
@@ -97,9 +97,10 @@ func (t *Timeline) isNew(b bug, s *v1alpha1.CrashGroupStatus) bool {
 func (t *Timeline) hasEnded(b bug, s *v1alpha1.CrashGroupStatus) bool {
 	next := b.last + 1
 	from := s.ObservedTime.Time
-	start := duration.Earlier(s.FirstTime.Time, duration.Later(from, t.runs[b.first].start))
-	return next < len(t.runs) && differs(b.end.Sub(start), t.time(next, duration.Later(from, b.end)), s.Incidents) &&
-		!differs(s.LastTime.Sub(start), t.runs[next].start.Sub(s.LastTime.Time), s.Incidents)
+	start := duration.Earlier(s.FirstTime.Time, duration.Later(from, t.periods[b.first].start))
+	return next < len(t.periods) &&
+		differs(b.end.Sub(start), t.ranAlone(next, duration.Later(from, b.end)), s.Incidents) &&
+		!differs(s.LastTime.Sub(start), t.periods[next].start.Sub(s.LastTime.Time), s.Incidents)
 }
 
 // differs reports whether n incidents are probably limited to a time for a reason, because there

@@ -47,11 +47,11 @@ func (t *Timeline) Name(v *Version, g *v1alpha1.CrashGroup) string {
 
 // name returns the display name of version i, for the container that has had an image.
 func (t *Timeline) name(i int, image string) string {
-	r := t.original(t.runs[i], Repository(image))
-	name := t.baseName(r, Repository(image))
-	mark := cmp.Or(r.Revision, Digest(r.id.imageID), tag(r.id.image))
-	if r.Listed > 0 {
-		mark = fmt.Sprint(revisionPrefix, r.Listed)
+	p := t.original(t.periods[i], Repository(image))
+	name := t.baseName(p, Repository(image))
+	mark := cmp.Or(p.Revision, Digest(p.id.imageID), tag(p.id.image))
+	if p.Listed > 0 {
+		mark = fmt.Sprint(revisionPrefix, p.Listed)
 	}
 	if name == "" || mark == "" || mark == name || t.namesakes[name] < 2 {
 		return cmp.Or(name, mark)
@@ -59,35 +59,35 @@ func (t *Timeline) name(i int, image string) string {
 	return name + " (" + mark + ")"
 }
 
-// original returns the version that r has only restarted, or else r. A restart is a version of its
+// original returns the version that p has only restarted, or else p. A restart is a version of its
 // own if it has pulled another image for the tag latest.
-func (t *Timeline) original(r *run, container string) *run {
-	i, known := t.index[ID{revision: r.Restarts}]
-	if r.Restarts != "" && known && t.baseName(t.runs[i], container) == t.baseName(r, container) {
-		return t.runs[i]
+func (t *Timeline) original(p *period, container string) *period {
+	i, known := t.index[ID{revision: p.Restarts}]
+	if p.Restarts != "" && known && t.baseName(t.periods[i], container) == t.baseName(p, container) {
+		return t.periods[i]
 	}
-	return r
+	return p
 }
 
 // baseName returns the label, tag or digest of the container with a repository. It skips a label
 // that another tag has too: "helm create" sets the label to a constant.
-func (t *Timeline) baseName(r *run, container string) string {
-	image := r.image(container)
+func (t *Timeline) baseName(p *period, container string) string {
+	image := p.image(container)
 	own := tag(image)
-	sharesLabel := func(o *run) bool {
-		return o.label == r.label && !slices.Contains([]string{"", own}, tag(o.image(container)))
+	sharesLabel := func(o *period) bool {
+		return o.label == p.label && !slices.Contains([]string{"", own}, tag(o.image(container)))
 	}
-	if own != "" && r.label != "" && slices.ContainsFunc(t.runs, sharesLabel) {
+	if own != "" && p.label != "" && slices.ContainsFunc(t.periods, sharesLabel) {
 		return own
 	}
-	return cmp.Or(r.label, own, Digest(image), Digest(r.images[Repository(image)].ImageID))
+	return cmp.Or(p.label, own, Digest(image), Digest(p.images[Repository(image)].ImageID))
 }
 
 // image returns the image of the container with a repository. The first container stands in for
 // one that the template lacks, such as an injected sidecar.
-func (r *run) image(container string) string {
-	image := cmp.Or(r.Image, r.images[container].Image)
-	for _, other := range r.OtherImages {
+func (p *period) image(container string) string {
+	image := cmp.Or(p.Image, p.images[container].Image)
+	for _, other := range p.OtherImages {
 		if Repository(image) != container && Repository(other) == container {
 			image = other
 		}
@@ -98,11 +98,11 @@ func (r *run) image(container string) string {
 // countNames sets namesakes.
 func (t *Timeline) countNames() {
 	t.namesakes = map[string]int{}
-	for _, r := range t.runs {
+	for _, p := range t.periods {
 		names := map[string]bool{}
-		for _, image := range slices.AppendSeq(slices.Clone(r.OtherImages), maps.Keys(r.images)) {
-			if container := Repository(image); t.original(r, container) == r {
-				names[t.baseName(r, container)] = true
+		for _, image := range slices.AppendSeq(slices.Clone(p.OtherImages), maps.Keys(p.images)) {
+			if container := Repository(image); t.original(p, container) == p {
+				names[t.baseName(p, container)] = true
 			}
 		}
 		for name := range names {
@@ -122,11 +122,11 @@ func (t *Timeline) fieldName(i int, g *v1alpha1.CrashGroup) string {
 
 // fieldNamesOf returns the FieldName of all versions, for the container with a repository.
 func (t *Timeline) fieldNamesOf(container string) (names []string) {
-	versions := make([]v1alpha1.CrashVersion, len(t.runs))
-	for i, r := range t.runs {
-		v, ok := r.images[container]
+	versions := make([]v1alpha1.CrashVersion, len(t.periods))
+	for i, p := range t.periods {
+		v, ok := p.images[container]
 		if !ok {
-			v = v1alpha1.CrashVersion{Version: r.label, Revision: r.Revision}
+			v = v1alpha1.CrashVersion{Version: p.label, Revision: p.Revision}
 		}
 		versions[i] = v
 	}

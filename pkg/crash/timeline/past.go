@@ -76,7 +76,7 @@ func (t *Timeline) firstRollout(i int, crashed *v1alpha1.CrashVersion) (ran time
 	if i+1 < len(t.Versions) && t.Versions[i+1].First == v.First+1 && !mayBeAborted {
 		end := t.Versions[i+1].Created
 		if t.mayHaveStopped(v, crashed) {
-			end = duration.Earlier(end, t.runs[t.indexOf(crashed)].seen)
+			end = duration.Earlier(end, t.periods[t.indexOf(crashed)].seen)
 		}
 		ran = max(ran, end.Sub(start))
 	}

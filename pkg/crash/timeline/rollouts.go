@@ -15,8 +15,8 @@ import (
 
 // current returns the newest version that has pods, or -1 if that is unknown.
 func (t *Timeline) current() int {
-	for i, r := range slices.Backward(t.runs) {
-		if r.Running {
+	for i, p := range slices.Backward(t.periods) {
+		if p.Running {
 			return i
 		}
 	}
@@ -44,16 +44,16 @@ func (w *Workload) outlivedBy(v *Version) *Version {
 
 // withdrawn reports whether an older version has outlived a version that crashed.
 func (t *Timeline) withdrawn(crashed *v1alpha1.CrashVersion) bool {
-	return t.outlivedBy(&t.runs[t.indexOf(crashed)].Version) != nil
+	return t.outlivedBy(&t.periods[t.indexOf(crashed)].Version) != nil
 }
 
 // rollback returns the older version that directly replaced version i, or -1 if there is none. The
 // numbers of the rollouts still show that after later rollouts.
 func (t *Timeline) rollback(i int) int {
-	v := &t.runs[i].Version
+	v := &t.periods[i].Version
 	to := t.outlivedBy(v)
-	follows := func(r *run) bool { return r.Number == v.Number+1 }
-	if to == nil || v.Number == 0 || to.Number <= v.Number || slices.ContainsFunc(t.runs[i:], follows) {
+	follows := func(p *period) bool { return p.Number == v.Number+1 }
+	if to == nil || v.Number == 0 || to.Number <= v.Number || slices.ContainsFunc(t.periods[i:], follows) {
 		return -1
 	}
 	return t.index[ID{revision: to.Revision}]
@@ -129,27 +129,27 @@ func (t *Timeline) Status(g *v1alpha1.CrashGroup) *v1alpha1.WorkloadStatus {
 	if len(t.Versions) == 0 || slices.ContainsFunc(t.Versions, func(v Version) bool { return v.Uncertain }) {
 		return nil
 	}
-	replaced := map[int]*run{} // by the version to which the workload returned
-	for i, r := range t.runs {
-		replaced[t.rollback(i)] = r
+	replaced := map[int]*period{} // by the version to which the workload returned
+	for i, p := range t.periods {
+		replaced[t.rollback(i)] = p
 	}
 	var versions []v1alpha1.WorkloadVersion
-	for i, r := range t.runs {
-		if !r.exact {
+	for i, p := range t.periods {
+		if !p.exact {
 			continue
 		}
 		v := v1alpha1.WorkloadVersion{
-			Name: t.fieldName(i, g), DisplayName: t.Name(&r.Version, g), Revision: r.Revision,
-			StartTime: metav1.NewTime(r.start), Running: r.Running,
+			Name: t.fieldName(i, g), DisplayName: t.Name(&p.Version, g), Revision: p.Revision,
+			StartTime: metav1.NewTime(p.start), Running: p.Running,
 		}
-		if newer := replaced[i]; newer != nil && r.Started.After(newer.start) {
-			v.RollbackTime = &metav1.Time{Time: r.Started}
+		if newer := replaced[i]; newer != nil && p.Started.After(newer.start) {
+			v.RollbackTime = &metav1.Time{Time: p.Started}
 		} else if newer != nil {
 			v.RollbackTime = &metav1.Time{Time: newer.seen}
 			v.RollbackEstimated = true
 		}
 		versions = append(versions, v)
 	}
-	first := t.runs[t.bug(&g.Status).first]
+	first := t.periods[t.bug(&g.Status).first]
 	return &v1alpha1.WorkloadStatus{Versions: versions, RolledBack: t.outlivedBy(&first.Version) != nil}
 }

@@ -13,8 +13,8 @@ import (
 	"example.io/coredump/pkg/util/duration"
 )
 
-// run is the time in which a version ran, as far as it is known.
-type run struct {
+// period is the time in which a version ran, as far as it is known.
+type period struct {
 	// Version has only Revision and an estimate of Created, unless exact is true: the cluster knows
 	// it.
 	Version
@@ -32,7 +32,7 @@ type run struct {
 // groups from which it was built. It is not safe for concurrent use.
 type Timeline struct {
 	*Workload
-	runs       []*run // sorted by start
+	periods    []*period // sorted by start
 	index      map[ID]int
 	namesakes  map[string]int      // the number of versions with each result of baseName
 	fieldNames map[string][]string // results of fieldNamesOf
@@ -43,73 +43,76 @@ type Timeline struct {
 // are known.
 func New(w *Workload, groups []*v1alpha1.CrashGroup, now time.Time) *Timeline {
 	t := &Timeline{Workload: cmp.Or(w, &Workload{}), index: map[ID]int{}, fieldNames: map[string][]string{}, now: now}
-	runs := map[ID]*run{}
+	periods := map[ID]*period{}
 	for _, g := range groups {
 		for _, v := range g.Status.Versions {
-			addRun(runs, &v, Began(&v), v.LastTime.Time)
+			addPeriod(periods, &v, Began(&v), v.LastTime.Time)
 		}
 	}
 	for _, v := range t.Versions {
-		r := addRun(runs, &v1alpha1.CrashVersion{Image: v.Image, Version: v.Label, Revision: v.Revision}, v.Created, v.Created)
-		r.exact = true
-		r.Version = v
+		version := &v1alpha1.CrashVersion{Image: v.Image, Version: v.Label, Revision: v.Revision}
+		p := addPeriod(periods, version, v.Created, v.Created)
+		p.exact = true
+		p.Version = v
 	}
-	t.runs = slices.SortedFunc(maps.Values(runs), func(a, b *run) int {
+	t.periods = slices.SortedFunc(maps.Values(periods), func(a, b *period) int {
 		return cmp.Or(a.start.Compare(b.start), Compare(a.id, b.id))
 	})
 	var seen time.Time // of older versions
-	for i, r := range t.runs {
-		t.index[r.id] = i
-		r.after = r.start
-		if !r.exact {
-			r.Version = Version{Revision: r.id.revision, Created: r.start}
+	for i, p := range t.periods {
+		t.index[p.id] = i
+		p.after = p.start
+		if !p.exact {
+			p.Version = Version{Revision: p.id.revision, Created: p.start}
 		}
-		if !r.exact && i > 0 {
-			r.after = duration.Earlier(r.start, seen)
+		if !p.exact && i > 0 {
+			p.after = duration.Earlier(p.start, seen)
 		}
-		seen = duration.Later(seen, r.seen)
+		seen = duration.Later(seen, p.seen)
 	}
 	t.countNames()
 	return t
 }
 
-// indexOf returns the index of the run of a version that crashed.
+// indexOf returns the index of the period of a version that crashed.
 func (t *Timeline) indexOf(v *v1alpha1.CrashVersion) int { return t.index[IDOf(v).Rollout()] }
 
-// addRun adds the information that a version ran from start until seen.
-func addRun(runs map[ID]*run, v *v1alpha1.CrashVersion, start, seen time.Time) *run {
+// addPeriod adds the information that a version ran from start until seen.
+func addPeriod(periods map[ID]*period, v *v1alpha1.CrashVersion, start, seen time.Time) *period {
 	id := IDOf(v).Rollout()
-	r := runs[id]
-	if r == nil {
-		r = &run{id: id, images: map[string]v1alpha1.CrashVersion{}, start: start, seen: seen}
-		runs[id] = r
+	p := periods[id]
+	if p == nil {
+		p = &period{id: id, images: map[string]v1alpha1.CrashVersion{}, start: start, seen: seen}
+		periods[id] = p
 	}
-	r.start = duration.Earlier(r.start, start)
-	r.seen = duration.Later(r.seen, seen)
-	r.label = max(r.label, v.Version)
+	p.start = duration.Earlier(p.start, start)
+	p.seen = duration.Later(p.seen, seen)
+	p.label = max(p.label, v.Version)
 	repository := Repository(v.Image)
-	if known, ok := r.images[repository]; !ok || Compare(IDOf(v), IDOf(&known)) > 0 {
-		r.images[repository] = *v
+	if known, ok := p.images[repository]; !ok || Compare(IDOf(v), IDOf(&known)) > 0 {
+		p.images[repository] = *v
 	}
-	return r
+	return p
 }
 
-// time returns for how long version i is known to have run since a time, without older versions.
-func (t *Timeline) time(i int, since time.Time) time.Duration {
-	r := t.runs[i]
-	since = duration.Later(since, r.start)
+// ranAlone returns for how long version i is known to have run since a time, without older
+// versions. For example, the newest version starts at 10:00, and the one before it is last seen at
+// 10:05. At 11:00, the newest one has run alone for 55 minutes.
+func (t *Timeline) ranAlone(i int, since time.Time) time.Duration {
+	p := t.periods[i]
+	since = duration.Later(since, p.start)
 	replaced := true // all older versions
-	for _, old := range t.runs[:i] {
+	for _, old := range t.periods[:i] {
 		if old.seen.After(since) {
 			since = old.seen
 			replaced = false
 		}
 	}
 	switch {
-	case i == len(t.runs)-1:
+	case i == len(t.periods)-1:
 		return t.now.Sub(since)
-	case replaced && t.runs[i+1].exact:
-		return t.runs[i+1].start.Sub(since)
+	case replaced && t.periods[i+1].exact:
+		return t.periods[i+1].start.Sub(since)
 	}
-	return r.seen.Sub(since)
+	return p.seen.Sub(since)
 }

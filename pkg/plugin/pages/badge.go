@@ -19,10 +19,10 @@ func badge(s state, active bool) node {
 }
 
 // isActive reports whether a workload fails now with a group, or the group has just crashed in a
-// version that is known to have pods. Assessment.Active is also true if the pods are unknown.
+// version that is known to have pods.
 func (v View) isActive(g assessedGroup) bool {
 	if slices.ContainsFunc(v.current.Lines, g.explains) {
 		return true
 	}
-	return g.assessment.Activity() == "active" && !v.current.recovered(g)
+	return g.assessment.ActiveWithPods() && !v.current.recovered(g)
 }

@@ -3,7 +3,8 @@
 
 package hprof
 
-// content is a class below the end of a path.
+// content is a class below the end of a path. For example, if the path ends at the map Shop.CACHE,
+// the class Order of its values is a content.
 type content struct {
 	class *class
 	// samples counts those at or below its objects.

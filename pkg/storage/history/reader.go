@@ -59,14 +59,16 @@ func (r *Reader) Groups(ctx context.Context, namespace, uid string) ([]*crashgro
 	return l.Groups(ctx, "")
 }
 
-// Namespaces returns the sorted names of all namespaces that can have groups. They include deleted
-// ones.
+// Namespaces returns the sorted names in the result of Directories.
+//
+// Deprecated: Use Directories.
 func (r *Reader) Namespaces(ctx context.Context) ([]string, error) {
 	hasDumps, err := r.Directories(ctx)
 	return slices.Sorted(maps.Keys(hasDumps)), err
 }
 
-// Directories reports for each result of Namespaces whether it has a directory with dumps.
+// Directories returns all namespaces that can have groups, including deleted ones, and whether each
+// has a directory with dumps.
 func (r *Reader) Directories(ctx context.Context) (hasDumps map[string]bool, _ error) {
 	var dumps, histories, crashes []string
 	lists, listing := errgroup.WithContext(ctx)
