@@ -47,8 +47,6 @@ func TestDocumentedSessionsSucceed(t *testing.T) {
 	files := map[string]string{"app/server": program("crash")}
 	required.NoError(t, f.node.LoadImage(t.Context(), shopImage, image.Image{Files: files}))
 	f.namedNamespace(t, shop)
-	// The first page shows how to debug without stored programs.
-	f.admin(t, "label", "namespace", shop, "coredump.example.io/store-modules=disabled")
 	users := f.shopUsers(t)
 	f.shopCrashes(t)
 
