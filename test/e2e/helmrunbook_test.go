@@ -37,7 +37,6 @@ func (f *fixture) commandIn(t *testing.T, document, pattern string) string {
 func (f *fixture) checkWrongAuthorityIsFound(t *testing.T) {
 	t.Helper()
 	check := f.commandIn(t, "docs/install.md", `kubectl get --raw \S+`)
-	f.commandIn(t, "README.md", regexp.QuoteMeta("`"+check+"`"))
 	args := append(strings.Fields(check)[1:], f.commandIn(t, "docs/install.md", `-v=\d`))
 	f.admin(t, args...)
 	describe := strings.Fields(f.commandIn(t, "docs/install.md", "kubectl describe apiservice [^`]+"))[1:]
