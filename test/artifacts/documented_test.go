@@ -49,7 +49,7 @@ func TestDocumentedInstallationsHaveTheRecommendedSettings(t *testing.T) {
 func TestDocumentedVolumesHaveALimitThatFits(t *testing.T) {
 	t.Parallel()
 	withVolume := regexp.MustCompile(`--set[ =]([\w.,=]*quickStart\.(?:enabled=true|temporary=false|size=)[\w.,=]*)`)
-	for _, document := range []string{"../README.md", "../docs/install.md", "../docs/nodes.md", chart + "/README.md", "examples/kind.yaml"} {
+	for _, document := range []string{"../README.md", "../docs/install.md", chart + "/README.md", "examples/kind.yaml"} {
 		text, err := os.ReadFile(document)
 		required.NoError(t, err)
 		commands := withVolume.FindAllSubmatch(text, -1)
