@@ -18,6 +18,7 @@ import (
 
 	"example.io/coredump/hack/images/image"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/test/required"
 	"example.io/coredump/test/transcript"
 )
@@ -30,8 +31,11 @@ func TestFileModeRecipe(t *testing.T) {
 	home := f.prepareFileModeRecipe(t)
 	before := hostSettings()
 	shell := newShell(t, home, filepath.Dir(f.helm)+":"+f.path())
-	shell.run(t, "set -o pipefail; export KUBECONFIG="+f.cluster.Admin)
+	shell.run(t, "set -o pipefail; export KUBECONFIG="+f.cluster.Admin+" "+strings.Join(f.store.RootEnv(), " "))
+	data := filepath.Join(f.store.Data(), "east") // the prefix in the document's URL
+	t.Cleanup(func() { required.NoError(t, os.RemoveAll(data)) })
 	values := strings.NewReplacer("registry.example.com/coredump", image.Registry,
+		"eu-central-1", "us-east-1&endpoint="+f.store.Endpoint,
 		"v0.0.0-g0123456789ab", image.Version+",clusterName=test,nodehandler.extraArgs={"+minFree+"}")
 
 	var dump v1alpha1.CoreDump
@@ -40,6 +44,9 @@ func TestFileModeRecipe(t *testing.T) {
 			pod, err := f.client(t).CoreV1().Pods(shop).Get(t.Context(), "cart", metav1.GetOptions{})
 			required.NoError(t, err)
 			dump = f.awaitDump(t, file, f.cluster.Admin, pod)
+		}
+		if strings.Contains(c.Line, "create job") {
+			f.storeOldCore(t, data, corefiletest.Samples()[0].Core)
 		}
 		out := transcript.Screen(shell.run(t, values.Replace(c.Line)))
 		code := strings.TrimSpace(shell.run(t, "echo $?"))
@@ -53,6 +60,10 @@ func TestFileModeRecipe(t *testing.T) {
 
 	if got := hostSettings(); got != before {
 		t.Errorf("the recipe leaves the kernel settings\n%s\nwant\n%s", got, before)
+	}
+	kept, _ := filepath.Glob(filepath.Join(data, shop, "*", container, "*.core.zst"))
+	if len(kept) != 1 || !strings.Contains(kept[0], "/cart/") {
+		t.Errorf("after gc, the bucket has the cores %q, want only the new one of cart", kept)
 	}
 	core, err := os.ReadFile(filepath.Join(home, container, filepath.Base(dump.Spec.Capture.File)))
 	required.NoError(t, err)
@@ -69,7 +80,6 @@ func TestFileModeRecipe(t *testing.T) {
 func (f *fixture) prepareFileModeRecipe(t *testing.T) (home string) {
 	t.Helper()
 	f.removeDeployment(t)
-	f.quickStartVolume(t, filepath.Join(dir, "file-mode"), "")
 	busybox := imageWith(t, "/bin/busybox")
 	for _, applet := range []string{"sh", "sleep", "chmod"} {
 		busybox.Files["bin/"+applet] = "/bin/busybox"

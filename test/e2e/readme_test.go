@@ -50,14 +50,20 @@ func TestWayOfACoreInTheREADME(t *testing.T) {
 }
 
 // cartCrashes stores two dumps, one on each way into the watched directory. That of cart-1 comes
-// from corepipe. That of cart-0 is a file with a time 40 days ago, at the path that a pod mounts.
+// from corepipe. That of cart-0 is an old file.
 func (f *fixture) cartCrashes(t *testing.T) {
 	t.Helper()
 	pod := f.create(t, pipe, crashing(shop, "cart-1", "/crash", "-m", "8"))
 	dump := f.awaitDump(t, pipe, f.cluster.Admin, pod)
 	core, err := f.get(t.Context(), f.cluster.Admin, api+"/namespaces/"+shop+"/coredumps/"+dump.Name+"/dump?format=core")
 	required.NoError(t, err)
+	f.storeOldCore(t, f.store.Data(), core)
+}
 
+// storeOldCore lets the node upload a core of cart-0 from 40 days ago, at the path that a pod
+// mounts. data is the directory with the objects of the store.
+func (f *fixture) storeOldCore(t *testing.T, data string, core []byte) {
+	t.Helper()
 	mounted := filepath.Join(watched, shop, "cart-0", container)
 	required.NoError(t, os.MkdirAll(mounted, 0o755))
 	t.Cleanup(func() { required.NoError(t, os.RemoveAll(filepath.Join(watched, shop))) })
@@ -72,7 +78,7 @@ func (f *fixture) cartCrashes(t *testing.T) {
 		return err
 	})
 	// gc keeps a dump for a day after its upload, and the store reports the times of these files.
-	objects, err := filepath.Glob(filepath.Join(f.store.Data(), shop, "cart-0", container, "*"))
+	objects, err := filepath.Glob(filepath.Join(data, shop, "cart-0", container, "*"))
 	required.NoError(t, err)
 	for _, object := range objects {
 		required.NoError(t, os.Chtimes(object, crashed, crashed))
