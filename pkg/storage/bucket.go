@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package storage stores crashes and core dumps in a bucket. It defines the keys of all objects,
-// their content, and the order in which they are written.
+// their content, and the order in which they are written. docs/reference/retention.md has a table
+// of the keys.
 //
 //   - Dumps contains the core dumps: Key, the record (record.go), and the body with the core
 //     (body.go). Commit writes a dump.

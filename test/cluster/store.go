@@ -159,14 +159,18 @@ func (s *Store) Put(ctx context.Context, key string, data []byte) error {
 	return err
 }
 
-// Keys returns the first 1,000 keys with a prefix, in their order, as the owner of the bucket.
+// Keys returns the keys with a prefix, in their order, as the owner of the bucket.
 func (s *Store) Keys(ctx context.Context, prefix string) (keys []string, err error) {
-	list, err := s.client().ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: aws.String(Bucket), Prefix: &prefix})
-	if err != nil {
-		return nil, err
-	}
-	for _, object := range list.Contents {
-		keys = append(keys, *object.Key)
+	input := &s3.ListObjectsV2Input{Bucket: aws.String(Bucket), Prefix: &prefix}
+	pages := s3.NewListObjectsV2Paginator(s.client(), input)
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, object := range page.Contents {
+			keys = append(keys, *object.Key)
+		}
 	}
 	return keys, nil
 }

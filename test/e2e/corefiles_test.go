@@ -82,6 +82,7 @@ func TestWayOfCoreFiles(t *testing.T) {
 			t.Errorf("after gc, the core of %s is %+v, want the reason deleted", pod.Name, core)
 		}
 	}
+	f.checkKeysAreDocumented(t)
 }
 
 // prune runs the CronJob with a policy that has one limit for a namespace.
