@@ -55,6 +55,7 @@ func TestDocumentedCommandsSucceed(t *testing.T) {
 			}
 		}
 	}
+	shell(t, work, "", "tar -tzf checkout.tar.gz app") // the loop in api.md also succeeds if it finds no pod
 	for _, kind := range []string{"apiservice/v1alpha1.coredump.example.io", "deployment/coredump-apiserver", "daemonset/coredump-nodehandler", "cronjob/coredump-gc"} {
 		bare.admin(t, "get", "-n", cluster.SystemNamespace, kind)
 	}

@@ -33,7 +33,7 @@ func parseMaxSize(value string) (limit int64, problem string) {
 		return n, "write it as " + text
 	}
 	if n, err := bytesize.Parse(text); err == nil && n == 0 {
-		return 0, "0 does not lower the limit"
+		return 0, `0 does not lower the limit, but "1" keeps the stack trace and no memory`
 	}
 	return onlyHead, "must be a size such as 512Mi or 2G"
 }

@@ -55,6 +55,8 @@ func TestSettingsLowerTheSizeLimit(t *testing.T) {
 
 // The owner of a pod may set the limit to keep secrets out of the store.
 func TestMisspelledSizeNeverStoresMore(t *testing.T) {
+	const zero = `0 does not lower the limit, but "1" keeps the stack trace and no memory; ` +
+		"using a limit of 1073741824 bytes"
 	const unclear = "must be a size such as 512Mi or 2G; keeping only the headers and registers of cores"
 	for value, want := range map[string]struct {
 		bytes   int64
@@ -68,8 +70,8 @@ func TestMisspelledSizeNeverStoresMore(t *testing.T) {
 		"500m":         {500e6, "write it as 500M; using a limit of 500000000 bytes"},
 		"4096 bytes":   {4096, "write it as 4096; using a limit of 4096 bytes"},
 		"2tb":          {1 << 30, "write it as 2T; using a limit of 1073741824 bytes"},
-		"0":            {1 << 30, "0 does not lower the limit; using a limit of 1073741824 bytes"},
-		"0 MB":         {1 << 30, "0 does not lower the limit; using a limit of 1073741824 bytes"},
+		"0":            {1 << 30, zero},
+		"0 MB":         {1 << 30, zero},
 		"":             {1, unclear},
 		"1,5G":         {1, unclear},
 		"1.2.3M":       {1, unclear},
