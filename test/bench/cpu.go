@@ -13,13 +13,14 @@ import (
 )
 
 // cpuTime measures the CPU time for a dump: of the kernel, corepipe, corestack and the node
-// handler, which compresses it. The peer only compresses; the programs also copy the core to the
-// disk, and hash it.
+// handler, which compresses it. The programs also copy the core to the disk, and hash it. The limit
+// includes the hash, which is several times slower on processors without instructions for it.
 var cpuTime = benchmark{
 	runs: 5,
 	results: []result{
 		{name: "cpu_s_per_gib", Unit: "s"},
-		{name: "cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 >file", most: 2},
+		{name: "cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 >file"},
+		{name: "cpu_vs_zstd_sha256", Unit: "ratio", Peer: "zstd -1 >file and SHA-256", most: 1.6},
 	},
 	onNode: func(ctx context.Context, n *node) (values, error) {
 		memory, err := n.bench.core(heldMiB << 20)
@@ -28,6 +29,10 @@ var cpuTime = benchmark{
 		}
 		n.env = touched
 		zstd, err := n.crashCPU(ctx, memory, "zstd -1 --quiet >core")
+		if err != nil {
+			return nil, err
+		}
+		hash, err := hashCPU(heldMiB << 20)
 		if err != nil {
 			return nil, err
 		}
@@ -46,7 +51,11 @@ var cpuTime = benchmark{
 		after, err := processCPU(n.handler.PID())
 		progress("%.2fs CPU of the node handler", (after - before).Seconds())
 		ours := (capture + after - before).Seconds()
-		return values{"cpu_s_per_gib": ours / (heldMiB / 1024.0), "cpu_vs_zstd": ours / zstd.Seconds()}, err
+		return values{
+			"cpu_s_per_gib":      ours / (heldMiB / 1024.0),
+			"cpu_vs_zstd":        ours / zstd.Seconds(),
+			"cpu_vs_zstd_sha256": ours / (zstd + hash).Seconds(),
+		}, err
 	},
 }
 

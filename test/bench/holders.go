@@ -61,19 +61,19 @@ var largeHolders = benchmark{
 	onRequest: "holders_large",
 	results: []result{
 		{name: "holders_large_s", Unit: "s", most: 170},
-		{name: "holders_large_cpu_s_per_gib", Unit: "s", most: 10},
+		{name: "holders_large_cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 of the dump", most: 3},
 		{name: "holders_large_rss_mib", Unit: "MiB", most: 96},
 		{name: "holders_large_slow_disk_s", Unit: "s", most: 170},
 	},
 	measure: func(ctx context.Context, b *bench) (values, error) {
 		own, _, dump, err := b.searchNewDump(ctx, b.dir, "3200m", queueHolder)
-		st, statErr := os.Stat(dump)
-		if err := errors.Join(err, statErr, os.RemoveAll(filepath.Dir(dump))); err != nil {
+		zstd, zstdErr := runMeasured(exec.CommandContext(ctx, "zstd", "-1", "--quiet", dump))
+		if err := errors.Join(err, zstdErr, os.RemoveAll(filepath.Dir(dump))); err != nil {
 			return nil, err
 		}
 		v := values{
 			"holders_large_s": own.took.Seconds(), "holders_large_rss_mib": own.peakMiB,
-			"holders_large_cpu_s_per_gib": own.cpu.Seconds() / float64(st.Size()) * (1 << 30),
+			"holders_large_cpu_vs_zstd": own.cpu.Seconds() / zstd.cpu.Seconds(),
 		}
 		slow := filepath.Join(b.dir, "slow")
 		return v, b.withSlowDisk(ctx, slow, func() error {
