@@ -41,13 +41,13 @@ qemu-system-x86_64 qemu-system-x86 test emulates a processor without XSAVE
 aarch64-linux-gnu-as binutils-aarch64-linux-gnu test builds a program with SVE
 x86_64-linux-gnu-as binutils-x86-64-linux-gnu test builds a program without XSAVE
 shellcheck  shellcheck      verify  make verify-shell
-aws         awscli          bench   compared in upload_vs_awscli
-rclone      rclone          bench   compared in upload_vs_rclone
+aws         awscli          bench   compared in upload_time_vs_awscli
+rclone      rclone          bench   compared in upload_time_vs_rclone
 gcc         libc6-dev       bench   builds the program that crashes
 gdb         gdb             bench   compared in snapshot_pause_vs_gcore
 g++         g++             bench   builds programs for compare_causes_found
-javac       default-jdk-headless bench writes a heap dump for holders_speed_vs_visualvm
-visualvm    visualvm        bench   compared in holders_speed_vs_visualvm
+javac       default-jdk-headless bench writes a heap dump for holders_time_vs_visualvm
+visualvm    visualvm        bench   compared in holders_time_vs_visualvm
 pigz        pigz            bench   compared in hold_pigz_vs_pipe
 zstd        zstd            bench   compared in cpu_vs_zstd
 coredumpctl systemd-coredump bench  compared in hold_systemd_vs_pipe

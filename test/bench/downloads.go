@@ -33,7 +33,7 @@ var downloads = benchmark{
 		{name: "rss_apiserver_mib", Unit: "MiB", most: 300},
 		{name: "large_rss_nodehandler_mib", Unit: "MiB", most: 100},
 		{name: "download_mib_s", Unit: "MiB/s"},
-		{name: "large_zst_vs_constant", Unit: "ratio", Peer: "as many constant bytes", least: 0.9},
+		{name: "large_zst_time_vs_constant", Unit: "ratio", Peer: "as many constant bytes", most: 1.11},
 		{name: "large_plugin_s", Unit: "s"},
 		{name: "large_unpacked_vs_plugin", Unit: "ratio", Peer: "kubectl get --raw | tar -xz", least: 3},
 		{name: "large_killed_fetched", Unit: "ratio", Peer: "bytes of the object", most: 1.1},
@@ -65,7 +65,7 @@ func measureDownloads(ctx context.Context, b *bench) (v values, err error) {
 	if err != nil {
 		return nil, err
 	}
-	rate, err := b.compareWithConstant(ctx, c, rawDownload(names[0], "proxy", "tar.zst"))
+	ratio, err := b.compareWithConstant(ctx, c, rawDownload(names[0], "proxy", "tar.zst"))
 	if err != nil {
 		return nil, err
 	}
@@ -80,13 +80,13 @@ func measureDownloads(ctx context.Context, b *bench) (v values, err error) {
 	took := time.Since(start)
 	peak, err := peakMiB(c.server.PID())
 	return values{
-		"rss_apiserver_mib":         peak,
-		"large_rss_nodehandler_mib": c.handlerMiB,
-		"download_mib_s":            float64(downloaders*b.size>>20) / took.Seconds(),
-		"large_zst_vs_constant":     rate,
-		"large_plugin_s":            ours.Seconds(),
-		"large_unpacked_vs_plugin":  unpacked.Seconds() / ours.Seconds(),
-		"large_killed_fetched":      fetched,
+		"rss_apiserver_mib":          peak,
+		"large_rss_nodehandler_mib":  c.handlerMiB,
+		"download_mib_s":             float64(downloaders*b.size>>20) / took.Seconds(),
+		"large_zst_time_vs_constant": ratio,
+		"large_plugin_s":             ours.Seconds(),
+		"large_unpacked_vs_plugin":   unpacked.Seconds() / ours.Seconds(),
+		"large_killed_fetched":       fetched,
 	}, err
 }
 
@@ -126,7 +126,8 @@ func (b *bench) download(ctx context.Context, plugin, core, env string) (took ti
 	return took, err
 }
 
-// compareWithConstant returns the speed of a download, divided by that of as many constant bytes.
+// compareWithConstant returns how many times as long a download takes as equally many constant
+// bytes.
 func (b *bench) compareWithConstant(ctx context.Context, c *control, download string) (float64, error) {
 	env := "KUBECONFIG=" + c.Admin
 	size, _, err := b.shell(ctx, download+" | wc -c", env)
@@ -142,7 +143,7 @@ func (b *bench) compareWithConstant(ctx context.Context, c *control, download st
 		return 0, err
 	}
 	defer server.Close()
-	var rates []float64
+	var ratios []float64
 	commands := [2]string{download, "kubectl get --raw " + constantPath}
 	for round := range rateRounds {
 		var took [2]time.Duration
@@ -151,9 +152,9 @@ func (b *bench) compareWithConstant(ctx context.Context, c *control, download st
 				return 0, err
 			}
 		}
-		rates = append(rates, took[1].Seconds()/took[0].Seconds())
+		ratios = append(ratios, took[0].Seconds()/took[1].Seconds())
 	}
-	return median(rates), nil
+	return median(ratios), nil
 }
 
 // killed kills the plugin at random moments of a download, and finally lets it finish. It returns

@@ -28,7 +28,7 @@ const cacheHolder, queueHolder = "Shop.CACHE", "Shop.MAILER.workQueue"
 // a file of about 320 MiB that is not in the page cache.
 var holders = benchmark{
 	results: []result{
-		{name: "holders_speed_vs_visualvm", Unit: "ratio", Peer: "VisualVM", least: 10},
+		{name: "holders_time_vs_visualvm", Unit: "ratio", Peer: "VisualVM", most: 0.1},
 		{name: "holders_memory_vs_visualvm", Unit: "ratio", Peer: "VisualVM", most: 0.1},
 		{name: "holders_share_error", Unit: "points", Peer: "VisualVM", most: 5},
 		{name: "holders_ms", Unit: "ms"},
@@ -49,8 +49,11 @@ var holders = benchmark{
 		_, err = fmt.Sscan(string(peer.out), &exact)
 		progress("VisualVM: %v, %.0f MiB, %.1f%%; corestack: %.1f%%", peer.took, peer.peakMiB, exact, share)
 		return values{
-			"holders_speed_vs_visualvm": peer.took.Seconds() / own.took.Seconds(), "holders_memory_vs_visualvm": own.peakMiB / peer.peakMiB,
-			"holders_share_error": math.Abs(share - exact), "holders_ms": float64(own.took.Milliseconds()), "holders_rss_mib": own.peakMiB,
+			"holders_time_vs_visualvm":   own.took.Seconds() / peer.took.Seconds(),
+			"holders_memory_vs_visualvm": own.peakMiB / peer.peakMiB,
+			"holders_share_error":        math.Abs(share - exact),
+			"holders_ms":                 float64(own.took.Milliseconds()),
+			"holders_rss_mib":            own.peakMiB,
 		}, err
 	},
 }

@@ -28,7 +28,7 @@ const (
 )
 
 // network measures transfers of a core with a quarter of --size, through a proxy with the delay and
-// the rate of a store in a cloud. All ratios are those of speeds.
+// the rate of a store in a cloud.
 var network = benchmark{
 	onRequest: "network_",
 	results: []result{
@@ -36,16 +36,16 @@ var network = benchmark{
 		{name: "network_connection_s", Unit: "s"},
 		{name: "network_awscli_s", Unit: "s"},
 		{name: "network_zst_s", Unit: "s"},
-		{name: "network_zst_speedup", Unit: "ratio", Peer: "one connection", least: 2.5},
-		{name: "network_zst_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
+		{name: "network_zst_time_vs_connection", Unit: "ratio", Peer: "one connection", most: 0.4},
+		{name: "network_zst_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
 		{name: "network_dump_s", Unit: "s"},
-		{name: "network_dump_speedup", Unit: "ratio", Peer: "one connection", least: 1.8},
-		{name: "network_dump_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
+		{name: "network_dump_time_vs_connection", Unit: "ratio", Peer: "one connection", most: 0.555},
+		{name: "network_dump_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
 		{name: "network_plugin_s", Unit: "s"},
-		{name: "network_plugin_speedup", Unit: "ratio", Peer: "one connection", least: 1.5},
-		{name: "network_plugin_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
+		{name: "network_plugin_time_vs_connection", Unit: "ratio", Peer: "one connection", most: 0.666},
+		{name: "network_plugin_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
 		{name: "network_upload_s", Unit: "s"},
-		{name: "network_upload_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the core"},
+		{name: "network_upload_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the core"},
 		{name: "network_rss_apiserver_mib", Unit: "MiB", most: 300},
 	},
 	measure: measureNetwork,
@@ -105,7 +105,7 @@ func (r *remote) compareUploads(ctx context.Context) error {
 	}
 	ours, _, err := r.bench.upload(ctx, r.control, r.core)
 	r.values["network_upload_s"] = ours.Seconds() / slowdown
-	r.values["network_upload_vs_awscli"] = aws.Seconds() / ours.Seconds()
+	r.values["network_upload_time_vs_awscli"] = ours.Seconds() / aws.Seconds()
 	return err
 }
 
@@ -135,8 +135,8 @@ func (r *remote) compareDownloads(ctx context.Context, dump string) error {
 	r.values["network_connection_s"] = one.Seconds() / slowdown
 	for name, all := range seconds {
 		r.values["network_"+name+"_s"] = median(all) / slowdown
-		r.values["network_"+name+"_speedup"] = one.Seconds() / median(all)
-		r.values["network_"+name+"_vs_awscli"] = median(seconds["awscli"]) / median(all)
+		r.values["network_"+name+"_time_vs_connection"] = median(all) / one.Seconds()
+		r.values["network_"+name+"_time_vs_awscli"] = median(all) / median(seconds["awscli"])
 	}
 	return nil
 }

@@ -29,8 +29,8 @@ var uploads = benchmark{
 	runs: 3,
 	results: []result{
 		{name: "rss_nodehandler_mib", Unit: "MiB", most: 100},
-		{name: "upload_vs_awscli", Unit: "ratio", Peer: "aws s3 cp"},
-		{name: "upload_vs_rclone", Unit: "ratio", Peer: "rclone copyto"},
+		{name: "upload_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp"},
+		{name: "upload_time_vs_rclone", Unit: "ratio", Peer: "rclone copyto"},
 		{name: "upload_mib_s", Unit: "MiB/s"},
 	},
 	measure: measureUploads,
@@ -61,10 +61,10 @@ func measureUploads(ctx context.Context, b *bench) (values, error) {
 	}
 	ours, peak, err := b.upload(ctx, c, core)
 	return values{
-		"rss_nodehandler_mib": peak,
-		"upload_vs_awscli":    aws.Seconds() / ours.Seconds(),
-		"upload_vs_rclone":    rclone.Seconds() / ours.Seconds(),
-		"upload_mib_s":        float64(size>>20) / ours.Seconds(),
+		"rss_nodehandler_mib":   peak,
+		"upload_time_vs_awscli": ours.Seconds() / aws.Seconds(),
+		"upload_time_vs_rclone": ours.Seconds() / rclone.Seconds(),
+		"upload_mib_s":          float64(size>>20) / ours.Seconds(),
 	}, errors.Join(err, b.emptyStore())
 }
 
