@@ -59,8 +59,13 @@ func (s *storeCheck) wait(ctx context.Context, bucket storage.Bucket, timeout ti
 	err := wait.PollUntilContextTimeout(ctx, pingInterval, timeout, true, func(ctx context.Context) (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 		defer cancel()
-		pingErr = bucket.Ping(ctx)
-		return pingErr == nil, nil
+		err := bucket.Ping(ctx)
+		// The timeout usually interrupts the last ping, so an earlier one has the store's answer.
+		interrupted := ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded)
+		if pingErr == nil || !interrupted {
+			pingErr = err
+		}
+		return err == nil, nil
 	})
 	if err != nil {
 		logger.Error(pingErr, "Failed to connect to the object store; requests for dumps fail with status 503 until it responds",

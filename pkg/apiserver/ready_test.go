@@ -6,9 +6,13 @@ package apiserver
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"k8s.io/klog/v2"
+	"k8s.io/klog/v2/ktesting"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -39,6 +43,21 @@ func TestServerIsReadyAfterAPing(t *testing.T) {
 		}}, time.Minute)
 		if n != 2 || check.ready(nil) != nil {
 			t.Errorf("after %d pings: %v", n, check.ready(nil))
+		}
+	})
+}
+
+func TestInterruptedPingDoesNotHideADenial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := ktesting.NewLogger(t, ktesting.NewConfig(ktesting.BufferLogs(true)))
+		next := storage.ErrDenied
+		new(storeCheck).wait(klog.NewContext(t.Context(), log), pings{ping: func() error {
+			err := next
+			next = context.DeadlineExceeded
+			return err
+		}}, time.Minute)
+		if text := log.GetSink().(ktesting.Underlier).GetBuffer().String(); !strings.Contains(text, "access denied") {
+			t.Errorf("the log is %q, want the denial", text)
 		}
 	})
 }
