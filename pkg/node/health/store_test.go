@@ -412,15 +412,15 @@ func TestDenialCountsAgainAfterTheTestObjectWasReplaced(t *testing.T) {
 	})
 }
 
-func TestDenialAfterAnOutageIsLoggedOnce(t *testing.T) {
+func TestEachFailedCheckIsLogged(t *testing.T) {
 	log := ktesting.NewLogger(t, ktesting.NewConfig(ktesting.BufferLogs(true)))
 	var s storeState
 	for _, err := range []error{storage.ErrUnavailable, storage.ErrUnavailable, storage.ErrDenied, storage.ErrDenied} {
 		s.fail(klog.NewContext(t.Context(), log), err)
 	}
 	text := log.GetSink().(ktesting.Underlier).GetBuffer().String()
-	if strings.Count(text, "store unavailable") != 1 || strings.Count(text, "access denied") != 1 {
-		t.Errorf("the log is %q, want the outage and the denial once each", text)
+	if strings.Count(text, "store unavailable") != 2 || strings.Count(text, "access denied") != 2 {
+		t.Errorf("the log is %q, want the outage and the denial twice each", text)
 	}
 }
 

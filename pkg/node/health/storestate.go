@@ -95,19 +95,16 @@ func (s *storeState) pass(ctx context.Context) {
 	storeReachable.Set(1)
 }
 
-// fail records a failed check. It returns the time since the first failure in a row.
+// fail records and logs a failed check. It returns the time since the first failure in a row.
 func (s *storeState) fail(ctx context.Context, err error) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err == nil {
 		s.since = time.Now()
 	}
-	isDenial := errors.Is(err, storage.ErrDenied)
-	if s.err == nil || isDenial != errors.Is(s.err, storage.ErrDenied) {
-		klog.FromContext(ctx).Error(err, "Failed to write to the object store; this node is not ready")
-	}
+	klog.FromContext(ctx).Error(err, "Failed to write to the object store; this node is not ready")
 	longest := outagePause
-	if isDenial {
+	if errors.Is(err, storage.ErrDenied) {
 		longest = denialPause
 	}
 	s.checked = true

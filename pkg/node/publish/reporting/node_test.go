@@ -6,6 +6,8 @@ package reporting
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestEventHasOnlyTheBeginningOfTheMessageOfAStore(t *testing.T) {
@@ -18,4 +20,21 @@ func TestEventHasOnlyTheBeginningOfTheMessageOfAStore(t *testing.T) {
 	if n := strings.Count(got[0].note, "#"); n == 0 || n > 200 {
 		t.Errorf("the Event has %d characters of the message, want 1 to 200: %s", n, got[0].note)
 	}
+}
+
+// An Event expires after an hour, and kubectl coredump status depends on a current one.
+func TestLastingProblemsAreRepeatedEvery15Minutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, events := newReporter()
+		for range 60 {
+			r.SettingsRefused(t.Context(), "refused")
+			r.RuntimeMissing(t.Context(), "missing")
+			r.SpoolFull(t.Context(), "full")
+			r.StoreUnavailable(t.Context(), "unavailable")
+			<-time.After(time.Minute)
+		}
+		if got := len(events.take()); got != 4*4 {
+			t.Errorf("four problems create %d Events in an hour, want four each", got)
+		}
+	})
 }

@@ -70,11 +70,11 @@ var eventKinds = map[EventReason]eventKind{
 	SnapshotFailed:      {"Snapshot", 10, time.Minute},
 	InvalidSetting:      {"Configure", 5, time.Hour},
 	HostSettingsChanged: {"Configure", 2, 15 * time.Minute},
-	HostSettingsRefused: {"Configure", 1, time.Hour},
-	RuntimeMissing:      {"Record", 1, time.Hour},
+	HostSettingsRefused: {"Configure", 1, 15 * time.Minute},
+	RuntimeMissing:      {"Record", 1, 15 * time.Minute},
 	LogsUnreadable:      {"Record", 1, time.Hour},
 	SpoolFull:           {"Capture", 1, 15 * time.Minute},
-	StoreUnavailable:    {"Store", 1, time.Hour},
+	StoreUnavailable:    {"Store", 1, 15 * time.Minute},
 }
 
 const (
