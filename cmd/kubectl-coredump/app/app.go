@@ -22,6 +22,7 @@ import (
 	"example.io/coredump/cmd/kubectl-coredump/notify"
 	"example.io/coredump/cmd/kubectl-coredump/report"
 	"example.io/coredump/cmd/kubectl-coredump/snapshot"
+	"example.io/coredump/cmd/kubectl-coredump/status"
 	"example.io/coredump/cmd/kubectl-coredump/ui"
 	"example.io/coredump/cmd/kubectl-coredump/version"
 	"example.io/coredump/pkg/plugin/cli"
@@ -43,7 +44,7 @@ With -v=LEVEL, a command also prints the log of its Kubernetes client. -v=6 show
 
 Exit codes:
   0    success
-  1    another error; see the message
+  1    another error; see the message; for status: the installation has a problem
   2    invalid command line
   3    a permission is missing or your login has expired; see the message
   4    the crash, dump or log does not exist, or is not uploaded yet; for gate: there is no pod of the new version
@@ -88,7 +89,7 @@ func Command(a *cli.App) *cobra.Command {
 	addGroup(cmd, "Basic Commands:", info.Command(a), list.Command(a), logs.Command(a), report.Command(a), ui.Command(a))
 	addGroup(cmd, "Debugging Commands:", compare.Command(a), debug.Command(a), download.Command(a), snapshot.Command(a))
 	addGroup(cmd, "Rollout and Alerting Commands:", gate.Command(a), notify.Command(a))
-	addGroup(cmd, "Other Commands:", help.Options(), version.Command(a))
+	addGroup(cmd, "Other Commands:", help.Options(), status.Command(a), version.Command(a))
 	help.AddFlags(cmd, cliflag.NamedFlagSets{})
 	return cmd
 }

@@ -152,3 +152,20 @@ func TestFullDiskIsAnError(t *testing.T) {
 	c.ExpectFullDisk("info", "group/checkout-1")
 	c.ExpectFullDisk("download", "checkout", "-o", c.Dir)
 }
+
+func TestOtherCommandsNameStatusIfTheAPIIsUnavailable(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
+		fails := strings.Contains(r.URL.Path, "coredump.example.io")
+		if fails {
+			http.Error(w, "service unavailable", http.StatusServiceUnavailable)
+		}
+		return fails
+	}
+	for _, command := range []string{"list", "list --group", "info cart", "logs cart", "download cart", "version"} {
+		c.Expect(5, []string{"kubectl coredump status"}, strings.Fields(command)...)
+	}
+	if code := c.Run("status"); code != 5 || strings.Contains(c.Err.String(), "coredump status") {
+		t.Errorf("status exits with %d and prints %q, want 5 without its own name", code, &c.Err)
+	}
+}

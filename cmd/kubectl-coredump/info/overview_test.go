@@ -63,7 +63,8 @@ func TestOverviewWithoutTheServer(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Replay("edited-database")
 	failRequests(c, "coredump.example.io", unavailable)
-	expectOutput(c, "info", "These fail", `^Could not read: the records of crashes \(the request failed\)`, "!last day")
+	expectOutput(c, "info", "These fail", `^Could not read: the records of crashes \(the request failed\)`, "!last day",
+		"kubectl coredump status")
 	failRequests(c, "coredump.example.io", notInstalled)
 	expectOutput(c, "info", "These fail", "!Could not|last day")
 }

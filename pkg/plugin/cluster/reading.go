@@ -7,6 +7,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
+	"net/http"
+	"slices"
 	"strings"
 	"sync"
 
@@ -19,7 +22,7 @@ type reading struct {
 	memo objects.Memo
 
 	mu     sync.Mutex
-	unread map[string]string // why a part of the answer is missing
+	unread map[string]error // why a part of the answer is missing
 }
 
 // ForAnswer returns a session for one answer, such as a page or a poll of gate. It reads each list
@@ -30,7 +33,7 @@ func (s *Session) ForAnswer() *Session {
 		return s
 	}
 	one := *s
-	one.reading = &reading{unread: map[string]string{}}
+	one.reading = &reading{unread: map[string]error{}}
 	return &one
 }
 
@@ -81,15 +84,9 @@ func (s *Session) Failed(part string, err error) bool {
 	if err == nil || s.reading == nil {
 		return err != nil
 	}
-	why := "the request failed"
-	if cli.ExitCode(context.Background(), err) == cli.ExitForbidden {
-		why = "no permission"
-	} else if errors.Is(err, context.DeadlineExceeded) {
-		why = "no answer in time"
-	}
 	s.reading.mu.Lock()
 	defer s.reading.mu.Unlock()
-	s.reading.unread[part] = why
+	s.reading.unread[part] = err
 	return true
 }
 
@@ -101,19 +98,44 @@ func (s *Session) Replaced(part string) {
 	delete(s.reading.unread, part)
 }
 
-// Unread returns a sentence with all parts that Failed has noted, or "". The session must be from
-// ForAnswer.
+// Unread returns a sentence with all parts that Failed has noted, or "". If the coredump API has
+// failed, a second one names the command status. The session must be from ForAnswer.
 func (s *Session) Unread() string {
 	s.reading.mu.Lock()
 	defer s.reading.mu.Unlock()
 	parts := map[string][]string{}
 	for _, part := range cli.SortedKeys(s.reading.unread) {
-		why := s.reading.unread[part]
+		why := whyUnread(s.reading.unread[part])
 		parts[why] = append(parts[why], part)
 	}
 	var reasons []string
 	for _, why := range cli.SortedKeys(parts) {
 		reasons = append(reasons, strings.Join(parts[why], ", ")+" ("+why+")")
 	}
-	return cli.Enclose("Could not read: ", strings.Join(reasons, "; "), ".")
+	text := cli.Enclose("Could not read: ", strings.Join(reasons, "; "), ".")
+	err := s.reading.unread[PartRecords]
+	if cli.HTTPStatus(err) >= http.StatusInternalServerError || errors.Is(err, context.DeadlineExceeded) {
+		text += " " + cli.StatusAdvice
+	}
+	return text
 }
+
+// LacksPermission reports whether Failed has noted a part that the user may not read. The session
+// must be from ForAnswer.
+func (s *Session) LacksPermission() bool {
+	s.reading.mu.Lock()
+	defer s.reading.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.reading.unread)), isForbidden)
+}
+
+func whyUnread(err error) string {
+	switch {
+	case isForbidden(err):
+		return "no permission"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "no answer in time"
+	}
+	return "the request failed"
+}
+
+func isForbidden(err error) bool { return cli.ExitCode(context.Background(), err) == cli.ExitForbidden }

@@ -29,7 +29,7 @@ func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 	switch {
 	case w.Quotes != nil || w.Crashes:
 	case f.reason == lacksPods:
-		if e = r.warning(ctx, w.namespace, w.controller.GetUID()); e == nil || r.now.Sub(lastSeen(e)) > retryTime {
+		if e = r.warning(ctx, w.namespace, w.controller.GetUID()); e == nil || r.now.Sub(LastSeen(e)) > retryTime {
 			return
 		}
 		w.Status = Failing
@@ -39,7 +39,7 @@ func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 		if f.pod.DeletionTimestamp == nil {
 			earliest = duration.Later(earliest, f.since.Add(-startTime))
 		}
-		if e = r.warning(ctx, w.namespace, f.pod.UID); e != nil && lastSeen(e).Before(earliest) {
+		if e = r.warning(ctx, w.namespace, f.pod.UID); e != nil && LastSeen(e).Before(earliest) {
 			return
 		}
 	}
@@ -60,11 +60,11 @@ func (r *reader) warning(ctx context.Context, n *namespace, uid types.UID) *core
 		ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 		defer cancel()
 		n.warnings = map[types.UID]*corev1.Event{}
-		events, err := r.Objects(n.name).Events(ctx, "type=Warning")
+		events, err := r.Objects(n.name).Warnings(ctx)
 		r.Failed("Events", err)
 		for _, e := range events {
 			if isComplaint(e) {
-				if old := n.warnings[e.InvolvedObject.UID]; old == nil || !lastSeen(e).Before(lastSeen(old)) {
+				if old := n.warnings[e.InvolvedObject.UID]; old == nil || !LastSeen(e).Before(LastSeen(old)) {
 					n.warnings[e.InvolvedObject.UID] = e
 				}
 			}
@@ -73,8 +73,8 @@ func (r *reader) warning(ctx context.Context, n *namespace, uid types.UID) *core
 	return n.warnings[uid]
 }
 
-// lastSeen returns the time of the last occurrence of an Event of either API.
-func lastSeen(e *corev1.Event) time.Time {
+// LastSeen returns the time of the last occurrence of an Event of either API.
+func LastSeen(e *corev1.Event) time.Time {
 	times := []time.Time{e.LastTimestamp.Time, e.EventTime.Time}
 	if e.Series != nil {
 		times = append(times, e.Series.LastObservedTime.Time)
@@ -102,7 +102,7 @@ func (r *reader) newestEvent(ctx context.Context, o metav1.Object, match func(*c
 	if events = filter(events, match); len(events) == 0 {
 		return nil, err
 	}
-	return slices.MaxFunc(events, func(a, b *corev1.Event) int { return lastSeen(a).Compare(lastSeen(b)) }), nil
+	return slices.MaxFunc(events, func(a, b *corev1.Event) int { return LastSeen(a).Compare(LastSeen(b)) }), nil
 }
 
 // quoteComplaint quotes the newest Warning Event of the container of a workload. It can belong to
@@ -112,7 +112,7 @@ func (r *reader) quoteComplaint(ctx context.Context, w *workload) {
 		return isComplaint(e) && strings.HasSuffix(e.InvolvedObject.FieldPath, "{"+w.Container+"}")
 	})
 	if !r.Failed("Events", err) && e != nil {
-		w.event = quote("Event, "+duration.Words(r.now.Sub(lastSeen(e)))+" ago", e.Message)
+		w.event = quote("Event, "+duration.Words(r.now.Sub(LastSeen(e)))+" ago", e.Message)
 		w.Quotes = appendText(w.Quotes, w.event)
 	}
 }

@@ -50,9 +50,7 @@ type workload struct {
 
 // add sorts the objects of a namespace into its workloads and Services.
 func (n *namespace) add(objects []metav1.Object) {
-	slices.SortStableFunc(objects, func(a, b metav1.Object) int {
-		return b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time)
-	})
+	slices.SortStableFunc(objects, NewestFirst)
 	byName := map[string]*workload{}
 	jobs := map[types.UID]*workload{}
 	var pods []*corev1.Pod
@@ -98,6 +96,11 @@ func (n *namespace) add(objects []metav1.Object) {
 		n.workloads = append(n.workloads, w)
 	}
 	slices.SortFunc(n.services, func(a, b *corev1.Service) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// NewestFirst compares objects by the time of their creation.
+func NewestFirst[T metav1.Object](a, b T) int {
+	return b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time)
 }
 
 // ofController returns the workload of a Deployment, StatefulSet, DaemonSet or Job, without pods.

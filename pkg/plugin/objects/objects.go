@@ -101,6 +101,16 @@ func (l Lists) Events(ctx context.Context, selector string) ([]*corev1.Event, er
 	return list[*corev1.Event](ctx, l, l.Client.CoreV1().Events(l.Namespace).List, paged, selector)
 }
 
+// Warnings returns the Events of the type Warning.
+func (l Lists) Warnings(ctx context.Context) ([]*corev1.Event, error) {
+	return l.Events(ctx, "type=Warning")
+}
+
+// Nodes returns the nodes of the cluster.
+func (l Lists) Nodes(ctx context.Context) ([]*corev1.Node, error) {
+	return list[*corev1.Node](ctx, l, l.Client.CoreV1().Nodes().List, paged, "")
+}
+
 // list returns all objects with a field selector, or none after an error.
 func list[T metav1.Object, L runtime.Object](
 	ctx context.Context, l Lists, page func(context.Context, metav1.ListOptions) (L, error), size int64, selector string,

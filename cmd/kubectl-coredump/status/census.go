@@ -1,0 +1,138 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/now"
+)
+
+// nodeEvents contains the reasons with which even a ready node handler reports that it cannot
+// capture. An Event counts until the next one is due; release 0.7.0 repeats two of them hourly.
+var nodeEvents = map[string]struct {
+	counts  time.Duration
+	section string
+}{
+	"CoreDumpSpoolFull":           {16 * time.Minute, "coredumpdisknearlyfull"},
+	"CoreDumpHostSettingsRefused": {time.Hour, "coredumpnotcapturing"},
+	"CoreDumpRuntimeMissing":      {time.Hour, "coredumpruntimemissing"},
+}
+
+// census divides the nodes that can run a node handler by their state.
+type census struct {
+	ready, working int
+	// down are the nodes that are not Ready, and bare the others without a node handler.
+	down, bare []string
+	starting   fault
+	// faults begins with the most frequent one. A node can have several.
+	faults []*fault
+}
+
+// fault contains the nodes with the same reason, and the Event or the pod of the first one.
+type fault struct {
+	reason string
+	nodes  []string
+	event  *corev1.Event
+	pod    now.Part
+}
+
+// takeCensus assesses each node. It sends no request.
+func (in *installation) takeCensus(d *appsv1.DaemonSet) (c census) {
+	pods := groupBy(ofProgram(in.pods, nodeHandler), nodeOf)
+	events := groupBy(in.nodeEvents, func(e *corev1.Event) string { return e.InvolvedObject.Name })
+	for _, n := range in.nodes {
+		if !canRunHandler(n) {
+			continue
+		}
+		i := slices.IndexFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
+			return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+		})
+		if i < 0 {
+			c.down = append(c.down, n.Name)
+			continue
+		}
+		c.ready++
+		p := now.AssessOnNode(d, pods[n.Name], n.Status.Conditions[i].LastTransitionTime.Time, in.now)
+		reports := in.currentEvents(events[n.Name], pods[n.Name])
+		for _, reason := range cli.SortedKeys(reports) {
+			c.add(n.Name, fault{reason: reason, event: reports[reason]})
+		}
+		switch {
+		case pods[n.Name] == nil:
+			c.bare = append(c.bare, n.Name)
+		case p.Status == now.Failing:
+			c.add(n.Name, fault{reason: p.Reason, pod: p})
+		case len(reports) > 0:
+		case p.ReadyPods > 0:
+			c.working++
+		default:
+			c.starting.nodes = append(c.starting.nodes, n.Name)
+			c.starting.pod = cmp.Or(c.starting.pod, p)
+		}
+	}
+	slices.SortStableFunc(c.faults, func(a, b *fault) int { return len(b.nodes) - len(a.nodes) })
+	return c
+}
+
+func (c *census) add(node string, f fault) {
+	i := slices.IndexFunc(c.faults, func(other *fault) bool { return other.reason == f.reason })
+	if i < 0 {
+		i = len(c.faults)
+		c.faults = append(c.faults, &f)
+	}
+	c.faults[i].nodes = append(c.faults[i].nodes, node)
+}
+
+// currentEvents returns the newest Event of each reason that still counts. client-go appends the
+// host name, which is that of the pod, to the reporting instance.
+func (in *installation) currentEvents(events []*corev1.Event, pods []*corev1.Pod) map[string]*corev1.Event {
+	slices.SortFunc(events, func(a, b *corev1.Event) int { return now.LastSeen(a).Compare(now.LastSeen(b)) })
+	newest := map[string]*corev1.Event{}
+	for _, e := range events {
+		fromCurrentPod := slices.ContainsFunc(pods, func(p *corev1.Pod) bool {
+			replaced := p.DeletionTimestamp != nil || p.Status.Phase != corev1.PodRunning
+			return !replaced && strings.HasSuffix(e.ReportingInstance, p.Name)
+		})
+		if kind, known := nodeEvents[e.Reason]; known && fromCurrentPod && in.now.Sub(now.LastSeen(e)) <= kind.counts {
+			newest[e.Reason] = e
+		}
+	}
+	return newest
+}
+
+// canRunHandler repeats the default nodeSelector and affinity of the DaemonSet.
+func canRunHandler(n *corev1.Node) bool {
+	virtual := n.Labels["eks.amazonaws.com/compute-type"] == "fargate" || n.Labels["type"] == "virtual-kubelet"
+	return n.Labels[corev1.LabelOSStable] == "linux" && !virtual
+}
+
+// nodeOf returns the node of a DaemonSet's pod. Until the pod is scheduled, only the affinity from
+// its controller names that node.
+func nodeOf(p *corev1.Pod) string {
+	a := cmp.Or(p.Spec.Affinity, &corev1.Affinity{}).NodeAffinity
+	if p.Spec.NodeName == "" && a != nil && a.RequiredDuringSchedulingIgnoredDuringExecution != nil {
+		for _, term := range a.RequiredDuringSchedulingIgnoredDuringExecution.NodeSelectorTerms {
+			if len(term.MatchFields) > 0 {
+				return cmp.Or(term.MatchFields[0].Values...)
+			}
+		}
+	}
+	return p.Spec.NodeName
+}
+
+func groupBy[T any](all []T, key func(T) string) map[string][]T {
+	groups := map[string][]T{}
+	for _, x := range all {
+		groups[key(x)] = append(groups[key(x)], x)
+	}
+	return groups
+}

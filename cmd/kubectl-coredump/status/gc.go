@@ -1,0 +1,79 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+
+	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/util/duration"
+)
+
+// gcLimit is the time without a success after which the alert CoredumpGCFailing fires.
+const gcLimit = 6 * time.Hour
+
+var hourly = regexp.MustCompile(`^(@hourly|\d+ +\*(/1)?( +\*){3})$`)
+
+// checkGC checks the last success of gc, and its newest Job. A Job starts every hour, so one that
+// is starting does not change the verdict.
+func (in *installation) checkGC(ctx context.Context) row {
+	all := ofProgram(in.cronJobs, gc)
+	if len(all) == 0 {
+		return row{"gc", problem, []string{"the CronJob does not exist. Repeat the installation."}}
+	}
+	c := all[0]
+	jobs := ownedBy(in.jobs, c)
+	slices.SortStableFunc(jobs, now.NewestFirst)
+	success := lastSuccess(c, jobs)
+	r := row{name: "gc"}
+	switch {
+	case !success.IsZero():
+		r.add(ok, "last succeeded "+in.ago(success))
+	case len(jobs) > 0 || c.Status.LastScheduleTime != nil:
+		r.add(ok, "has not succeeded since its creation "+in.ago(c.CreationTimestamp.Time))
+	default:
+		r.add(ok, "has not run yet; it was created "+in.ago(c.CreationTimestamp.Time),
+			"To run it now: kubectl create job gc-first --from=cronjob/"+c.Name+" "+in.App.Scope(in.Namespace))
+	}
+	if c.Spec.Suspend != nil && *c.Spec.Suspend {
+		r.lines[0] = "is suspended, and " + r.lines[0]
+	}
+	if hourly.MatchString(c.Spec.Schedule) && in.now.Sub(duration.Later(success, c.CreationTimestamp.Time)) > gcLimit {
+		r.verdict = problem
+	}
+	// A failed Job can outlive a later one that has succeeded.
+	if len(jobs) > 0 && !jobs[0].CreationTimestamp.Time.Before(success) {
+		if p := now.Assess(jobs[0], ownedBy(in.pods, jobs[0]), in.now); p.Status != now.Running {
+			p.Explain(ctx, in.Session)
+			p.Workload = "job/" + jobs[0].Name // not the name of the CronJob, which has no log
+			r.add(ok, in.describe(p)...)
+			if p.Status == now.Failing {
+				r.verdict = problem
+			}
+		}
+	}
+	if r.verdict == problem {
+		r.add(problem, see("coredumpgcfailing"))
+	}
+	return r
+}
+
+// lastSuccess returns the zero time if no Job has succeeded. The CronJob's status can lack a Job
+// that a user has created.
+func lastSuccess(c *batchv1.CronJob, jobs []*batchv1.Job) (last time.Time) {
+	if t := c.Status.LastSuccessfulTime; t != nil {
+		last = t.Time
+	}
+	for _, job := range jobs {
+		if t := job.Status.CompletionTime; t != nil {
+			last = duration.Later(last, t.Time)
+		}
+	}
+	return last
+}

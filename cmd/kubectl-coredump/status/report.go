@@ -1,0 +1,85 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/util/duration"
+	"example.io/coredump/pkg/util/safetext"
+)
+
+// verdict is the result of a check. The highest one is that of the installation.
+type verdict int
+
+const (
+	ok verdict = iota
+	starting
+	// problem means that some crashes can still be stored and read.
+	problem
+	broken
+)
+
+var wording = [...]struct{ word, sentence string }{
+	ok:       {"ok", "works."},
+	starting: {"waits", "is starting. Try again in a minute."},
+	problem:  {"FAILS", "has a problem."},
+	broken:   {"FAILS", "does not work."},
+}
+
+// maxLine limits the bytes of a line. It exceeds the quotes of package now.
+const maxLine = 500
+
+// row is the result for one program. Its first line is the summary. Lines can contain any text, and
+// empty ones are not printed.
+type row struct {
+	name    string
+	verdict verdict
+	lines   []string
+}
+
+// add appends lines, and raises the verdict to at least v.
+func (r *row) add(v verdict, lines ...string) {
+	r.verdict = max(r.verdict, v)
+	r.lines = append(r.lines, lines...)
+}
+
+type report struct {
+	namespace string
+	rows      []row
+	// unread is a sentence about missing quotes, or "".
+	unread string
+}
+
+func (r report) verdict() verdict {
+	return slices.MaxFunc(r.rows, func(a, b row) int { return cmp.Compare(a.verdict, b.verdict) }).verdict
+}
+
+func (r report) print(w io.Writer) {
+	fmt.Fprintln(w, "coredump in", cli.Line(r.namespace), wording[r.verdict()].sentence)
+	for _, row := range r.rows {
+		prefix := fmt.Sprintf("%-7s%-7s", row.name, wording[row.verdict].word)
+		for _, line := range row.lines {
+			fmt.Fprint(w, cli.Enclose(prefix, safetext.Short(cli.Line(line), maxLine), "\n"))
+			prefix = strings.Repeat(" ", len(prefix))
+		}
+	}
+	fmt.Fprint(w, cli.Enclose("", r.unread, "\n"))
+}
+
+// describe returns a line with the state of a workload, and one with its best quote.
+func (in *installation) describe(p now.Part) []string {
+	return []string{p.Workload + ": " + p.Summary(in.now), cli.Enclose("  ", cmp.Or(p.Quotes...), "")}
+}
+
+func (in *installation) ago(t time.Time) string { return duration.Words(in.now.Sub(t)) + " ago" }
+
+func see(section string) string { return "See docs/runbook.md#" + section }
