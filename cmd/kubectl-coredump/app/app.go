@@ -44,7 +44,7 @@ With -v=LEVEL, a command also prints the log of its Kubernetes client. -v=6 show
 
 Exit codes:
   0    success
-  1    another error; see the message; for status: the installation has a problem
+  1    another error; see the message
   2    invalid command line
   3    a permission is missing or your login has expired; see the message
   4    the crash, dump or log does not exist, or is not uploaded yet; for gate: there is no pod of the new version

@@ -33,7 +33,8 @@ func (in *installation) checkAPI(ctx context.Context) (row, error) {
 	failure, err := try(ctx, getJSON(in.Session, group))
 	if failure == "" && err == nil {
 		advice = see("coredumpstorerequestsfailing")
-		failure, err = try(ctx, getJSON(in.Session, group, "namespaces", in.Namespace, "podcrashes").Param("limit", "1"))
+		records := getJSON(in.Session, group, "namespaces", in.Namespace, "podcrashes")
+		failure, err = try(ctx, records.Param("limit", "1"))
 	}
 	if err != nil {
 		return row{}, fmt.Errorf("list the records of crashes: %w", err)

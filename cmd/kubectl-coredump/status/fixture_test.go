@@ -107,7 +107,8 @@ func (f *fixture) setArgs(args ...string) {
 }
 
 func (f *fixture) addNode(name string) *corev1.Node {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelOSStable: "linux"}}}
+	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	n.Labels = map[string]string{corev1.LabelOSStable: "linux"}
 	n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "True", LastTransitionTime: ago(day)}}
 	return add(f, "nodes", n)
 }
@@ -170,7 +171,7 @@ func (f *fixture) addJob(name string, age time.Duration) *batchv1.Job {
 
 func (f *fixture) addFailedJob(age time.Duration, line string) {
 	job := f.addJob("first", age)
-	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: "True", LastTransitionTime: ago(age)}}
+	job.Status.Conditions = []batchv1.JobCondition{{Type: "Failed", Status: "True", LastTransitionTime: ago(age)}}
 	p := f.addPod(job, "first-x", "node-1")
 	p.Spec.RestartPolicy = corev1.RestartPolicyNever
 	p.Status.Phase = corev1.PodFailed

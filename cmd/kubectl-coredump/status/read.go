@@ -109,7 +109,7 @@ func find(ctx context.Context, s *cluster.Session) (*installation, error) {
 	if found := ofProgram(all, nodeHandler); len(found) > 0 {
 		return &installation{Session: s.In(found[0].Namespace), apiService: service}, nil
 	}
-	return nil, cli.Errorf(cli.ExitOther, "coredump is not installed; check the kubeconfig context, or see docs/install.md")
+	return nil, cli.Errorf(cli.ExitOther, "coredump is not installed; check the context, or see docs/install.md")
 }
 
 func getJSON(s *cluster.Session, path ...string) *rest.Request {

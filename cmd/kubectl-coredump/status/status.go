@@ -15,23 +15,14 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 )
 
-const long = `status checks the node handlers, the API server and gc, and quotes the reason of each problem. It is for
-administrators, and works while the coredump API is unavailable. It finds the namespace of the installation itself.
+const long = `status checks the node handlers, the API server and gc, and quotes the reason of each problem. It
+finds their namespace itself. It does not check notify, or the access of other users.
 
-status exits with 1 in these cases:
-  - coredump is not installed, or no node works.
-  - A node handler on a Ready node fails, cannot be created, or reports that it cannot capture.
-  - A list of records fails, or the store of quickStart is not ready.
-  - The newest Job of gc has failed or cannot start.
-  - An hourly gc has not succeeded for six hours.
+It exits with 1 if no node works, a node handler on a Ready node fails or cannot capture, or a list of records fails.
+It also does so if gc's newest Job fails, or an hourly gc has not succeeded for six hours. After a repair, a node's
+Event counts for up to an hour, unless you replace its pod.
 
-It only mentions nodes that are down or have no node handler, and pods that are starting while others work. A node's
-Event counts until its pod is replaced, but at most for an hour, and for 16 minutes if it is about free space. status
-does not check notify, or the access of other users.
-
-status gets the APIService, and lists the nodes and the Events of the namespace default. In the namespace of the
-installation, it needs the role view. Without the APIService, it lists the DaemonSets of all namespaces. If a permission
-is missing, it exits with 3.`
+status needs the role view in all namespaces, and must get APIServices and list nodes.`
 
 // Command returns the command status.
 func Command(a *cli.App) *cobra.Command {

@@ -117,7 +117,8 @@ func TestNodes(t *testing.T) {
 		"too little disk, and that repaired": func(f *fixture) {
 			f.report("CoreDumpSpoolFull", time.Minute)
 			f.report("CoreDumpSpoolFull", 16*time.Minute)
-			f.expect(1, "0 of 1", " node-1: CoreDumpSpoolFull", "!node-1, node-1", "!16 minutes", "ago: what the node says")
+			f.expect(1, "0 of 1", " node-1: CoreDumpSpoolFull", "!node-1, node-1", "!16 minutes",
+				"ago: what the node says")
 			f.handler.Name = "next"
 			f.expect(0, "works", "!SpoolFull")
 		},
@@ -170,7 +171,9 @@ func TestNodes(t *testing.T) {
 
 func TestEventCountsUntilTheNextIsDue(t *testing.T) {
 	for reason, limit := range map[string]time.Duration{
-		"CoreDumpSpoolFull": 16 * time.Minute, "CoreDumpHostSettingsRefused": time.Hour, "CoreDumpRuntimeMissing": time.Hour,
+		"CoreDumpSpoolFull":           16 * time.Minute,
+		"CoreDumpHostSettingsRefused": time.Hour,
+		"CoreDumpRuntimeMissing":      time.Hour,
 	} {
 		f := newFixture(t)
 		f.report("CoreDumpStoreUnavailable", 0) // it is over, because the pod is ready
@@ -197,7 +200,8 @@ func TestAPI(t *testing.T) {
 		},
 		"pods start, and then fail": func(f *fixture) {
 			f.proxyError = "service unavailable"
-			f.service.Status.Conditions[0] = metav1.Condition{Type: "Available", Status: "False", Message: "no endpoints"}
+			f.service.Status.Conditions[0].Status = "False"
+			f.service.Status.Conditions[0].Message = "no endpoints"
 			f.unready(f.server, time.Minute)
 			f.expect(1, "Try again in a minute", "!FAILS")
 			f.exit(f.server, 1, "Error: no certificate")
@@ -222,7 +226,9 @@ func TestGC(t *testing.T) {
 			f.expect(0, "last succeeded 5 minutes ago")
 		},
 		"wrong key": func(f *fixture) {
-			f.addFailedJob(5*time.Minute, "Error: list: access denied")
+			padding := strings.Repeat("text ", 50)
+			f.addFailedJob(5*time.Minute,
+				`E1121 04:10:00.0 1 run.go:1] "`+padding+`" err="list: access denied" `+padding)
 			f.expect(1, "has a problem", "job/first: exit code 1", "list: access denied", "gcfailing")
 			f.addPod(f.addJob("second", time.Minute), "second-x", "node-1")
 			f.expect(0, "!denied")

@@ -4,6 +4,7 @@
 package now
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -16,7 +17,6 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/inquiry"
-	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -58,9 +58,6 @@ func AssessOnNode(daemonSet *appsv1.DaemonSet, pods []*corev1.Pod, ready, now ti
 	return p
 }
 
-// klogHeader matches the level, time, thread and source that begin a line of klog.
-var klogHeader = regexp.MustCompile(`^[A-Z]\d{4} [\d:.]+ +\d+ \S+\] `)
-
 // Explain adds Quotes from the Events and from at most one log, the most useful one first. A part
 // that lacks pods fails if an Event says why. A session from ForAnswer notes failed requests.
 func (p Part) Explain(ctx context.Context, s *cluster.Session) {
@@ -76,16 +73,29 @@ func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 		}
 		p.quoteLog(run.Log, run.Record)
 		p.Quotes = filter(p.Quotes, func(text string) bool { return !slices.Contains(p.routine, text) })
-		return
+		// The last words lack the middle of a long line, where klog writes the error.
+		p.quoteLast(entries(run.Log), r.now, func(e entry) bool {
+			return e.isError() && e.message().IsQuotedAs(cmp.Or(run.Log.Words.Lines...))
+		})
 	case f.run != nil && f.run.Running != nil:
 		// The error can be old, because release 0.7.0 logs that of the store only once.
-		if errs := filter(r.currentLog(ctx, f.run), entry.isError); len(errs) > 0 {
-			last := errs[len(errs)-1]
-			text := logline.Shorten(klogHeader.ReplaceAllString(last.text, ""), maxQuote)
-			p.Quotes = appendText(p.Quotes, quote("log, "+duration.Words(r.now.Sub(last.time))+" ago", text))
-		}
+		p.quoteLast(r.currentLog(ctx, f.run), r.now, entry.isError)
 	case f.pod != nil && f.pod.Spec.NodeName == "":
 		r.quoteClaim(ctx, p.w)
+		slices.Reverse(p.Quotes) // a claim explains the message of the scheduler
 	}
-	slices.Reverse(p.Quotes) // a log explains a probe, and a claim explains the scheduler
+}
+
+// klogHeader matches the level, time, thread and source that begin a line of klog.
+var klogHeader = regexp.MustCompile(`^[A-Z]\d{4} [\d:.]+ +\d+ \S+\] `)
+
+// quoteLast puts the last line that matches, with its age, before the other quotes.
+func (p Part) quoteLast(log []entry, now time.Time, match func(entry) bool) {
+	for _, e := range slices.Backward(log) {
+		if match(e) {
+			source := "log, " + duration.Words(now.Sub(e.time)) + " ago"
+			p.Quotes = slices.Insert(p.Quotes, 0, quote(source, klogHeader.ReplaceAllString(e.text, "")))
+			return
+		}
+	}
 }
