@@ -35,6 +35,7 @@ func (f *fixture) testModeNone(t *testing.T) {
 	f.admin(t, "wait", "--for=condition=Available", "apiservice/v1alpha1.coredump.example.io", "--timeout=2m")
 	// Helm tolerates one unavailable node handler, and exits before its first start get no record.
 	f.admin(t, "rollout", "status", "-n", cluster.SystemNamespace, "daemonset/coredump-nodehandler", "--timeout=2m")
+	f.awaitStatus(t, 0, "record exits, but no cores (mode none)")
 	step("install")
 
 	ns := f.namespace(t, "trial")

@@ -6,7 +6,6 @@
 package e2e
 
 import (
-	"context"
 	"encoding/base64"
 	"fmt"
 	"os"
@@ -36,30 +35,20 @@ func (f *fixture) commandIn(t *testing.T, document, pattern string) string {
 // that CA. It stays available with Kubernetes 1.34, but not with 1.37.
 func (f *fixture) checkWrongAuthorityIsFound(t *testing.T) {
 	t.Helper()
-	check := f.commandIn(t, "docs/install.md", `kubectl get --raw \S+`)
-	args := append(strings.Fields(check)[1:], f.commandIn(t, "docs/install.md", `-v=\d`))
+	f.commandIn(t, "docs/install.md", "kubectl coredump status")
+	f.awaitStatus(t, 0, "works.")
+	check := f.commandIn(t, "docs/install.md", "kubectl get --raw [^`]+")
+	args := strings.Fields(check)[1:]
 	f.admin(t, args...)
-	describe := strings.Fields(f.commandIn(t, "docs/install.md", "kubectl describe apiservice [^`]+"))[1:]
 
 	other, err := os.ReadFile(f.cluster.CA())
 	required.NoError(t, err)
 	f.admin(t, "patch", "apiservice/v1alpha1.coredump.example.io",
 		fmt.Sprintf(`--patch={"spec": {"caBundle": %q}}`, base64.StdEncoding.EncodeToString(other)))
-	await(t, func(ctx context.Context) error {
-		const want = "x509: certificate signed by unknown authority"
-		_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, args...)
-		if err == nil {
-			return fmt.Errorf("%s succeeds, want an error", check)
-		}
-		reason := err.Error()
-		if strings.Contains(f.admin(t, "get", "apiservice/v1alpha1.coredump.example.io"), "False") {
-			reason = f.admin(t, describe...)
-		}
-		if !strings.Contains(reason, want) {
-			return fmt.Errorf("want %q in:\n%s", want, reason)
-		}
-		return nil
-	})
+	f.awaitStatus(t, 1, "x509: certificate signed by unknown authority", "stay Terminating")
+	if _, err := f.cluster.Kubectl(t.Context(), f.cluster.Admin, args...); err == nil {
+		t.Errorf("%s succeeds, want an error", check)
+	}
 }
 
 // checkRecoveryFromDeletedNamespace deletes the namespace of a release in mode pipe, and checks
