@@ -30,8 +30,8 @@ type step struct {
 type shell func(ctx context.Context, command string, out io.Writer) error
 
 // newShell returns a shell in dir for a user of the cluster.
-func newShell(system *cluster.System, user, dir string) (shell, error) {
-	config, err := system.Cluster.Kubeconfig(user)
+func newShell(system *cluster.System, user, dir string, groups ...string) (shell, error) {
+	config, err := system.Cluster.Kubeconfig(user, groups...)
 	return func(ctx context.Context, command string, out io.Writer) error {
 		cmd := exec.CommandContext(ctx, "sh", "-c", command)
 		cmd.Dir = dir

@@ -17,6 +17,12 @@ import (
 // while the tour shows the bucket.
 const coresOfCart = 3
 
+var statusStep = step{
+	sentence: "An administrator checks the installation.",
+	command:  "kubectl coredump status",
+	shows:    " works.",
+}
+
 var crashSteps = []step{{
 	sentence: "Several services of a shop are down. One command says why, and which one fails because of another.",
 	command:  "kubectl coredump info -n shop",
@@ -60,10 +66,17 @@ func tour(ctx context.Context, d *cluster.Deployment) error {
 	if err != nil {
 		return err
 	}
+	system := &cluster.System{Cluster: d.Node.Cluster, Store: d.Store, Bin: os.Getenv("COREDUMP_BIN")}
+	asAdministrator, err := newShell(system, "administrator", system.Cluster.Dir, "system:masters")
+	if err != nil {
+		return err
+	}
+	if err := asAdministrator.show(ctx, statusStep); err != nil {
+		return err
+	}
 	if err := developerShell.show(ctx, crashSteps...); err != nil {
 		return err
 	}
-	system := &cluster.System{Cluster: d.Node.Cluster, Store: d.Store, Bin: os.Getenv("COREDUMP_BIN")}
 	if err := showLifecycle(ctx, system, developerShell, cart, coresOfCart); err != nil {
 		return err
 	}

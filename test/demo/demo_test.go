@@ -32,6 +32,7 @@ func TestDemoExplainsCrashesToUserOfSudo(t *testing.T) {
 	pid, out := runUntil(t, "until you press Ctrl-C")
 	defer func() { _ = syscall.Kill(-pid, syscall.SIGKILL) }()
 	contains(t, out, "kernel.core_pattern", "out of memory", "exit code 1: file not found",
+		"$ kubectl coredump status\ncoredump in coredump-system works.",
 		"These fail to reach it:\n    deployment/orders: exit code 1",
 		"-n shop\ndeployment/payments: exit code 1: file not found", "\nlog: FATAL open /etc/shop/bank.yaml",
 		"kubectl get --raw", "\napp/core-shop-",
