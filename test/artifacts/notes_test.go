@@ -159,14 +159,15 @@ func TestNotesSuggestACrashThatIsRecorded(t *testing.T) {
 func TestNotesSayHowToCheckAndRemoveTheInstallation(t *testing.T) {
 	t.Parallel()
 	all := []string{
+		`"make install" in the sources. Then check the installation: kubectl coredump status`,
 		"kubectl get --raw /apis/coredump.example.io/v1alpha1",
 		`"helm uninstall coredump -n default" before you delete its namespace`,
 		"also deletes the volume of quickStart",
 	}
 	for values, want := range map[string][]string{
 		"quickStart.enabled=true":  all,
-		"quickStart.enabled=false": all[:2],
-		trial:                      all[:2],
+		"quickStart.enabled=false": all[:3],
+		trial:                      all[:3],
 	} {
 		text := notes(t, values)
 		got := slices.DeleteFunc(slices.Clone(all), func(item string) bool { return !strings.Contains(text, item) })
