@@ -19,8 +19,8 @@ import (
 // nodeEvents contains the reasons with which even a ready node handler reports that it cannot
 // capture. An Event counts until the next one is due; release 0.7.0 repeats two of them hourly.
 var nodeEvents = map[string]struct {
-	counts  time.Duration
-	section string
+	lifetime time.Duration
+	section  string
 }{
 	"CoreDumpSpoolFull":           {16 * time.Minute, "coredumpdisknearlyfull"},
 	"CoreDumpHostSettingsRefused": {time.Hour, "coredumpnotcapturing"},
@@ -95,14 +95,18 @@ func (c *census) add(node string, f fault) {
 // currentEvents returns the newest Event of each reason that still counts. client-go appends the
 // host name, which is that of the pod, to the reporting instance.
 func (in *installation) currentEvents(events []*corev1.Event, pods []*corev1.Pod) map[string]*corev1.Event {
-	slices.SortFunc(events, func(a, b *corev1.Event) int { return now.LastSeen(a).Compare(now.LastSeen(b)) })
+	slices.SortFunc(events, now.ByLastSeen)
 	newest := map[string]*corev1.Event{}
 	for _, e := range events {
 		fromCurrentPod := slices.ContainsFunc(pods, func(p *corev1.Pod) bool {
 			replaced := p.DeletionTimestamp != nil || p.Status.Phase != corev1.PodRunning
-			return !replaced && strings.HasSuffix(e.ReportingInstance, p.Name)
+			restarted := slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+				isHandler := c.Name == p.Spec.Containers[0].Name
+				return isHandler && c.State.Running != nil && c.State.Running.StartedAt.After(now.LastSeen(e))
+			})
+			return !replaced && !restarted && strings.HasSuffix(e.ReportingInstance, p.Name)
 		})
-		if kind, known := nodeEvents[e.Reason]; known && fromCurrentPod && in.now.Sub(now.LastSeen(e)) <= kind.counts {
+		if kind, known := nodeEvents[e.Reason]; known && fromCurrentPod && in.now.Sub(now.LastSeen(e)) <= kind.lifetime {
 			newest[e.Reason] = e
 		}
 	}

@@ -4,12 +4,14 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/util/duration"
@@ -18,7 +20,7 @@ import (
 // gcLimit is the time without a success after which the alert CoredumpGCFailing fires.
 const gcLimit = 6 * time.Hour
 
-var hourly = regexp.MustCompile(`^(@hourly|\d+ +\*(/1)?( +\*){3})$`)
+var hourly = regexp.MustCompile(`^(@hourly|@every 1h|\d+ +\*(/1)?( +\*){3})$`)
 
 // checkGC checks the last success of gc, and its newest Job. A Job starts every hour, so one that
 // is starting does not change the verdict.
@@ -30,7 +32,8 @@ func (in *installation) checkGC(ctx context.Context) row {
 	c := all[0]
 	jobs := ownedBy(in.jobs, c)
 	slices.SortStableFunc(jobs, now.NewestFirst)
-	success := lastSuccess(c, jobs)
+	completed := lastCompletion(jobs) // the CronJob's status can lack a Job that a user has created
+	success := duration.Later(completed, cmp.Or(c.Status.LastSuccessfulTime, &metav1.Time{}).Time)
 	r := row{name: "gc"}
 	switch {
 	case !success.IsZero():
@@ -48,7 +51,8 @@ func (in *installation) checkGC(ctx context.Context) row {
 		r.verdict = problem
 	}
 	// A failed Job can outlive a later one that has succeeded.
-	if len(jobs) > 0 && !jobs[0].CreationTimestamp.Time.Before(success) {
+	superseded := len(jobs) > 0 && success.After(duration.Later(completed, jobs[0].CreationTimestamp.Time))
+	if len(jobs) > 0 && jobs[0].Status.CompletionTime == nil && !superseded {
 		if p := now.Assess(jobs[0], ownedBy(in.pods, jobs[0]), in.now); p.Status != now.Running {
 			p.Explain(ctx, in.Session)
 			p.Workload = "job/" + jobs[0].Name // not the name of the CronJob, which has no log
@@ -64,12 +68,8 @@ func (in *installation) checkGC(ctx context.Context) row {
 	return r
 }
 
-// lastSuccess returns the zero time if no Job has succeeded. The CronJob's status can lack a Job
-// that a user has created.
-func lastSuccess(c *batchv1.CronJob, jobs []*batchv1.Job) (last time.Time) {
-	if t := c.Status.LastSuccessfulTime; t != nil {
-		last = t.Time
-	}
+// lastCompletion returns the zero time if no Job has succeeded.
+func lastCompletion(jobs []*batchv1.Job) (last time.Time) {
 	for _, job := range jobs {
 		if t := job.Status.CompletionTime; t != nil {
 			last = duration.Later(last, t.Time)

@@ -39,7 +39,8 @@ func (in *installation) checkNodes(ctx context.Context) row {
 	for _, d := range sets {
 		modes = append(modes, stores(d))
 		selectors = append(selectors, cmp.Or(labels.Set(d.Spec.Template.Spec.NodeSelector).String(), "empty"))
-		if len(c.bare) > 0 && len(ownedBy(in.pods, d)) < int(d.Status.DesiredNumberScheduled) {
+		wanted := int(d.Status.DesiredNumberScheduled + d.Status.NumberMisscheduled)
+		if len(c.bare) > 0 && len(ownedBy(in.pods, d)) < wanted {
 			p := now.Assess(d, nil, in.now)
 			p.Explain(ctx, in.Session)
 			missing.add(starting, in.describe(p)...)
@@ -62,15 +63,18 @@ func (in *installation) checkNodes(ctx context.Context) row {
 		r.add(starting, in.quotePod(ctx, &c.starting))
 	}
 	if missing.verdict == ok {
-		selector := ". The DaemonSet's nodeSelector is " + strings.Join(selectors, " or ")
+		selector := ". Check their taints and labels. The DaemonSet's nodeSelector is " + strings.Join(selectors, " or ")
 		r.add(ok, cli.Enclose("No node handler: ", some(c.bare), selector))
 	} else if missing.verdict == problem || c.working == 0 {
+		r.add(ok, "No node handler: "+some(c.bare))
 		r.add(missing.verdict, missing.lines...)
 	} else {
 		r.add(ok, "No node handler yet: "+some(c.bare))
 	}
 	r.add(ok, cli.Enclose("Down, and not counted: ", some(c.down), ""))
-	if c.working == 0 && r.verdict != starting {
+	if c.working == 0 && r.verdict == ok {
+		r.add(broken, see(handlerSection))
+	} else if c.working == 0 && r.verdict != starting {
 		r.verdict = broken
 	}
 	return r

@@ -18,11 +18,13 @@ import (
 const long = `status checks the node handlers, the API server and gc, and quotes the reason of each problem. It
 finds their namespace itself. It does not check notify, or the access of other users.
 
-It exits with 1 if no node works, a node handler on a Ready node fails or cannot capture, or a list of records fails.
+It exits with 1 if coredump is not installed or still starting, no node works,
+a node handler on a Ready node fails or cannot capture, or a list of records fails.
 It also does so if gc's newest Job fails, or an hourly gc has not succeeded for six hours. After a repair, a node's
 Event counts for up to an hour, unless you replace its pod.
 
-status needs the role view in all namespaces, and must get APIServices and list nodes.`
+status needs the role view in all namespaces, and permission to get APIServices and list nodes. Otherwise it exits
+with 3.`
 
 // Command returns the command status.
 func Command(a *cli.App) *cobra.Command {
@@ -53,7 +55,11 @@ func run(ctx context.Context, s *cluster.Session) error {
 		return err
 	}
 	r := report{namespace: in.Namespace}
-	r.rows = slices.Concat(in.checkStore(ctx), []row{in.checkNodes(ctx), api, in.checkGC(ctx)})
+	store := in.checkStore(ctx)
+	if len(store) > 0 && store[0].verdict == starting { // no list can succeed yet
+		api.verdict = min(api.verdict, starting)
+	}
+	r.rows = slices.Concat(store, []row{in.checkNodes(ctx), api, in.checkGC(ctx)})
 	r.unread = s.Unread()
 	if err := ctx.Err(); err != nil {
 		return err

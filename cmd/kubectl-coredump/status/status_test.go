@@ -308,3 +308,34 @@ func TestRequestsDoNotGrowWithTheNodes(t *testing.T) {
 		t.Errorf("status sends %d requests with %d logs, want at most 25 with 3", len(f.Requests), logs)
 	}
 }
+
+func TestOverlappingStates(t *testing.T) {
+	runCases(t, map[string]func(*fixture){
+		"an older Job ends after the newest has failed": func(f *fixture) {
+			f.addJob("old", 40*time.Minute).Status.CompletionTime = new(ago(14 * time.Minute))
+			f.addFailedJob(20*time.Minute, "Error: denied")
+			f.expect(1, "denied")
+		},
+		"a surplus pod and a refused one": func(f *fixture) {
+			f.addNode("down").Status.Conditions[0].Status = corev1.ConditionUnknown
+			f.addPod(f.daemonSet, "surplus", "down")
+			f.addNode("new")
+			f.daemonSet.Status.DesiredNumberScheduled = 2
+			f.daemonSet.Status.NumberMisscheduled = 1
+			f.warn(f.daemonSet, "violates PodSecurity")
+			f.expect(1, "No node handler: new", " ago: violates PodSecurity")
+		},
+		"the API fails while its store starts": func(f *fixture) {
+			store := f.addPod(f.addStore(), "store-0", "node-1")
+			store.CreationTimestamp = ago(time.Second)
+			f.unready(store, time.Second)
+			f.listError = apierrors.NewServiceUnavailable("the store does not respond")
+			f.expect(1, "is starting", "!FAILS")
+		},
+		"an Event from before a reboot": func(f *fixture) {
+			f.report("CoreDumpHostSettingsRefused", 40*time.Minute)
+			f.handler.Status.ContainerStatuses[0].State.Running.StartedAt = ago(20 * time.Minute)
+			f.expect(0, "!Refused")
+		},
+	})
+}

@@ -23,14 +23,15 @@ import (
 
 // quoteEvent quotes the newest Warning Event of a workload if its state has no message.
 // Only an Event shows that a controller other than a Deployment fails to create its pods.
-func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
+// It returns the quoted Event, or nil.
+func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) *corev1.Event {
 	f := &w.finding
 	var e *corev1.Event
 	switch {
 	case w.Quotes != nil || w.Crashes:
 	case f.reason == lacksPods:
 		if e = r.warning(ctx, w.namespace, w.controller.GetUID()); e == nil || r.now.Sub(LastSeen(e)) > retryTime {
-			return
+			return nil
 		}
 		w.Status = Failing
 	case f.pod != nil && w.Status == Failing, f.pod != nil && starting:
@@ -40,17 +41,18 @@ func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 			earliest = duration.Later(earliest, f.since.Add(-startTime))
 		}
 		if e = r.warning(ctx, w.namespace, f.pod.UID); e != nil && LastSeen(e).Before(earliest) {
-			return
+			return nil
 		}
 	}
 	if e == nil {
-		return
+		return nil
 	}
 	text := quote(sourceOf(e), e.Message)
 	w.Quotes = appendText(nil, text)
 	if f.pod == nil || slices.Contains(publicReasons, e.Reason) {
 		w.publicQuote = text
 	}
+	return e
 }
 
 // warning returns the newest Warning Event of an object, or nil. The server reads all Events of a
@@ -72,6 +74,9 @@ func (r *reader) warning(ctx context.Context, n *namespace, uid types.UID) *core
 	})
 	return n.warnings[uid]
 }
+
+// ByLastSeen compares Events by LastSeen.
+func ByLastSeen(a, b *corev1.Event) int { return LastSeen(a).Compare(LastSeen(b)) }
 
 // LastSeen returns the time of the last occurrence of an Event of either API.
 func LastSeen(e *corev1.Event) time.Time {
@@ -102,7 +107,7 @@ func (r *reader) newestEvent(ctx context.Context, o metav1.Object, match func(*c
 	if events = filter(events, match); len(events) == 0 {
 		return nil, err
 	}
-	return slices.MaxFunc(events, func(a, b *corev1.Event) int { return LastSeen(a).Compare(LastSeen(b)) }), nil
+	return slices.MaxFunc(events, ByLastSeen), nil
 }
 
 // quoteComplaint quotes the newest Warning Event of the container of a workload. It can belong to

@@ -63,7 +63,9 @@ func AssessOnNode(daemonSet *appsv1.DaemonSet, pods []*corev1.Pod, ready, now ti
 func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 	r := newReader(s)
 	r.now = s.Now()
-	r.quoteEvent(ctx, p.w, true)
+	if e := r.quoteEvent(ctx, p.w, true); e != nil {
+		p.Quotes = appendText(nil, quote(sourceOf(e)+", "+duration.Words(r.now.Sub(LastSeen(e)))+" ago", e.Message))
+	}
 	switch f := &p.w.finding; {
 	case f.ended():
 		run := inquiry.Reader{Session: r.in(p.Namespace), Private: true}.Run(ctx, f.run)
