@@ -39,7 +39,7 @@ type fixture struct {
 	cronJob         *batchv1.CronJob
 	node            *corev1.Node
 	handler, server *corev1.Pod
-	// proxyError is the text of a 503 for all requests to the API, and listError the error of lists.
+	// proxyError is the text of a 503 for all requests to the API. listError fails only lists.
 	proxyError string
 	listError  error
 }
