@@ -27,17 +27,11 @@ func Split(log []byte) (before, later []byte) {
 	return log, nil
 }
 
-// LinesBeforeReport returns the number of lines before a parent's report of a crash, or 0 without
-// a report.
-func LinesBeforeReport(lines []logline.Line) int {
-	return max(slices.IndexFunc(lines, reportsCrash), 0)
-}
-
 // firstLater returns at most n of the lines after a crash, from the parent's report on.
 func firstLater(later []byte, n int) (texts []string) {
 	lines := logline.Last(later, Window)
 	if len(lines) > n {
-		lines = lines[LinesBeforeReport(lines):]
+		lines = lines[max(slices.IndexFunc(lines, reportsCrash), 0):]
 	}
 	for i, l := range lines {
 		switch m := logline.Read(l); {

@@ -103,7 +103,7 @@ type Options struct {
 	// podcontext.ErrLogRemoved.
 	LogEnd func(id cgroup.ID, c identity.Container) ([]byte, error)
 	// ExtendLog is podcontext.Logs.Extend.
-	ExtendLog func(id cgroup.ID, c identity.Container, saved []byte, end time.Time) []byte
+	ExtendLog func(id cgroup.ID, c identity.Container, saved []byte, crash, end time.Time) []byte
 	Copier    *podcopy.Copier
 	// Trace finds the stack traces of a core if corepipe has not; see Tracer.
 	Trace    func(ctx context.Context, core *os.File, files []corestack.File) (*stacktrace.Report, error)

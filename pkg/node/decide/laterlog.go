@@ -42,9 +42,10 @@ func (h *Handler) planLaterLog(ctx context.Context, j *job) error {
 	}
 	name := j.Entry // the closure must not refer to j, which holds the stack traces
 	pod := j.pod
-	end := j.ExactTime().Add(time.Duration(j.Outcome.HoldMicros) * time.Microsecond)
+	crash := j.ExactTime()
+	end := crash.Add(time.Duration(j.Outcome.HoldMicros) * time.Microsecond)
 	read := sync.OnceFunc(func() {
-		if err := h.extendLog(name, id, pod, end); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := h.extendLog(name, id, pod, crash, end); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			klog.FromContext(ctx).Error(err, "[coredump] Failed to save the log lines after a crash", "dump", name)
 		}
 	})
@@ -55,7 +56,7 @@ func (h *Handler) planLaterLog(ctx context.Context, j *job) error {
 }
 
 // extendLog applies Options.ExtendLog to the log in an entry.
-func (h *Handler) extendLog(name string, id cgroup.ID, pod identity.Container, end time.Time) error {
+func (h *Handler) extendLog(name string, id cgroup.ID, pod identity.Container, crash, end time.Time) error {
 	const file = spool.ContextDir + "/" + contextarchive.LogFile
 	h.extending.Lock()
 	defer h.extending.Unlock()
@@ -64,7 +65,7 @@ func (h *Handler) extendLog(name string, id cgroup.ID, pod identity.Container, e
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // an empty log has no file
 			return err
 		}
-		if log := h.opts.ExtendLog(id, pod, saved, end); !bytes.Equal(log, saved) {
+		if log := h.opts.ExtendLog(id, pod, saved, crash, end); !bytes.Equal(log, saved) {
 			return e.WriteFile(file, log)
 		}
 		return nil

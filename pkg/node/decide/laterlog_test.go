@@ -31,7 +31,7 @@ func TestLogOfAChildIsReadAgain(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFixture(t, func(o *Options) {
-				o.ExtendLog = func(_ cgroup.ID, _ identity.Container, saved []byte, end time.Time) []byte {
+				o.ExtendLog = func(_ cgroup.ID, _ identity.Container, saved []byte, _, end time.Time) []byte {
 					return slices.Concat(saved, []byte(", then after "+time.Since(end).String()))
 				}
 			})

@@ -16,15 +16,15 @@ import (
 
 // Extend reads a log again, and returns an earlier result of Tail with the line
 // lastwords.AfterCrash and the first lines since. These have a fifth of the limits for themselves,
-// so they displace nothing. end is the time at which the crashed process ended.
+// so they displace nothing. The process crashed at crash, and ended at about end.
 //
 // Extend returns the same log if it already has that line, or if no later line can be read.
-func (l Logs) Extend(id cgroup.ID, c identity.Container, saved []byte, end time.Time) []byte {
+func (l Logs) Extend(id cgroup.ID, c identity.Container, saved []byte, crash, end time.Time) []byte {
 	if _, later := lastwords.Split(saved); len(later) > 0 {
 		return saved
 	}
-	before, later := splitSaved(saved, end)
-	lastSaved := end
+	before, later := splitSaved(saved, crash, end)
+	lastSaved := crash
 	if dated := logline.Parse(before); len(dated) > 0 {
 		lastSaved = dated[len(dated)-1].Time
 	}
@@ -40,36 +40,51 @@ func (l Logs) Extend(id cgroup.ID, c identity.Container, saved []byte, end time.
 	if len(before) == 0 {
 		head = l.join(known)
 	}
-	return slices.Concat(head, []byte(lastwords.AfterCrash+"\n"), l.firstAfter(later, end))
+	return slices.Concat(head, []byte(lastwords.AfterCrash+"\n"), l.firstAfter(later, crash, end))
 }
 
 // splitSaved splits the first reading at the end of the process, because a busy node can read it
-// late. The runtime can be late too, so a fatal error right after that time is the process's own.
-func splitSaved(saved []byte, end time.Time) (before, later [][]byte) {
+// late. The parent's report proves an earlier end. The runtime can date lines late, so a fatal
+// error right after the end is the process's own.
+func splitSaved(saved []byte, crash, end time.Time) (before, later [][]byte) {
 	all := bytes.FieldsFunc(saved, func(r rune) bool { return r == '\n' })
-	if before, later = splitAfter(all, end); len(later) > 0 {
-		if m := logline.Read(logline.Parse(later[:1])[0]); m.Is(logline.Abort) && !m.Is(logline.ChildCrashed) {
-			return all, nil
+	before, later = splitAfter(all, end)
+	at := len(before)
+	if len(later) > 0 && logline.Read(logline.Parse(later[:1])[0]).Is(logline.Abort) {
+		at = len(all)
+	}
+	if report, found := findReport(all, crash, end); found {
+		at = min(at, report)
+	}
+	return all[:at], all[at:]
+}
+
+// findReport returns the index of the first line in which a parent reports a crash. A report from
+// before the crash, or from over a second after the end, is about another child.
+func findReport(lines [][]byte, crash, end time.Time) (index int, found bool) {
+	for _, line := range logline.Parse(lines) {
+		inTime := line.Time.After(crash) && line.Time.Sub(end) <= time.Second
+		if inTime && logline.Plain(line.Head()).Is(logline.ChildCrashed) {
+			return line.Index, true
 		}
 	}
-	return before, later
+	return 0, false
 }
 
 // firstAfter returns lines within a fifth of the limits, and marks what it omits. If they do not
 // fit, it begins with the parent's report, or else with the last moment of the process: the
 // container also logs while a large core is copied.
-func (l Logs) firstAfter(lines [][]byte, end time.Time) (text []byte) {
+func (l Logs) firstAfter(lines [][]byte, crash, end time.Time) (text []byte) {
 	const precision = 100 * time.Millisecond // of end
 	maxLines := max(l.Lines/5, 1)
-	if _, recent := splitAfter(lines, end.Add(-precision)); len(lines) > maxLines && len(recent) > 0 {
-		soon, _ := splitAfter(recent, end.Add(time.Second)) // a later report is about another child
-		if dated := logline.Parse(soon); len(dated) > 0 {
-			recent = recent[dated[lastwords.LinesBeforeReport(dated)].Index:]
-		}
-		if len(recent) < len(lines) {
-			text = []byte(omitted)
-		}
-		lines = recent
+	first, found := findReport(lines, crash, end)
+	if !found {
+		earlier, _ := splitAfter(lines, end.Add(-precision))
+		first = len(earlier)
+	}
+	if len(lines) > maxLines && 0 < first && first < len(lines) {
+		text = []byte(omitted)
+		lines = lines[first:]
 	}
 	for i, line := range lines {
 		if i == maxLines || len(text)+len(line) >= l.Bytes/5 {

@@ -31,8 +31,9 @@ func extended(t *testing.T, first, second string) []byte {
 	l, c := newLogs(t, map[string]string{"0.log": first})
 	saved := tail(t, l, c)
 	l, c = newLogs(t, map[string]string{"0.log": second})
-	log := l.Extend(cid, c, []byte(saved), childEnd)
-	if again := l.Extend(cid, c, log, childEnd); !bytes.Equal(again, log) {
+	crash := childEnd.Add(-450 * time.Millisecond)
+	log := l.Extend(cid, c, []byte(saved), crash, childEnd)
+	if again := l.Extend(cid, c, log, crash, childEnd); !bytes.Equal(again, log) {
 		t.Errorf("another call of Extend returns %q, want the same log %q", again, log)
 	}
 	return log
@@ -47,6 +48,7 @@ func TestSecondReadingAddsTheReportAndKeepsTheLastWords(t *testing.T) {
 	own := logged(-500, words)
 	report := logged(20, died, job)
 	flooded := own + report + logged(30, work...)
+	early := own + logged(-200, died, job)
 	short := []string{words, lastwords.AfterCrash, died, job}
 	long := slices.Concat(short, work[:1], []string{"..."})
 	for name, test := range map[string]struct {
@@ -63,6 +65,7 @@ func TestSecondReadingAddsTheReportAndKeepsTheLastWords(t *testing.T) {
 		"many lines during a copy": {own, own + logged(-400, work...) + logged(20, job), []string{words, lastwords.AfterCrash, job}},
 		"report about another child": {own, own + logged(20, job) + logged(30, work...) + logged(1800, died),
 			[]string{words, lastwords.AfterCrash, job, work[0], work[1], "..."}},
+		"end estimated too late": {early, early + logged(-190, work...), long},
 		"late first reading":     {own + report, own + report, short},
 		"late, and then removed": {own + report, "", short},
 		"late, with many lines":  {logged(30, work...), flooded, long},
@@ -106,7 +109,7 @@ func TestSecondReadingKeepsAnErrorThatTheRuntimeHasDatedLate(t *testing.T) {
 func FuzzExtendKeepsTheLinesBeforeTheCrash(f *testing.F) {
 	f.Add("cannot parse this order", logged(20, lastwords.AfterCrash)+"no time\n")
 	f.Fuzz(func(t *testing.T, text, later string) {
-		first := logged(-1, strings.ReplaceAll(text, "\n", " "))
+		first := logged(-500, strings.ReplaceAll(text, "\n", " "))
 		before, _ := lastwords.Split(extended(t, first, first+later))
 		if want := strings.Replace(first, " F ", " ", 1); string(before) != want {
 			t.Errorf("the first part is %q, want %q", before, want)
