@@ -25,7 +25,7 @@ import (
 // checkAPI lists one record. The pods of the API server only explain the result.
 func (in *installation) checkAPI(ctx context.Context) (row, error) {
 	if in.apiService == nil {
-		return row{"API", broken, []string{"the APIService does not exist. Repeat the installation."}}, nil
+		return row{"API", broken, []string{"the APIService does not exist. " + in.reinstall()}}, nil
 	}
 	// The namespace controller needs only the discovery, which works without the store.
 	group := "/apis/" + v1alpha1.SchemeGroupVersion.String()
@@ -42,7 +42,7 @@ func (in *installation) checkAPI(ctx context.Context) (row, error) {
 	r := row{name: "API"}
 	switch c := meta.FindStatusCondition(in.apiService.Status.Conditions, "Available"); {
 	case failure == "":
-		r.add(ok, "lists records")
+		r.note("lists records")
 	case c == nil:
 		r.add(broken, "the APIService is not available", failure)
 	case c.Status != metav1.ConditionTrue:
@@ -58,7 +58,7 @@ func (in *installation) checkAPI(ctx context.Context) (row, error) {
 		if failure != "" {
 			p.Explain(ctx, in.Session)
 		}
-		r.add(ok, in.describe(p)...)
+		r.note(in.describe(p)...)
 		if p.Status == now.Starting && p.ReadyPods == 0 {
 			r.verdict = starting
 		}
@@ -70,8 +70,8 @@ func (in *installation) checkAPI(ctx context.Context) (row, error) {
 }
 
 // try sends a request to the coredump API once, and returns why it has failed, or "". It returns an
-// error if the failure says nothing about that API. The status 401 does, because kube-apiserver has
-// just accepted the user.
+// error if the failure says nothing about that API. A 401 is a failure of that API, because
+// kube-apiserver has just accepted the user.
 func try(ctx context.Context, request *rest.Request) (failure string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
@@ -79,6 +79,8 @@ func try(ctx context.Context, request *rest.Request) (failure string, err error)
 	var status metav1.Status
 	_ = json.Unmarshal(body, &status) // the proxy in kube-apiserver sends plain text
 	switch {
+	case err == nil:
+		return "", nil
 	case errors.Is(err, context.DeadlineExceeded):
 		return "no answer in time", nil
 	case cli.HTTPStatus(err) == 0:

@@ -16,13 +16,15 @@ import (
 	"example.io/coredump/pkg/plugin/now"
 )
 
-// nodeEvents contains the reasons with which even a ready node handler reports that it cannot
+const spoolFull = "CoreDumpSpoolFull"
+
+// eventRules contains the reasons with which even a ready node handler reports that it cannot
 // capture. An Event counts until the next one is due; release 0.7.0 repeats two of them hourly.
-var nodeEvents = map[string]struct {
+var eventRules = map[string]struct {
 	lifetime time.Duration
 	section  string
 }{
-	"CoreDumpSpoolFull":           {16 * time.Minute, "coredumpdisknearlyfull"},
+	spoolFull:                     {16 * time.Minute, "coredumpdisknearlyfull"},
 	"CoreDumpHostSettingsRefused": {time.Hour, "coredumpnotcapturing"},
 	"CoreDumpRuntimeMissing":      {time.Hour, "coredumpruntimemissing"},
 }
@@ -30,9 +32,9 @@ var nodeEvents = map[string]struct {
 // census divides the nodes that can run a node handler by their state.
 type census struct {
 	ready, working int
-	// down are the nodes that are not Ready, and bare the others without a node handler.
-	down, bare []string
-	starting   fault
+	// down are the nodes that are not Ready. The nodes in the other fields are Ready.
+	down, withoutHandler []string
+	starting             fault
 	// faults begins with the most frequent one. A node can have several.
 	faults []*fault
 }
@@ -68,7 +70,7 @@ func (in *installation) takeCensus(d *appsv1.DaemonSet) (c census) {
 		}
 		switch {
 		case pods[n.Name] == nil:
-			c.bare = append(c.bare, n.Name)
+			c.withoutHandler = append(c.withoutHandler, n.Name)
 		case p.Status == now.Failing:
 			c.add(n.Name, fault{reason: p.Reason, pod: p})
 		case len(reports) > 0:
@@ -92,25 +94,35 @@ func (c *census) add(node string, f fault) {
 	c.faults[i].nodes = append(c.faults[i].nodes, node)
 }
 
-// currentEvents returns the newest Event of each reason that still counts. client-go appends the
-// host name, which is that of the pod, to the reporting instance.
+// currentEvents returns the newest Event of each reason that still counts.
 func (in *installation) currentEvents(events []*corev1.Event, pods []*corev1.Pod) map[string]*corev1.Event {
 	slices.SortFunc(events, now.ByLastSeen)
 	newest := map[string]*corev1.Event{}
 	for _, e := range events {
-		fromCurrentPod := slices.ContainsFunc(pods, func(p *corev1.Pod) bool {
-			replaced := p.DeletionTimestamp != nil || p.Status.Phase != corev1.PodRunning
-			restarted := slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
-				isHandler := c.Name == p.Spec.Containers[0].Name
-				return isHandler && c.State.Running != nil && c.State.Running.StartedAt.After(now.LastSeen(e))
-			})
-			return !replaced && !restarted && strings.HasSuffix(e.ReportingInstance, p.Name)
-		})
-		if kind, known := nodeEvents[e.Reason]; known && fromCurrentPod && in.now.Sub(now.LastSeen(e)) <= kind.lifetime {
+		rule, known := eventRules[e.Reason]
+		if !known || in.now.Sub(now.LastSeen(e)) > rule.lifetime {
+			continue
+		}
+		i := slices.IndexFunc(pods, func(p *corev1.Pod) bool { return isFromCurrentRun(e, p) })
+		if i < 0 {
+			continue
+		}
+		if e.Reason != spoolFull || needsSpool(&pods[i].Spec) {
 			newest[e.Reason] = e
 		}
 	}
 	return newest
+}
+
+// isFromCurrentRun reports whether the node handler that now runs in a pod has reported an Event.
+// client-go appends the host name, which is the pod's name, to the reporting instance.
+func isFromCurrentRun(e *corev1.Event, p *corev1.Pod) bool {
+	replaced := p.DeletionTimestamp != nil || p.Status.Phase != corev1.PodRunning
+	restarted := slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+		isHandler := c.Name == p.Spec.Containers[0].Name
+		return isHandler && c.State.Running != nil && c.State.Running.StartedAt.After(now.LastSeen(e))
+	})
+	return !replaced && !restarted && strings.HasSuffix(e.ReportingInstance, p.Name)
 }
 
 // canRunHandler repeats the default nodeSelector and affinity of the DaemonSet.

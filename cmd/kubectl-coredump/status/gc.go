@@ -27,7 +27,7 @@ var hourly = regexp.MustCompile(`^(@hourly|@every 1h|\d+ +\*(/1)?( +\*){3})$`)
 func (in *installation) checkGC(ctx context.Context) row {
 	all := ofProgram(in.cronJobs, gc)
 	if len(all) == 0 {
-		return row{"gc", problem, []string{"the CronJob does not exist. Repeat the installation."}}
+		return row{"gc", problem, []string{"the CronJob does not exist. " + in.reinstall()}}
 	}
 	c := all[0]
 	jobs := ownedBy(in.jobs, c)
@@ -37,11 +37,11 @@ func (in *installation) checkGC(ctx context.Context) row {
 	r := row{name: "gc"}
 	switch {
 	case !success.IsZero():
-		r.add(ok, "last succeeded "+in.ago(success))
+		r.note("last succeeded " + in.ago(success))
 	case len(jobs) > 0 || c.Status.LastScheduleTime != nil:
-		r.add(ok, "has not succeeded since its creation "+in.ago(c.CreationTimestamp.Time))
+		r.note("has not succeeded since its creation " + in.ago(c.CreationTimestamp.Time))
 	default:
-		r.add(ok, "has not run yet; it was created "+in.ago(c.CreationTimestamp.Time),
+		r.note("has not run yet; it was created "+in.ago(c.CreationTimestamp.Time),
 			"To run it now: kubectl create job gc-first --from=cronjob/"+c.Name+" "+in.App.Scope(in.Namespace))
 	}
 	if c.Spec.Suspend != nil && *c.Spec.Suspend {
@@ -56,7 +56,7 @@ func (in *installation) checkGC(ctx context.Context) row {
 		if p := now.Assess(jobs[0], ownedBy(in.pods, jobs[0]), in.now); p.Status != now.Running {
 			p.Explain(ctx, in.Session)
 			p.Workload = "job/" + jobs[0].Name // not the name of the CronJob, which has no log
-			r.add(ok, in.describe(p)...)
+			r.note(in.describe(p)...)
 			if p.Status == now.Failing {
 				r.verdict = problem
 			}

@@ -91,7 +91,7 @@ func list[T any](ctx context.Context, what string, into *T, request func(context
 func find(ctx context.Context, s *cluster.Session) (*installation, error) {
 	var service *apiService
 	result := getJSON(s, "/apis/apiregistration.k8s.io/v1/apiservices", apiServiceName).Do(ctx)
-	body, _ := result.Raw() // unlike Error, it omits the message of the server
+	body, _ := result.Raw() // the error of Raw lacks the server's message
 	err := result.Error()
 	if err == nil {
 		err = json.Unmarshal(body, &service)

@@ -52,6 +52,9 @@ func (r *row) add(v verdict, lines ...string) {
 	r.lines = append(r.lines, lines...)
 }
 
+// note appends lines that do not change the verdict.
+func (r *row) note(lines ...string) { r.add(ok, lines...) }
+
 type report struct {
 	namespace string
 	rows      []row
@@ -81,5 +84,13 @@ func (in *installation) describe(p now.Part) []string {
 }
 
 func (in *installation) ago(t time.Time) string { return duration.Words(in.now.Sub(t)) + " ago" }
+
+// reinstall returns the advice for an object of the installation that does not exist.
+func (in *installation) reinstall() string {
+	if in.apiService != nil && len(ofProgram(in.deployments, apiServer)) == 0 {
+		return see("the-namespace-was-deleted") // the APIService blocks the removal of the namespace
+	}
+	return "Repeat the installation."
+}
 
 func see(section string) string { return "See docs/runbook.md#" + section }

@@ -18,13 +18,14 @@ import (
 const long = `status checks the node handlers, the API server and gc, and quotes the reason of each problem. It
 finds their namespace itself. It does not check notify, or the access of other users.
 
-It exits with 1 if coredump is not installed or still starting, no node works,
-a node handler on a Ready node fails or cannot capture, or a list of records fails.
-It also does so if gc's newest Job fails, or an hourly gc has not succeeded for six hours. After a repair, a node's
-Event counts for up to an hour, unless you replace its pod.
+It exits with 1 if coredump is not installed or still starting, no node works, a node handler on a
+Ready node fails or cannot capture, or a list of records fails. It also does so if gc's newest Job
+fails, or an hourly gc has not succeeded for six hours.
 
-status needs the role view in all namespaces, and permission to get APIServices and list nodes. Otherwise it exits
-with 3.`
+A node handler's warning counts for up to an hour, even after a repair. Delete its pod to clear it.
+
+status needs the role view in all namespaces, and permission to get APIServices and list nodes.
+Otherwise it exits with 3.`
 
 // Command returns the command status.
 func Command(a *cli.App) *cobra.Command {

@@ -53,7 +53,11 @@ gc     ok     last succeeded 14 minutes ago
 		"namespace deleted": func(f *fixture) {
 			clear(f.Objects)
 			f.proxyError = "service unavailable"
-			f.expect(1, "DaemonSet does not exist", "CronJob does not exist", "Terminating")
+			f.expect(1, "DaemonSet does not exist.*namespace-was-deleted", "CronJob does not exist", "Terminating")
+		},
+		"DaemonSet deleted": func(f *fixture) {
+			f.daemonSet.Labels = nil
+			f.expect(1, "DaemonSet does not exist. Repeat the installation", "!namespace-was-deleted")
 		},
 		"store scaled to 0": func(f *fixture) {
 			f.addStore().Spec.Replicas = new(int32(0))
@@ -66,7 +70,7 @@ gc     ok     last succeeded 14 minutes ago
 			p.Spec.Volumes[0].PersistentVolumeClaim = &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}
 			claim := &corev1.PersistentVolumeClaim{ObjectMeta: object("", "data")}
 			f.warn(add(f, "persistentvolumeclaims", claim), "no storage class is set")
-			f.expect(1, "claim data is not bound.*no storage class")
+			f.expect(1, "claim data is not bound.* ago: no storage class")
 		},
 		"store starts": func(f *fixture) {
 			f.unready(f.addPod(f.addStore(), "store-0", "node-1"), time.Minute)
@@ -121,6 +125,15 @@ func TestNodes(t *testing.T) {
 				"ago: what the node says")
 			f.handler.Name = "next"
 			f.expect(0, "works", "!SpoolFull")
+		},
+		"too little disk for a node that copies no dumps": func(f *fixture) {
+			f.report("CoreDumpSpoolFull", time.Minute)
+			for _, mode := range []string{"--capture=none", "--capture=file"} {
+				f.handler.Spec.Containers[0].Args = []string{mode}
+				f.expect(0, "1 of 1", "!SpoolFull")
+				f.handler.Spec.Containers[0].Args = []string{mode, "--collect-volumes-from=/pods"}
+				f.expect(1, "0 of 1", "SpoolFull")
+			}
 		},
 		"mode none": func(f *fixture) {
 			f.setArgs("--capture=pipe", "--store-modules", "--capture", "none")

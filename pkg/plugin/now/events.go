@@ -23,15 +23,14 @@ import (
 
 // quoteEvent quotes the newest Warning Event of a workload if its state has no message.
 // Only an Event shows that a controller other than a Deployment fails to create its pods.
-// It returns the quoted Event, or nil.
-func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) *corev1.Event {
+func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) {
 	f := &w.finding
 	var e *corev1.Event
 	switch {
 	case w.Quotes != nil || w.Crashes:
 	case f.reason == lacksPods:
 		if e = r.warning(ctx, w.namespace, w.controller.GetUID()); e == nil || r.now.Sub(LastSeen(e)) > retryTime {
-			return nil
+			return
 		}
 		w.Status = Failing
 	case f.pod != nil && w.Status == Failing, f.pod != nil && starting:
@@ -41,18 +40,30 @@ func (r *reader) quoteEvent(ctx context.Context, w *workload, starting bool) *co
 			earliest = duration.Later(earliest, f.since.Add(-startTime))
 		}
 		if e = r.warning(ctx, w.namespace, f.pod.UID); e != nil && LastSeen(e).Before(earliest) {
-			return nil
+			return
 		}
 	}
 	if e == nil {
-		return nil
+		return
 	}
-	text := quote(sourceOf(e), e.Message)
+	text := r.quoteOf(e)
 	w.Quotes = appendText(nil, text)
 	if f.pod == nil || slices.Contains(publicReasons, e.Reason) {
 		w.publicQuote = text
 	}
-	return e
+}
+
+// quoteOf returns the quote of an Event.
+func (r *reader) quoteOf(e *corev1.Event) string {
+	if r.dated {
+		return r.quoteWithAge(sourceOf(e), LastSeen(e), e.Message)
+	}
+	return quote(sourceOf(e), e.Message)
+}
+
+// quoteWithAge is like quote, for a message from a time.
+func (r *reader) quoteWithAge(source string, t time.Time, message string) string {
+	return quote(source+", "+duration.Words(r.now.Sub(t))+" ago", message)
 }
 
 // warning returns the newest Warning Event of an object, or nil. The server reads all Events of a
@@ -117,7 +128,7 @@ func (r *reader) quoteComplaint(ctx context.Context, w *workload) {
 		return isComplaint(e) && strings.HasSuffix(e.InvolvedObject.FieldPath, "{"+w.Container+"}")
 	})
 	if !r.Failed("Events", err) && e != nil {
-		w.event = quote("Event, "+duration.Words(r.now.Sub(LastSeen(e)))+" ago", e.Message)
+		w.event = r.quoteWithAge("Event", LastSeen(e), e.Message)
 		w.Quotes = appendText(w.Quotes, w.event)
 	}
 }
@@ -143,7 +154,7 @@ func (r *reader) quoteClaim(ctx context.Context, w *workload) {
 			if e.Reason == "WaitForFirstConsumer" || e.Reason == "WaitForPodScheduled" {
 				continue
 			}
-			text += " " + quote(sourceOf(e), e.Message)
+			text += " " + r.quoteOf(e)
 		}
 		w.Quotes = append(w.Quotes, text)
 		return

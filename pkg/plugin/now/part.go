@@ -17,7 +17,6 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/inquiry"
-	"example.io/coredump/pkg/util/duration"
 )
 
 // Part is the state of pods that the caller has selected. It needs no records, so it can describe
@@ -46,7 +45,8 @@ func Assess(controller metav1.Object, pods []*corev1.Pod, now time.Time) Part {
 }
 
 // AssessOnNode is like Assess for the pods of a DaemonSet on one node, which is ready since a time.
-// A pod that has failed before that time, or with its node, gets the time of a new pod to start.
+// A pod that has failed before that time, or with its node, counts as starting until the node has
+// been ready for startTime.
 func AssessOnNode(daemonSet *appsv1.DaemonSet, pods []*corev1.Pod, ready, now time.Time) Part {
 	single := &appsv1.DaemonSet{ObjectMeta: daemonSet.ObjectMeta}
 	single.Status.DesiredNumberScheduled = 1
@@ -63,9 +63,8 @@ func AssessOnNode(daemonSet *appsv1.DaemonSet, pods []*corev1.Pod, ready, now ti
 func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 	r := newReader(s)
 	r.now = s.Now()
-	if e := r.quoteEvent(ctx, p.w, true); e != nil {
-		p.Quotes = appendText(nil, quote(sourceOf(e)+", "+duration.Words(r.now.Sub(LastSeen(e)))+" ago", e.Message))
-	}
+	r.dated = true
+	r.quoteEvent(ctx, p.w, true)
 	switch f := &p.w.finding; {
 	case f.ended():
 		run := inquiry.Reader{Session: r.in(p.Namespace), Private: true}.Run(ctx, f.run)
@@ -76,12 +75,12 @@ func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 		p.quoteLog(run.Log, run.Record)
 		p.Quotes = filter(p.Quotes, func(text string) bool { return !slices.Contains(p.routine, text) })
 		// The last words lack the middle of a long line, where klog writes the error.
-		p.quoteLast(entries(run.Log), r.now, func(e entry) bool {
+		r.quoteLast(p.w, entries(run.Log), func(e entry) bool {
 			return e.isError() && e.message().IsQuotedAs(cmp.Or(run.Log.Words.Lines...))
 		})
 	case f.run != nil && f.run.Running != nil:
 		// The error can be old, because release 0.7.0 logs that of the store only once.
-		p.quoteLast(r.currentLog(ctx, f.run), r.now, entry.isError)
+		r.quoteLast(p.w, r.currentLog(ctx, f.run), entry.isError)
 	case f.pod != nil && f.pod.Spec.NodeName == "":
 		r.quoteClaim(ctx, p.w)
 		slices.Reverse(p.Quotes) // a claim explains the message of the scheduler
@@ -92,11 +91,10 @@ func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 var klogHeader = regexp.MustCompile(`^[A-Z]\d{4} [\d:.]+ +\d+ \S+\] `)
 
 // quoteLast puts the last line that matches, with its age, before the other quotes.
-func (p Part) quoteLast(log []entry, now time.Time, match func(entry) bool) {
+func (r *reader) quoteLast(w *workload, log []entry, match func(entry) bool) {
 	for _, e := range slices.Backward(log) {
 		if match(e) {
-			source := "log, " + duration.Words(now.Sub(e.time)) + " ago"
-			p.Quotes = slices.Insert(p.Quotes, 0, quote(source, klogHeader.ReplaceAllString(e.text, "")))
+			w.Quotes = slices.Insert(w.Quotes, 0, r.quoteWithAge("log", e.time, klogHeader.ReplaceAllString(e.text, "")))
 			return
 		}
 	}

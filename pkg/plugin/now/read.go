@@ -30,6 +30,8 @@ type reader struct {
 	groups map[[2]string][]*v1alpha1.CrashGroup
 	// single is true for the state of one workload, which reads no groups.
 	single bool
+	// dated is true if each quote of an Event has its age.
+	dated bool
 	// foreign contains the results of requests for Services of other namespaces.
 	foreign map[[2]string]error
 	// unexplained is the number of failing workloads beyond the limit of details.
