@@ -30,10 +30,13 @@ const (
 
 // These patterns match calls and errors, in lower case. Add no words of single programs.
 const (
+	// newThread matches "pthread_create" and "start a new thread", for example.
 	newThread = `(?:thread_create|\bthread creation|` +
 		`\b(?:creat(?:e|ing)|start(?:ing)?|spawn(?:ing)?) (?:[\w-]+ ){0,3}threads?\b)`
+	// newProcess matches "fork" and "spawn", but not in a path such as /srv/fork.
 	newProcess = `(?:^|[^a-z/-])(?:v?fork(?:ing|[_/]exec)?|spawn(?:sync)?)\b`
-	execCall   = `(?:^|[ "])(?:fork/)?exec(?:v[ep]?)?[:( ]+` +
+	// execCall matches the text before the error in "exec /httpd: ERROR".
+	execCall = `(?:^|[ "])(?:fork/)?exec(?:v[ep]?)?[:( ]+` +
 		`(?:user process caused|container process \S+|\S+)(?: failed)?:? "?`
 
 	number = `\b(?:errno|os error|os \{ code|returned)\W{1,3}`
@@ -71,13 +74,13 @@ func (w Words) Refusal(log []byte, code int32) Refusal {
 	otherClass := w.Class != "" && w.Class != permissionDenied
 	otherException := best.NamesException() && !best.Mentions("thread")
 	last := lastMoment(log)
-	for _, text := range slices.Concat(w.Lines, last) {
-		if survived := otherClass || otherException; survived && !strings.HasSuffix(text, best.Text) {
-			continue
-		}
-		text = strings.ToLower(text)
+	texts := slices.Concat(w.Lines, last)
+	if otherClass || otherException { // the program has survived the errors in other lines
+		texts = slices.DeleteFunc(texts, func(text string) bool { return !strings.HasSuffix(text, best.Text) })
+	}
+	for _, text := range texts {
 		for _, row := range refusals {
-			if row.pattern.MatchString(text) {
+			if row.pattern.MatchString(strings.ToLower(text)) {
 				return row.refusal
 			}
 		}
@@ -92,17 +95,19 @@ func (w Words) Refusal(log []byte, code int32) Refusal {
 }
 
 // lastMoment returns the last messages before a crash that the program has not tolerated, newest
-// first. An exception begins with the source line of its call, and Go's code with its signal.
+// first. It joins an exception with the source line before it, and Go's line PC= with the signal
+// before it.
 func lastMoment(log []byte) (texts []string) {
 	log, _ = Split(log)
 	all := logline.Messages(logline.Last(log, Window))
 	for i, m := range slices.Backward(all) {
-		continues := i > 0 && (m.NamesException() && all[i-1].Indented() || beginsGoReport(all[i-1].Line))
+		followsSource := i > 0 && m.NamesException() && all[i-1].Indented()
+		followsSignal := i > 0 && beginsGoReport(all[i-1].Line)
 		switch {
 		case all[len(all)-1].Time.Sub(m.Time) > pause:
 			return texts
 		case m.Is(logline.Tolerated):
-		case continues:
+		case followsSource, followsSignal:
 			texts = append(texts, all[i-1].Text+" "+m.Text)
 		default:
 			texts = append(texts, m.Text)

@@ -44,8 +44,8 @@ func (l Logs) Extend(id cgroup.ID, c identity.Container, saved []byte, crash, en
 }
 
 // splitSaved splits the first reading at the end of the process, because a busy node can read it
-// late. The parent's report proves an earlier end. The runtime can date lines late, so a fatal
-// error right after the end is the process's own.
+// late. If the parent has reported the crash earlier, it splits there. The runtime can date lines
+// late, so a fatal error right after the end is the process's own.
 func splitSaved(saved []byte, crash, end time.Time) (before, later [][]byte) {
 	all := bytes.FieldsFunc(saved, func(r rune) bool { return r == '\n' })
 	before, later = splitAfter(all, end)
