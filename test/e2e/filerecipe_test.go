@@ -40,12 +40,10 @@ func TestFileModeRecipe(t *testing.T) {
 
 	var dump v1alpha1.CoreDump
 	for _, c := range transcript.Owned(t) {
-		if strings.Contains(c.Line, "get --raw") {
+		if strings.Contains(c.Line, "create job") {
 			pod, err := f.client(t).CoreV1().Pods(shop).Get(t.Context(), "cart", metav1.GetOptions{})
 			required.NoError(t, err)
 			dump = f.awaitDump(t, file, f.cluster.Admin, pod)
-		}
-		if strings.Contains(c.Line, "create job") {
 			f.storeOldCore(t, data, corefiletest.Samples()[0].Core)
 		}
 		out := transcript.Screen(shell.run(t, values.Replace(c.Line)))
