@@ -54,11 +54,14 @@ var refusals = []struct {
 	refusal Refusal
 	pattern *regexp.Regexp
 }{
-	{ExecDenied, regexp.MustCompile(execCall + eperm)},
+	{ExecDenied, regexp.MustCompile(execCall + eperm + `|\bspawn(?:sync)? \S+ eperm\b`)},
 	{NoMoreTasks, failed(`(?:`+newThread+`|`+newProcess+`)`, eagain)},
 	{ThreadDenied, failed(newThread, eperm)},
 	{MappedFileFault, regexp.MustCompile(`^\[signal sigbus: bus error code=0x2 |^sigbus: bus error pc=\S+ m=\d+ sigcode=2\b`)},
 }
+
+// lockCall matches the other common source of EAGAIN.
+var lockCall = regexp.MustCompile(`\bf?lock\b`)
 
 // cannotExecute is the exit code of a shell that has found a command, but cannot execute it.
 const cannotExecute = 126
@@ -80,7 +83,7 @@ func (w Words) Refusal(log []byte, code int32) Refusal {
 	}
 	for _, text := range texts {
 		for _, row := range refusals {
-			if row.pattern.MatchString(strings.ToLower(text)) {
+			if found := row.pattern.FindString(strings.ToLower(text)); found != "" && !lockCall.MatchString(found) {
 				return row.refusal
 			}
 		}
