@@ -137,7 +137,7 @@ func (k *kill) details() string {
 	case cause == inShared:
 		return share(k.last.Shared+k.leftover, k.limit) + " in " + Shared
 	case cause == inOtherContainer:
-		return "container " + k.pod.Largest + " grew to " + share(k.pod.LargestBytes, k.pod.Limit) + ", the pod's limit"
+		return "container " + k.pod.Container + " grew to " + share(k.pod.ContainerBytes, k.pod.Limit) + ", the pod's limit"
 	case cause == inGoroutines:
 		return "about " + words.Count(holder.goroutines, "goroutine") + " wait in " + holder.Name
 	case cause == inHolder && k.heap.Python != nil:

@@ -30,7 +30,7 @@ func (k *kill) next() (advice string, limitedHeap stacktrace.Language) {
 			"because they survive restarts of the container. If the program needs them, move them to a disk, or " + raised + ".", ""
 	case cause == inOtherContainer:
 		return fmt.Sprintf("Check why container %s grows, because it has probably caused this kill. "+
-			"If it needs that much, %s. If not, give it its own memory limit and a small request.", k.pod.Largest, raised), ""
+			"If it needs that much, %s. If not, give it its own memory limit and a small request.", k.pod.Container, raised), ""
 	case cause == inGoroutines:
 		return fmt.Sprintf("Check why the goroutines in %s do not end, and add a timeout or a cancellation. "+
 			"If the program needs all of them, %s.", holder.Name, raised), ""

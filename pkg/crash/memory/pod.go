@@ -4,13 +4,46 @@
 package memory
 
 import (
+	"maps"
+	"slices"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/util/duration"
 )
 
 // At the limit of a pod, the kernel kills the largest process of any of its containers. That need
 // not be the process that has grown.
+
+// OfPod describes the other containers of a pod with a limit in bytes. others has their samples by
+// their names. It must have a container, and each must have a sample.
+func OfPod(limit int64, others map[string]Curve) *v1alpha1.PodMemory {
+	var sum int64
+	var largest, fastest v1alpha1.PodMemory
+	for _, name := range slices.Sorted(maps.Keys(others)) {
+		growth, period := others[name].Growth()
+		p := v1alpha1.PodMemory{
+			Limit: limit, Container: name, ContainerBytes: Used(others[name].Last()),
+			GrowthBytes: growth, GrowthSeconds: int64(period / time.Second),
+		}
+		sum += p.ContainerBytes
+		if p.ContainerBytes >= largest.ContainerBytes {
+			largest = p
+		}
+		if p.GrowthBytes > fastest.GrowthBytes {
+			fastest = p
+		}
+	}
+	named := largest
+	if grewMuch(&fastest) {
+		named = fastest
+	}
+	named.OtherBytes = sum
+	return &named
+}
+
+// grewMuch reports whether the growth of the named container can explain a kill.
+func grewMuch(p *v1alpha1.PodMemory) bool { return p.GrowthBytes > p.Limit/20 }
 
 // available returns the memory that the container could use, or 0 if it has no limit.
 func (k *kill) available() int64 {
@@ -26,7 +59,7 @@ func (k *kill) podWasFull() bool { return Used(k.last)+k.pod.OtherBytes >= k.pod
 // otherGrew reports whether the growth of another container explains the kill better than this
 // container's own. After a restart, the memory that is left can be too little for a start.
 func (k *kill) otherGrew() bool {
-	if k.pod == nil || k.pod.GrowthBytes <= k.pod.Limit/20 {
+	if k.pod == nil || !grewMuch(k.pod) {
 		return false
 	}
 	own, _ := k.curve.Growth()
@@ -51,7 +84,11 @@ func (k *kill) describePod(e *Explanation) {
 	if p.GrowthBytes >= 1<<20 {
 		growth = "had grown by " + MiB(p.GrowthBytes)
 	}
-	e.add("The largest other container, %s, used %s, and %s in the last %s.", p.Largest, MiB(p.LargestBytes), growth,
+	which := "largest"
+	if grewMuch(p) {
+		which = "fastest-growing"
+	}
+	e.add("The %s other container, %s, used %s, and %s in the last %s.", which, p.Container, MiB(p.ContainerBytes), growth,
 		duration.Words(k.growthTime()))
 }
 

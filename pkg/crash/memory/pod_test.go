@@ -35,7 +35,7 @@ func TestKillAtTheLimitOfThePodBlamesOnlyTheContainerThatGrew(t *testing.T) {
 			Code: 137, Reason: crash.OOMKilled, MemoryLimit: 128 << 20, RunMilliseconds: test.seconds * 1000,
 			PodMemory: &v1alpha1.PodMemory{
 				Limit: 128 << 20, OtherBytes: test.size << 20,
-				Largest: "agent", LargestBytes: test.size << 20, GrowthBytes: test.growth << 20, GrowthSeconds: 25,
+				Container: "agent", ContainerBytes: test.size << 20, GrowthBytes: test.growth << 20, GrowthSeconds: 25,
 			},
 		}
 		crash.SetExit(c, nil)
@@ -45,6 +45,19 @@ func TestKillAtTheLimitOfThePodBlamesOnlyTheContainerThatGrew(t *testing.T) {
 			if !strings.Contains(got, want) || strings.Contains(got, test.absent) {
 				t.Errorf("%s: want %q, and not %q:\n%s", name, want, test.absent, got)
 			}
+		}
+	}
+}
+
+func TestOfPodNamesASmallContainerOnlyIfItHasGrownMuch(t *testing.T) {
+	cache := Curve(samples(5, 10, 60, 60, 60, 60, 60).Samples)
+	for want, agent := range map[string]*v1alpha1.MemoryUsage{
+		"agent": samples(5, 1, 10, 20, 30, 40, 50),
+		"cache": samples(5, 1, 46, 47, 48, 49, 50),
+	} {
+		p := OfPod(200<<20, map[string]Curve{"cache": cache, "agent": agent.Samples})
+		if p.Container != want || p.OtherBytes != 110<<20 {
+			t.Errorf("OfPod = %+v, want the container %s, and 110 MiB for both", p, want)
 		}
 	}
 }

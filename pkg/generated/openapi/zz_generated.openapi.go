@@ -2916,17 +2916,17 @@ func schema_pkg_apis_coredump_v1alpha1_PodMemory(ref common.ReferenceCallback) c
 							Format:      "int64",
 						},
 					},
-					"largest": {
+					"container": {
 						SchemaProps: spec.SchemaProps{
-							Description: "largest is the name of the largest other container.",
+							Description: "container is the name of the other container that has grown most, if that is over 5% of limit. Otherwise it is the name of the largest other one.",
 							Default:     "",
 							Type:        []string{"string"},
 							Format:      "",
 						},
 					},
-					"largestBytes": {
+					"containerBytes": {
 						SchemaProps: spec.SchemaProps{
-							Description: "largestBytes is the memory of that container.",
+							Description: "containerBytes is the memory of that container.",
 							Default:     0,
 							Type:        []string{"integer"},
 							Format:      "int64",
@@ -2947,7 +2947,7 @@ func schema_pkg_apis_coredump_v1alpha1_PodMemory(ref common.ReferenceCallback) c
 						},
 					},
 				},
-				Required: []string{"limit", "otherBytes", "largest", "largestBytes"},
+				Required: []string{"limit", "otherBytes", "container", "containerBytes"},
 			},
 		},
 	}

@@ -77,10 +77,11 @@ type PodMemory struct {
 	Limit int64 `json:"limit"`
 	// otherBytes is the memory of all other containers.
 	OtherBytes int64 `json:"otherBytes"`
-	// largest is the name of the largest other container.
-	Largest string `json:"largest"`
-	// largestBytes is the memory of that container.
-	LargestBytes int64 `json:"largestBytes"`
+	// container is the name of the other container that has grown most, if that is over 5% of
+	// limit. Otherwise it is the name of the largest other one.
+	Container string `json:"container"`
+	// containerBytes is the memory of that container.
+	ContainerBytes int64 `json:"containerBytes"`
 	// growthBytes is by how much that container has grown in growthSeconds, or 0.
 	// +optional
 	GrowthBytes int64 `json:"growthBytes,omitempty"`

@@ -21,26 +21,16 @@ func (s *Sampler) PodMemory(
 	if s == nil || time.Since(end) > KillTime {
 		return nil
 	}
-	p := &v1alpha1.PodMemory{}
+	curves := map[string]memory.Curve{}
 	for id, name := range others {
-		curve := s.curveUntilNow(id, end)
-		if curve == nil {
-			continue
-		}
-		used := memory.Used(curve.Last())
-		p.OtherBytes += used
-		if used > p.LargestBytes {
-			growth, period := curve.Growth()
-			p.Largest = name
-			p.LargestBytes = used
-			p.GrowthBytes = growth
-			p.GrowthSeconds = int64(period / time.Second)
+		if curve := s.curveUntilNow(id, end); curve != nil {
+			curves[name] = curve
 		}
 	}
-	if p.OtherBytes == 0 {
+	if len(curves) == 0 {
 		return nil
 	}
-	p.Limit = s.cgroups.readLimit(s.cgroups.findPod("", podUID))
+	p := memory.OfPod(s.cgroups.readLimit(s.cgroups.findPod("", podUID)), curves)
 	if left := p.Limit - p.OtherBytes; left < 0 || left >= limit {
 		return nil
 	}

@@ -40,7 +40,7 @@ func TestPodMemoryNeedsALimitOfThePodThatIsReachedFirst(t *testing.T) {
 			case (p == nil) != (test.growth < 0):
 				t.Errorf("%s: PodMemory = %+v, want a result: %t", name, p, test.growth >= 0)
 			case p == nil:
-			case p.Limit != 128<<20, p.Largest != "agent", p.LargestBytes != 50<<20, p.OtherBytes != 50<<20:
+			case p.Limit != 128<<20, p.Container != "agent", p.ContainerBytes != 50<<20, p.OtherBytes != 50<<20:
 				t.Errorf("%s: PodMemory = %+v, want agent with its current 50 of 128 MiB", name, p)
 			case p.GrowthBytes>>20 < test.growth, p.GrowthBytes>>20 > test.growth+10:
 				t.Errorf("%s: the growth is %d MiB, want %d or a little more", name, p.GrowthBytes>>20, test.growth)
