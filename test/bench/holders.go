@@ -64,7 +64,7 @@ var largeHolders = benchmark{
 	onRequest: "holders_large",
 	results: []result{
 		{name: "holders_large_s", Unit: "s", most: 170},
-		{name: "holders_large_cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 of the dump", most: 3},
+		{name: "holders_large_cpu_vs_zstd", Unit: "ratio", Peer: "zstd -1 of the dump", most: 2},
 		{name: "holders_large_rss_mib", Unit: "MiB", most: 96},
 		{name: "holders_large_slow_disk_s", Unit: "s", most: 170},
 	},
