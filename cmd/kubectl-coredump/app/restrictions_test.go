@@ -11,10 +11,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/yaml"
 
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/test/required"
 )
 
 // expectOnly checks that of all texts, the last output has exactly the wanted ones.
@@ -75,6 +77,29 @@ func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
 				c.Expect(0, nil, "info", target)
 				expectOnly(t, c, []string{signal, user, file, itself}, test.want...)
 			}
+		})
+	}
+}
+
+func TestFaultWithoutARecordOmitsTheReasonsThatTheSpecRulesOut(t *testing.T) {
+	const user, escalation, setcap, itself = "runAsUser", "allowPrivilegeEscalation: false", "setcap -r", "dumps off"
+	const podUser = "securityContext: {runAsUser: 1000}, "
+	app := func(security string) string { return "containers: [{name: app, securityContext: {" + security + "}}]" }
+	for spec, want := range map[string][]string{
+		app(""):                       {user, escalation},
+		app("runAsUser: 1000"):        {escalation},
+		podUser + app(""):             {escalation},
+		podUser + app("runAsUser: 0"): {user, escalation},
+		app("privileged: true"):       {user, setcap},
+
+		app("runAsNonRoot: true, allowPrivilegeEscalation: false"): {itself},
+	} {
+		t.Run(spec, func(t *testing.T) {
+			c := clustertest.New(t, Command)
+			c.Restarted(time.Minute).LastTerminationState.Terminated.ExitCode = 139
+			required.NoError(t, yaml.Unmarshal([]byte("{"+spec+"}"), &c.Pods["pay-0"].Spec))
+			c.Expect(4, []string{"This exit has no record. Possible reasons:"}, "info", "pay-0")
+			expectOnly(t, c, []string{user, escalation, setcap, itself}, want...)
 		})
 	}
 }

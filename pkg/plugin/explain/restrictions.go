@@ -67,25 +67,47 @@ func (e *Explanation) lacksCoreOfFault() bool {
 	return isRecordedFault(e.crash) && captures && e.pair.Core == nil
 }
 
-// dumpableAdvice says why the kernel can have refused a core, and how to get one. It omits the
-// causes that the spec rules out. See PR_SET_DUMPABLE in prctl(2).
-func (s *setup) dumpableAdvice() string {
+// NoDumpCauses says why the process of a container may not be dumpable, as far as the spec shows
+// it. See PR_SET_DUMPABLE in prctl(2).
+type NoDumpCauses struct {
+	// CanDropRoot is true unless the spec requires a user other than root.
+	CanDropRoot bool
+	// CapabilityRemedy is the step that disables file capabilities, such as "set X". It is empty if
+	// the spec already disables them.
+	CapabilityRemedy string
+}
+
+// NoDumpCausesOf returns the causes for a container. If the spec lacks the container, it uses only
+// the security context of the pod.
+func NoDumpCausesOf(pod *corev1.Pod, container string) NoDumpCauses {
+	return newSetup(pod, container, nil).noDumpCauses()
+}
+
+func (s *setup) noDumpCauses() NoDumpCauses {
 	own := cmp.Or(s.container.SecurityContext, &corev1.SecurityContext{})
 	pod := cmp.Or(s.pod.Spec.SecurityContext, &corev1.PodSecurityContext{})
 	user := *cmp.Or(own.RunAsUser, pod.RunAsUser, new(int64))
-	isNonRoot := user != 0 || *cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))
+	open := NoDumpCauses{CanDropRoot: user == 0 && !*cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))}
+	switch {
+	case *cmp.Or(own.Privileged, new(false)): // it cannot set allowPrivilegeEscalation: false
+		open.CapabilityRemedy = "remove them in the image with setcap -r FILE"
+	case *cmp.Or(own.AllowPrivilegeEscalation, new(true)):
+		open.CapabilityRemedy = "set allowPrivilegeEscalation: false"
+	}
+	return open
+}
+
+// dumpableAdvice says why the kernel can have refused a core, and how to get one.
+func (s *setup) dumpableAdvice() string {
+	open := s.noDumpCauses()
 	var causes, steps []string
-	if !isNonRoot {
+	if open.CanDropRoot {
 		causes = append(causes, "the process changed its user")
 		steps = append(steps, "Start it as its final user with runAsUser, and remove the user from its configuration.")
 	}
-	if *cmp.Or(own.AllowPrivilegeEscalation, new(true)) {
+	if open.CapabilityRemedy != "" {
 		causes = append(causes, "the program has file capabilities")
-		step := "set allowPrivilegeEscalation: false"
-		if *cmp.Or(own.Privileged, new(false)) { // the API refuses that combination
-			step = "remove them in the image with setcap -r FILE"
-		}
-		steps = append(steps, "If it works without file capabilities, "+step+".")
+		steps = append(steps, "If it works without file capabilities, "+open.CapabilityRemedy+".")
 	}
 	if causes == nil {
 		causes = []string{"the program has turned its dumps off"}
