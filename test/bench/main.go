@@ -28,11 +28,11 @@
 // (see hack/test-env.sh) and installs Debian packages (see hack/install-deps.sh). It prints the
 // machine and the results as Markdown.
 //
-// A run takes about 40 minutes and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
+// A run takes up to 80 minutes and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
 // of up to 8 GiB, need root: hold_, disk_, reserved_, crash_, snapshot_, cpu_,
 // corepipe_first_byte_ms and rss_nodehandler_two_crashes_mib. So do exits_ and python_heap_.
-// network_, list_100k, groups_1m and demo_cold_cpu_minutes run only on request. A benchmark fails
-// if its median breaks a limit, or if one run breaks a limit of memory.
+// network_, holders_large, list_100k, groups_1m and demo_cold_cpu_minutes run only on request. A
+// benchmark fails if its median breaks a limit, or if one run breaks a limit of memory.
 //
 // The benchmarks cluster_ also run only on request, and need root for their cgroups. They use the
 // model of package scale; see clusterBenchmarks. With BENCH_HOLD=1, the selected one measures

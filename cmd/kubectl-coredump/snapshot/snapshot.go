@@ -41,7 +41,8 @@ func Command(a *cli.App) *cobra.Command {
 			"That is enough for about 1.5 GiB. Otherwise the core is not exact: its memory is from different moments. " +
 			"With --exact, the process stops as long as necessary, " + exactPause + ". Its probes and clients can time out meanwhile. " +
 			"The limit is 30s plus 5s for each GiB.\n\n" +
-			"A core is exact only up to a smaller size on a busy node, with thousands of threads or mappings, " +
+			"A core is exact only up to a smaller size on a slow or busy node, " +
+			"with thousands of threads or mappings, " +
 			"and for memory that is shared with a parent process. Each 100 GiB of unused but accessible memory takes as long as 3 GiB in use. " +
 			"If other processes change shared memory during the stop, only the private memory is exact, even with --exact.\n\n" +
 			"The core omits what the kernel omits after a crash: memory with MADV_DONTDUMP, device memory, what coredump_filter excludes, " +
