@@ -92,6 +92,7 @@ func TestFaultWithoutARecordOmitsTheReasonsThatTheSpecRulesOut(t *testing.T) {
 		podUser + app("runAsUser: 0"): {user, escalation},
 		app("privileged: true"):       {user, setcap},
 
+		app("capabilities: {add: [CAP_SYS_ADMIN]}"):                {user, setcap},
 		app("runAsNonRoot: true, allowPrivilegeEscalation: false"): {itself},
 	} {
 		t.Run(spec, func(t *testing.T) {

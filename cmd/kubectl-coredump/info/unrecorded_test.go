@@ -125,3 +125,14 @@ func TestCrashedWorkerWithoutARecordGetsAHint(t *testing.T) {
 		}
 	}
 }
+
+func TestHintForACrashedWorkerFitsThePod(t *testing.T) {
+	s := newScene(t)
+	p := s.ready("php")
+	s.log(p, "current", time.Minute, "WARNING: [pool www] child 9 exited on signal 11 (SIGSEGV)")
+	p.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: new(int64(82))}
+	s.Expect(4, []string{"did not capture this pod"}, "info", "php")
+	lacks(t, s.Cluster, "runAsUser")
+	p.Annotations = map[string]string{"coredump.example.io/capture": "disabled"}
+	s.Expect(4, []string{"has opted out"}, "info", "php")
+}

@@ -6,6 +6,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -88,8 +89,11 @@ func (s *setup) noDumpCauses() NoDumpCauses {
 	pod := cmp.Or(s.pod.Spec.SecurityContext, &corev1.PodSecurityContext{})
 	user := *cmp.Or(own.RunAsUser, pod.RunAsUser, new(int64))
 	open := NoDumpCauses{CanDropRoot: user == 0 && !*cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))}
+	// With these, the API refuses allowPrivilegeEscalation: false. It checks only this spelling.
+	added := cmp.Or(own.Capabilities, &corev1.Capabilities{}).Add
+	mustEscalate := *cmp.Or(own.Privileged, new(false)) || slices.Contains(added, "CAP_SYS_ADMIN")
 	switch {
-	case *cmp.Or(own.Privileged, new(false)): // it cannot set allowPrivilegeEscalation: false
+	case mustEscalate:
 		open.CapabilityRemedy = "remove them in the image with setcap -r FILE"
 	case *cmp.Or(own.AllowPrivilegeEscalation, new(true)):
 		open.CapabilityRemedy = "set allowPrivilegeEscalation: false"
