@@ -28,7 +28,7 @@
 // (see hack/test-env.sh) and installs Debian packages (see hack/install-deps.sh). It prints the
 // machine and the results as Markdown.
 //
-// A run takes up to 80 minutes and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
+// A run takes over an hour and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
 // of up to 8 GiB, need root: hold_, disk_, reserved_, crash_, snapshot_, cpu_,
 // corepipe_first_byte_ms and rss_nodehandler_two_crashes_mib. So do exits_ and python_heap_.
 // network_, holders_large, list_100k, groups_1m and demo_cold_cpu_minutes run only on request. A
