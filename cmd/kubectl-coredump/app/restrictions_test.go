@@ -82,7 +82,8 @@ func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
 }
 
 func TestFaultWithoutARecordOmitsTheReasonsThatTheSpecRulesOut(t *testing.T) {
-	const user, escalation, setcap, itself = "runAsUser", "allowPrivilegeEscalation: false", "setcap -r", "dumps off"
+	const user = "runAsUser, and remove the user from its configuration"
+	const escalation, setcap, itself = "allowPrivilegeEscalation: false", "setcap -r", "dumps off"
 	const podUser = "securityContext: {runAsUser: 1000}, "
 	app := func(security string) string { return "containers: [{name: app, securityContext: {" + security + "}}]" }
 	for spec, want := range map[string][]string{

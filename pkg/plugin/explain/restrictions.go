@@ -101,21 +101,52 @@ func (s *setup) noDumpCauses() NoDumpCauses {
 	return open
 }
 
+// noDumpCause contains the words for one cause. clause follows "because" if a record has no core.
+// sentence replaces it if there is no record. The step is the same for both.
+type noDumpCause struct{ clause, sentence, step string }
+
+// list returns at least one cause. The most common comes first.
+func (c NoDumpCauses) list() (all []noDumpCause) {
+	if c.CanDropRoot {
+		all = append(all, noDumpCause{
+			clause: "the process changed its user",
+			sentence: "The process dropped root and did not call prctl(PR_SET_DUMPABLE, 1), " +
+				"so its crashes have no record, or only administrators see them.",
+			step: "Start it as its final user with runAsUser, and remove the user from its configuration.",
+		})
+	}
+	if c.CapabilityRemedy != "" {
+		all = append(all, noDumpCause{
+			clause:   "the program has file capabilities",
+			sentence: "The program has file capabilities, so the kernel protects its memory.",
+			step:     "If it works without file capabilities, " + c.CapabilityRemedy + ".",
+		})
+	}
+	if all == nil {
+		all = append(all, noDumpCause{
+			clause:   "the program has turned its dumps off",
+			sentence: "The program has turned its dumps off.",
+			step:     "Check its calls of prctl(PR_SET_DUMPABLE).",
+		})
+	}
+	return all
+}
+
+// Reasons says why a crash can have no record, with a step for each reason. There is at least one,
+// and the most common comes first.
+func (c NoDumpCauses) Reasons() (reasons []string) {
+	for _, cause := range c.list() {
+		reasons = append(reasons, cause.sentence+" "+cause.step)
+	}
+	return reasons
+}
+
 // dumpableAdvice says why the kernel can have refused a core, and how to get one.
 func (s *setup) dumpableAdvice() string {
-	open := s.noDumpCauses()
 	var causes, steps []string
-	if open.CanDropRoot {
-		causes = append(causes, "the process changed its user")
-		steps = append(steps, "Start it as its final user with runAsUser, and remove the user from its configuration.")
-	}
-	if open.CapabilityRemedy != "" {
-		causes = append(causes, "the program has file capabilities")
-		steps = append(steps, "If it works without file capabilities, "+open.CapabilityRemedy+".")
-	}
-	if causes == nil {
-		causes = []string{"the program has turned its dumps off"}
-		steps = []string{"Check its calls of prctl(PR_SET_DUMPABLE)."}
+	for _, cause := range s.noDumpCauses().list() {
+		causes = append(causes, cause.clause)
+		steps = append(steps, cause.step)
 	}
 	steps = append(steps, "The program may also have chosen this exit code itself.")
 	return "There is no core, probably because " + join(", or ", causes...) + ". " + join(" ", steps...)
