@@ -27,9 +27,7 @@ var groupOrder = map[string]func(a, b v1alpha1.CrashGroup) int{
 	"name":  func(v1alpha1.CrashGroup, v1alpha1.CrashGroup) int { return 0 },
 }
 
-func newestFirst(a, b v1alpha1.CrashGroup) int {
-	return b.Status.LastTime.Compare(a.Status.LastTime.Time)
-}
+func newestFirst(a, b v1alpha1.CrashGroup) int { return crashgroup.NewestFirst(&a, &b) }
 
 // listGroups executes the command list with --group. With --watch, it prints a group again when it
 // changes. It polls, because the state of a group also depends on the time and on its pods.

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/pages"
@@ -25,7 +26,7 @@ func (d *data) holders(ctx context.Context, groups []v1alpha1.CrashGroup) map[st
 			java = append(java, &groups[i])
 		}
 	}
-	slices.SortFunc(java, func(a, b *v1alpha1.CrashGroup) int { return b.Status.LastTime.Compare(a.Status.LastTime.Time) })
+	slices.SortFunc(java, crashgroup.NewestFirst)
 	found := make([]string, min(len(java), maxHolders))
 	ctx, cancel := context.WithTimeout(ctx, extraTimeout)
 	defer cancel()

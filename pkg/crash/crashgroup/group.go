@@ -159,3 +159,8 @@ func Assign(obj any) {
 		o.Status.Group = c.Status.Group
 	}
 }
+
+// NewestFirst compares groups by the time of their last crash.
+func NewestFirst(a, b *v1alpha1.CrashGroup) int {
+	return b.Status.LastTime.Compare(a.Status.LastTime.Time)
+}

@@ -29,7 +29,7 @@ func Limit(groups []*Group, most int) []*Group {
 		return groups
 	}
 	latest := func(a, b *Group) int {
-		return cmp.Or(b.Status.LastTime.Compare(a.Status.LastTime.Time), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(NewestFirst(&a.CrashGroup, &b.CrashGroup), cmp.Compare(a.Name, b.Name))
 	}
 	rare := newCounter()
 	groups = slices.Clone(groups)

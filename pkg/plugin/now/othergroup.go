@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
 )
@@ -34,7 +35,7 @@ func (r *reader) otherGroup(ctx context.Context, w *workload, end *v1alpha1.PodC
 	if len(groups) == 0 {
 		return nil
 	}
-	return slices.MaxFunc(groups, byLastCrash)
+	return slices.MinFunc(groups, crashgroup.NewestFirst)
 }
 
 // withOtherGroup marks the line about the other failure of the run among the details of a workload.

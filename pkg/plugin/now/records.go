@@ -88,7 +88,7 @@ func (r *reader) busyGroup(w *workload) *v1alpha1.CrashGroup {
 	if len(busy) == 0 {
 		return nil
 	}
-	return slices.MaxFunc(busy, byLastCrash)
+	return slices.MinFunc(busy, crashgroup.NewestFirst)
 }
 
 // checkWorkers lets a workload fail if the crashes of its busyGroup happen in containers that still
@@ -187,11 +187,7 @@ func (r *reader) groupName(w *workload) string {
 	if len(same) == 0 {
 		return ""
 	}
-	return slices.MaxFunc(same, byLastCrash).Name
-}
-
-func byLastCrash(a, b *v1alpha1.CrashGroup) int {
-	return a.Status.LastTime.Compare(b.Status.LastTime.Time)
+	return slices.MinFunc(same, crashgroup.NewestFirst).Name
 }
 
 // isKill reports whether the kubelet has ended the run of a record because it had failed.

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/podstate"
@@ -75,7 +76,7 @@ func (r *reader) noteVersion(ctx context.Context, w *workload) {
 	for _, g := range r.groupsOf(w) {
 		groups = append(groups, g.DeepCopy())
 	}
-	slices.SortFunc(groups, func(a, b *v1alpha1.CrashGroup) int { return b.Status.LastTime.Compare(a.Status.LastTime.Time) })
+	slices.SortFunc(groups, crashgroup.NewestFirst)
 	var j rollout.Judgment
 	hasRecords := w.Crashes || w.Reason == keepsBeingEvicted
 	if recorded := hasRecords && groups != nil && !groups[0].Status.LastTime.Before(&w.finding.pod.CreationTimestamp); !recorded {

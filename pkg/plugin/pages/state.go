@@ -66,7 +66,8 @@ func (v View) assess(groups []v1alpha1.CrashGroup) []assessedGroup {
 	findSuspiciousNodes(all)
 	slices.SortFunc(all, func(a, b assessedGroup) int {
 		return cmp.Or(cmp.Compare(a.state, b.state), cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.recent, a.recent),
-			b.Status.LastTime.Compare(a.Status.LastTime.Time), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
+			crashgroup.NewestFirst(a.CrashGroup, b.CrashGroup),
+			strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 	})
 	return all
 }
