@@ -149,9 +149,22 @@ func TestNotesSuggestACrashThatIsRecorded(t *testing.T) {
 		"recommended=true":  loggedError,
 		"capture.mode=none": loggedError,
 		"recommended=false": signal, // exits get no record
+
+		"capture.mode=file,capture.exits=true": loggedError,
 	} {
 		if text := notes(t, values); !strings.Contains(text, want) || strings.Count(text, "kubectl run") != 1 {
 			t.Errorf("with %s, want one kubectl run, with %s, in the notes: %s", values, want, text)
+		}
+	}
+}
+
+// A pod of kubectl run has no mount, so without exits, its crash would leave nothing.
+func TestNotesOfModeFileNameTheRecipeInsteadOfACrash(t *testing.T) {
+	t.Parallel()
+	const recipe = `"File mode" in docs/nodes.md`
+	for _, values := range []string{"capture.mode=file", "capture.mode=file,recommended=true"} {
+		if text := notes(t, values); !strings.Contains(text, recipe) || strings.Contains(text, "kubectl run") {
+			t.Errorf("with %s, want %s and no kubectl run in the notes: %s", values, recipe, text)
 		}
 	}
 }
