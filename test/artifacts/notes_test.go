@@ -169,6 +169,19 @@ func TestNotesOfModeFileNameTheRecipeInsteadOfACrash(t *testing.T) {
 	}
 }
 
+func TestNotesSayIfCorePatternIsLeftToTheAdministrator(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]bool{
+		"capture.mode=file":                        true,
+		"capture.mode=file,capture.nodeSetup=true": false,
+		"capture.mode=pipe":                        false,
+	} {
+		if got := strings.Contains(notes(t, values), "do not set core_pattern"); got != want {
+			t.Errorf("with %s, the notes say that core_pattern is not set: %t, want %t", values, got, want)
+		}
+	}
+}
+
 func TestNotesSayHowToCheckAndRemoveTheInstallation(t *testing.T) {
 	t.Parallel()
 	all := []string{
