@@ -69,7 +69,18 @@ x-7ffff7fc3000 r-xp 00000000 fd:01 13 /lib/x
 	}
 }
 
+// shareFileLimit lets all later children inherit the limit on open files that Go has raised for
+// this process. Until a call of Setrlimit, they get the original one, which is usually 1,024; see
+// syscall/rlimit.go.
+func shareFileLimit(t *testing.T) {
+	t.Helper()
+	var limit syscall.Rlimit
+	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
+	must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit))
+}
+
 func TestListsInContextSayThatTheyAreTruncated(t *testing.T) {
+	shareFileLimit(t) // sleep needs a further descriptor to load its libraries
 	cmd := sleep()
 	for range maxFDs {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, os.Stdin)
