@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Lets root run a command as an ordinary user, with the limits of a container: 64 MiB of /dev/shm,
-# and a read-only /proc/sys. For other users, it only runs the command.
+# and a read-only /proc/sys. As after a login, the soft limit on open files is 1,024. For other
+# users, it only runs the command.
 #
 #   hack/unprivileged.sh make test
 #
@@ -14,6 +15,7 @@ set -euo pipefail
 as_user=(unshare --mount sh -ec '
   mount -t tmpfs -o size=64m,nosuid,nodev,noexec shm /dev/shm
   mount -o bind,ro /proc/sys /proc/sys
+  ulimit -Sn 1024
   exec unshare --map-user=1000 --map-group=1000 "$@"' sh)
 if ! "${as_user[@]}" true; then
   echo "NOT TESTED as an ordinary user: cannot create namespaces. Outside of CI, the command runs as root." >&2
