@@ -156,17 +156,50 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			"orders.app.20270102t074219z-922aa6f76d":   "b938a41b",
 		} {
 			f.checkProgramWithoutBuildID(name)
-			sums := map[string]string{}
-			for path, content := range f.tar("admin", shopDumps+"/"+name+"/dump?format=tar", storage.CodecNone) {
-				if _, file, _ := strings.Cut(path, "context/"); file != "" && !strings.HasSuffix(file, "/") {
-					sums[file] = fmt.Sprintf("%.4x", sha256.Sum256([]byte(content)))
-				}
-			}
-			if len(sums) != 13 || sums["proc/auxv"] != auxv {
-				t.Errorf("the crash context of %s has the checksums %v, want 13 files and %s for proc/auxv", name, sums, auxv)
+			files := f.downloadContext(name)
+			if sum := fmt.Sprintf("%.4x", sha256.Sum256([]byte(files["proc/auxv"]))); len(files) != 13 || sum != auxv {
+				t.Errorf("the crash context of %s has %d files and the checksum %s for proc/auxv, want 13 and %s",
+					name, len(files), sum, auxv)
 			}
 		}
 	})
+	t.Run("a62ab79d", func(t *testing.T) { // also has probe, traceSeconds, podMemory, and lines after a crash
+		f := checkCrashesOfRelease(t, "a62ab79d", time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC))
+		f.checkLogs("shop", map[string]string{
+			"2b678e49f1": "KeyError: 'price'",
+			"71a3869dd3": "panic: close of closed channel",
+			"83a1f04735": "Liveness probe failed: HTTP probe failed with statuscode: 500",
+			"60f5d8263d": "Startup probe failed: HTTP probe failed with statuscode: 500",
+			"740d6a13f4": "",
+		})
+		for name, want := range map[string]struct {
+			linesAfterCrash int
+			end             string
+		}{
+			"checkout.app.20270104t013812z-8940d30bd6": {0, "fatal: request 17 failed\n"},
+			"db.app.20270104t013817z-c4553ea250":       {2, "select total from orders\n"},
+		} {
+			f.checkProgramWithoutBuildID(name)
+			files := f.downloadContext(name)
+			log := files["log.txt"]
+			_, later, _ := strings.Cut(log, "\n(logged after the crash)\n")
+			if len(files) != 13 || strings.Count(later, "\n") != want.linesAfterCrash || !strings.HasSuffix(log, want.end) {
+				t.Errorf("the crash context of %s has %d files and the log %q, want 13 and %+v", name, len(files), log, want)
+			}
+		}
+	})
+}
+
+// downloadContext returns the crash context of a core in the namespace shop, by file name.
+func (f *fixture) downloadContext(dump string) map[string]string {
+	f.t.Helper()
+	files := map[string]string{}
+	for path, content := range f.tar("admin", shopDumps+"/"+dump+"/dump?format=tar", storage.CodecNone) {
+		if _, file, _ := strings.Cut(path, "context/"); file != "" && !strings.HasSuffix(file, "/") {
+			files[file] = content
+		}
+	}
+	return files
 }
 
 // checkProgramWithoutBuildID downloads the program of a core in the namespace shop by its checksum.

@@ -63,6 +63,12 @@ var releasedRuns = map[string]releasedRun{
 		policy: "namespaces: {}",
 		flags:  []string{"--gone-namespace-grace=7d", "--max-per-container=5", "--max-records-per-group=20"},
 	},
+	"a62ab79d": {
+		cluster: "98c2bded-d1f0-52e2-a946-3a2a0ccd8667", namespace: "shop", namespaceUID: "a8fd5300-06f2-541e-8b69-ded0c0c7c233",
+		at:     time.Date(2027, 1, 4, 1, 39, 0, 204594032, time.UTC),
+		policy: "namespaces: {}",
+		flags:  []string{"--gone-namespace-grace=7d", "--max-per-container=5", "--max-records-per-group=20"},
+	},
 }
 
 // afterRunOfRelease returns the store and the cluster of a release, at the time of its last run.
@@ -147,10 +153,10 @@ func TestCollectedFilesOfReleaseDoNotDisplaceItsCore(t *testing.T) {
 	e.want(e.run("--max-per-container=2", "--min-retention=0s"), exitDone, pods...)
 }
 
-// The releases have stored that program under its checksum. The store of acaf7be7 also has the
-// object _node/write-test, which must stay.
+// The releases have stored that program under its checksum. From acaf7be7 on, the store also has
+// the object _node/write-test, which must stay.
 func TestRunAfterAnUpgradeKeepsAProgramWithoutABuildID(t *testing.T) {
-	for _, release := range []string{"a16488f1", "acaf7be7"} {
+	for _, release := range []string{"a16488f1", "acaf7be7", "a62ab79d"} {
 		t.Run(release, func(t *testing.T) {
 			first := releasedRuns[release].at
 			a := runAfterUpgrade(t, release)

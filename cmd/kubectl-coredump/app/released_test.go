@@ -32,6 +32,7 @@ var releaseTimes = map[string]time.Time{
 	"18891cf0": time.Date(2026, 12, 31, 9, 30, 0, 0, time.UTC),
 	"a16488f1": time.Date(2027, 1, 1, 4, 20, 0, 0, time.UTC),
 	"acaf7be7": time.Date(2027, 1, 2, 7, 45, 0, 0, time.UTC),
+	"a62ab79d": time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC),
 }
 
 // clusterOfRelease serves what the API server of a release has returned, and its stored files.
@@ -66,8 +67,11 @@ func clusterOfRelease(t *testing.T, release string) *clustertest.Cluster {
 		for _, file := range logs {
 			r, err := gzip.NewReader(bytes.NewReader(clustertest.Read(t, file)))
 			required.NoError(t, err)
-			c.Logs[crash.Name] = &v1alpha1.PodCrashLog{}
-			required.NoError(t, json.NewDecoder(r).Decode(c.Logs[crash.Name]))
+			log := &v1alpha1.PodCrashLog{}
+			required.NoError(t, json.NewDecoder(r).Decode(log))
+			// The file is padded with empty lines, which the API server omits.
+			log.Lines = slices.DeleteFunc(log.Lines, func(line string) bool { return line == "" })
+			c.Logs[crash.Name] = log
 		}
 	}
 	return c
@@ -141,6 +145,36 @@ func TestInfoExplainsRunsWithTwoFailuresThatAReleaseHasStored(t *testing.T) {
 		"batch.app.20270102t074237z-4ab294865a": {"exit code 1", "the batch has failed"},
 	} {
 		c.Expect(0, want, "info", name)
+	}
+}
+
+func TestInfoExplainsProbesAndPodMemoryThatAReleaseHasStored(t *testing.T) {
+	c := clusterOfRelease(t, "a62ab79d")
+	for pod, want := range map[string][]string{
+		"checkout": {"in crash_here"},
+		"db":       {"in crash_here", "(logged after the crash)", "select total from orders"},
+		"billing":  {"KeyError in serve", "then liveness probe failed", "KeyError: 'price'"},
+		"agent":    {"liveness probe failed, then Go panic: close of a closed channel"},
+		"hang": {
+			"0:14  log: ERROR cannot reach redis", "0:26  kubelet: Liveness probe failed", "0:28  exit code 137",
+		},
+		"slow":  {"Startup probe failed"},
+		"cache": {"container shipper grew to 110 of 256 MiB", "78 MiB in the last 31 seconds"},
+	} {
+		c.Expect(0, want, "info", pod)
+	}
+}
+
+// The log of db reports the crash only after the line "(logged after the crash)".
+func TestLinesThatAReleaseHasStoredAfterACrashAreNotLastWords(t *testing.T) {
+	c := clusterOfRelease(t, "a62ab79d")
+	for pod, want := range map[string][]string{"checkout": {"fatal: request 17 failed"}, "db": nil} {
+		c.Expect(0, nil, "info", pod, "--facts")
+		var got struct{ Facts struct{ LastWords []string } }
+		required.NoError(t, json.Unmarshal(c.Out.Bytes(), &got))
+		if !slices.Equal(got.Facts.LastWords, want) {
+			t.Errorf("info %s --facts has the last words %q, want %q", pod, got.Facts.LastWords, want)
+		}
 	}
 }
 

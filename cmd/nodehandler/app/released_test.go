@@ -6,7 +6,9 @@ package app
 import (
 	"bytes"
 	"cmp"
+	"compress/gzip"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -57,7 +59,7 @@ func TestDumpsOfReleasedNodeHandlersAreUploaded(t *testing.T) {
 func TestRepeatsOfReleasedNodeHandlersAreStored(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{
-		"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0", "a16488f1", "acaf7be7",
+		"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0", "a16488f1", "acaf7be7", "a62ab79d",
 	} {
 		t.Run(release, func(t *testing.T) { checkRepeatsOfRelease(t, release) })
 	}
@@ -348,8 +350,109 @@ func TestRunsWithTwoFailuresInTheSpoolOfReleaseAreStored(t *testing.T) {
 	if got := exitsWithLogs(t, bucket); !slices.Equal(got, want) {
 		t.Errorf("the exits are %q, want %q", got, want)
 	}
-	if waiting, err := filepath.Glob(filepath.Join(dir, ".spool", "exits", "0b8f77a1*.json")); len(waiting) != 1 {
-		t.Errorf("the exits %q wait, want the exit of worker; %v", waiting, err)
+	checkWaitingExits(t, dir, "0b8f77a1") // worker
+}
+
+// The release was killed while the store refused three cores and the records of three exits. The
+// decision was final for reports, provisional for fresh, and missing for frozen. Two more exits
+// wait for a cluster.
+func TestProbesAndPodMemoryInTheSpoolOfReleaseAreStored(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(released.ExtractFile(t, "a62ab79d", "crashes.tar.gz"), "node")
+	h, store := startWithExits(t, dir, "--kubernetes=off")
+	h.drainOnly(t, dir, "ready", "records")
+
+	bucket := openStore(t, store)
+	var got []string
+	for _, d := range storagetest.Dumps(t, bucket) {
+		files := contextOfDump(t, bucket, d)
+		got = append(got, fmt.Sprintf("%s %d %.8s files=%d digests=%t afterCrash=%d", d.Name, d.Status.Size,
+			d.Status.SHA256, len(files), contextarchive.Find(files, "digests.json") != nil,
+			bytes.Count(contextarchive.Find(files, "log.txt"), []byte("(logged after the crash)\n"))))
+	}
+	want := []string{
+		"fresh.app.20270104t013906z-e9754e0f80 147456 eb604100 files=13 digests=true afterCrash=0",
+		"frozen.app.20270104t013908z-a56df2bd6a 147456 e4c685af files=12 digests=false afterCrash=0",
+		"reports.app.20270104t013901z-7c9e719860 147456 1f8a3337 files=13 digests=true afterCrash=1",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the dumps are %q, want %q", got, want)
+	}
+
+	got = nil
+	saved := filepath.Join(released.ExtractFile(t, "a62ab79d", "crashes.tar.gz"), "node")
+	for l, err := range storage.NewCrashes(bucket).ListUpTo(t.Context(), storage.Scope{}, "", 100) {
+		must(t, err)
+		text := fmt.Sprint(l.Record.Name, " ", l.Record.Status.Core.State)
+		if exit := l.Record.Spec.Process.Exit; exit != nil {
+			checkStoredExit(t, bucket, l.Record, saved)
+			text += fmt.Sprintf(" probe=%t podMemory=%t", exit.Probe != nil, exit.PodMemory != nil)
+			if exit.TraceSeconds != nil {
+				text += fmt.Sprint(" traceSeconds=", *exit.TraceSeconds)
+			}
+		}
+		got = append(got, text)
+	}
+	slices.Sort(got)
+	want = []string{
+		"fresh.app.20270104t013906z-e9754e0f80 Stored",
+		"frozen.app.20270104t013908z-a56df2bd6a Stored",
+		"index.app.20270104t013918z-fc30ca1cb5 Missing probe=false podMemory=true",
+		"mail.app.20270104t013918z-235c11b730 Missing probe=true podMemory=false traceSeconds=18",
+		"reports.app.20270104t013901z-7c9e719860 Stored",
+		"worker.app.20270104t013922z-d3b628c2ea Missing probe=true podMemory=false traceSeconds=1",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the crashes are %q, want %q", got, want)
+	}
+	checkWaitingExits(t, dir, "470cf9f8", "d83f85c2") // queue and worker
+}
+
+// checkStoredExit compares the spec and the log of a stored exit with its record in dir, which is
+// an unused copy of the directory of a node.
+func checkStoredExit(t *testing.T, b storage.Bucket, c *v1alpha1.PodCrash, dir string) {
+	t.Helper()
+	key, err := storage.ParseName(c.Namespace, c.Name)
+	must(t, err)
+	data, err := os.ReadFile(filepath.Join(dir, ".spool", "records", key.ID+".json"))
+	must(t, err)
+	var saved struct {
+		Crash struct{ Spec any }
+		Log   []byte
+	}
+	must(t, json.Unmarshal(data, &saved))
+
+	var spec any
+	data, err = json.Marshal(c.Spec)
+	must(t, err)
+	must(t, json.Unmarshal(data, &spec))
+	for _, change := range released.Changes("spec", saved.Crash.Spec, spec) {
+		t.Errorf("%s is not stored as the release has saved it: %s", c.Name, change)
+	}
+
+	var want struct{ Text string }
+	z, err := gzip.NewReader(bytes.NewReader(saved.Log))
+	must(t, err)
+	must(t, json.NewDecoder(z).Decode(&want))
+	log, err := storage.NewCrashes(b).Log(t.Context(), c)
+	must(t, err)
+	if log.Text != want.Text {
+		t.Errorf("the log of %s is %q, want %q", c.Name, log.Text, want.Text)
+	}
+}
+
+// checkWaitingExits compares the exits that wait in dir with the first eight digits of their
+// container IDs, sorted.
+func checkWaitingExits(t *testing.T, dir string, want ...string) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, ".spool", "exits", "*.json"))
+	must(t, err)
+	var got []string
+	for _, file := range files {
+		got = append(got, fmt.Sprintf("%.8s", filepath.Base(file)))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the exits %q wait, want %q", got, want)
 	}
 }
 

@@ -12,12 +12,18 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// The file has auxv in procFiles.
 func TestConfigOfReleaseIsLoaded(t *testing.T) {
-	file := filepath.Join(released.ExtractFile(t, "acaf7be7", "crashes.tar.gz"), "host", ConfigFile)
-	data, err := os.ReadFile(file)
-	required.NoError(t, err)
-	config, err := DecodeConfig(data)
-	required.NoError(t, err)
-	released.CheckLoaded(t, file, config)
+	for _, release := range []string{
+		"acaf7be7", // has auxv in procFiles
+		"a62ab79d", // also has answerSlots, and an answerTimeout of five seconds
+	} {
+		t.Run(release, func(t *testing.T) {
+			file := filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "host", ConfigFile)
+			data, err := os.ReadFile(file)
+			required.NoError(t, err)
+			config, err := DecodeConfig(data)
+			required.NoError(t, err)
+			released.CheckLoaded(t, file, config)
+		})
+	}
 }

@@ -12,8 +12,12 @@ import (
 )
 
 func TestOriginalSettingsOfReleaseAreLoaded(t *testing.T) {
-	s := &Settings{Dir: filepath.Join(released.ExtractFile(t, "acaf7be7", "crashes.tar.gz"), "host")}
-	original, err := s.load()
-	required.NoError(t, err)
-	released.CheckLoaded(t, filepath.Join(s.Dir, OriginalFile), original)
+	for _, release := range []string{"acaf7be7", "a62ab79d"} {
+		t.Run(release, func(t *testing.T) {
+			s := &Settings{Dir: filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "host")}
+			original, err := s.load()
+			required.NoError(t, err)
+			released.CheckLoaded(t, filepath.Join(s.Dir, OriginalFile), original)
+		})
+	}
 }

@@ -13,10 +13,14 @@ import (
 )
 
 func TestRequestsOfReleaseAreLoaded(t *testing.T) {
-	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "a16488f1", "crashes.tar.gz"), "node", ".spool"))
-	required.NoError(t, err)
-	defer s.Close()
-	requests, err := LoadRequests(s)
-	required.NoError(t, err)
-	released.CheckLoaded(t, filepath.Join(s.Path(), "copies.json"), requests)
+	for _, release := range []string{"a16488f1", "a62ab79d"} {
+		t.Run(release, func(t *testing.T) {
+			s, err := spool.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "node", ".spool"))
+			required.NoError(t, err)
+			defer s.Close()
+			requests, err := LoadRequests(s)
+			required.NoError(t, err)
+			released.CheckLoaded(t, filepath.Join(s.Path(), "copies.json"), requests)
+		})
+	}
 }

@@ -92,3 +92,27 @@ func TestCountersOfReleaseForFailedRunsAreLoaded(t *testing.T) {
 		}
 	})
 }
+
+// The node handler of the release did not answer in time for the dump of frozen.
+func TestCountersOfReleaseWithAnUnansweredDumpAreLoaded(t *testing.T) {
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "a62ab79d", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC))) // sets the fake clock
+		dumps := New(config)
+		must(t, dumps.Load(s.State(spool.DumpCounts)))
+		for pod, want := range map[string]struct{ kept, unanswered int }{
+			"frozen/eda032a5-0302-45aa-8698-6ca1026f18ad":   {0, 1},
+			"checkout/d24f1450-8d1c-4cb6-b0fd-249c076285ee": {1, 0},
+			"db/b6e440cb-812c-442f-ad29-e49671ca1a17":       {1, 0},
+			"reports/61f56f6f-25c0-4d86-ba98-443b158b7ffa":  {1, 0},
+			"fresh/6cd2cb1a-3093-4003-bed6-bbd5eb15633d":    {1, 0},
+		} {
+			own, namespace := dumps.windows(Workload{Namespace: "shop", Kind: "Pod", Name: pod})
+			if own.Kept != want.kept || own.Unanswered != want.unanswered || namespace.Kept != 4 {
+				t.Errorf("%s has the counters %+v and its namespace %+v, want %+v and 4 kept dumps", pod, own, namespace, want)
+			}
+		}
+	})
+}

@@ -45,6 +45,22 @@ func TestPodsOfReleaseAreRestoredWithTheirRuns(t *testing.T) {
 			"8450f0de-53f6-46fa-a182-c0cbf170ff2b", // orders
 			"c367f9d4-3244-4fbd-96bc-4d097dbc18f8", // agent
 		},
+		"a62ab79d": { // also has the periods, timeouts and thresholds of probes
+			"61f56f6f-25c0-4d86-ba98-443b158b7ffa", // reports
+			"193391f3-8fef-4b11-932b-9f5ed68c9c47", // agent
+			"a28203a8-172d-4621-9456-26632c822984", // cache
+			"6cd2cb1a-3093-4003-bed6-bbd5eb15633d", // fresh
+			"ae2de971-766f-4826-9543-1e53ddcd99a1", // billing
+			"3188c22e-7a4c-4005-a4b0-0b4a7d70be08", // slow
+			"aa44af34-2be3-411d-885e-f097ba310343", // mail
+			"6cf7d3d1-f16c-437f-8ebd-fc4ffd0ddee6", // hang
+			"77cadf3c-2f64-4ce2-9fd9-d737892d7cd0", // worker
+			"641195bb-2673-4b88-92a1-28cd828541cd", // queue
+			"d24f1450-8d1c-4cb6-b0fd-249c076285ee", // checkout
+			"b6e440cb-812c-442f-ad29-e49671ca1a17", // db
+			"eda032a5-0302-45aa-8698-6ca1026f18ad", // frozen
+			"c2ef0abc-a386-4b67-80c8-7de0f3a3139b", // index
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			s, err := spool.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "node", ".spool"))
