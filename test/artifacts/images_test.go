@@ -61,6 +61,7 @@ func TestOverlaysSelectImagesWithFormerTags(t *testing.T) {
 		"v0.5.0": "coredump.invalid",
 		"v0.6.0": "coredump.invalid",
 		"v0.7.0": "coredump.invalid",
+		"v0.8.0": "coredump.invalid",
 	} {
 		all := buildWith(t, fmt.Sprintf(`images:
 - {name: "coredump.invalid/apiserver:%[1]s", newName: example.com/apiserver}
@@ -94,6 +95,7 @@ func TestOverlaysSelectTheImageOfNotify(t *testing.T) {
 		"kubectl-coredump:v0.5.0": "example.com/plugin:v0.5.0",
 		"kubectl-coredump:v0.6.0": "example.com/plugin:v0.6.0",
 		"kubectl-coredump:v0.7.0": "example.com/plugin:v0.7.0",
+		"kubectl-coredump:v0.8.0": "example.com/plugin:v0.8.0",
 		"other":                   image.Registry + "/kubectl-coredump:" + image.Version,
 	} {
 		overlay := fmt.Sprintf("images: [{name: %q, newName: example.com/plugin}]\n", image.Registry+"/"+selected)

@@ -7,7 +7,7 @@
 #    releases change.
 # 2. If no overlay has changed that name either, FormerNameAndTag and FormerTag repeat this for
 #    overlays that select one of the two names together with the former tag v0.1.0.
-#    FormerTag2 to FormerTag7 do the same for the current name with the tags v0.2.0 to v0.7.0.
+#    FormerTag2 to FormerTag8 do the same for the current name with the tags v0.2.0 to v0.8.0.
 #    The image of notify, which is new in v0.2.0, begins with FormerTag2.
 # 3. If no overlay has changed any of them, UnchangedImage restores the name of the image.
 #
@@ -29,11 +29,11 @@ configurations:
 
 patches:
 - target: {kind: FormerImage, name: ".*/apiserver:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.8.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.9.0"}]'
 - target: {kind: FormerImage, name: ".*/gc:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.8.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.9.0"}]'
 - target: {kind: FormerImage, name: ".*/nodehandler:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.8.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.9.0"}]'
 - target: {kind: FormerNameAndTag, name: ".*/apiserver:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.1.0"}]'
 - target: {kind: FormerNameAndTag, name: ".*/gc:.*"}
@@ -82,12 +82,18 @@ patches:
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.7.0"}]'
 - target: {kind: FormerTag7, name: ".*/nodehandler:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.7.0"}]'
-- target: {kind: UnchangedImage, name: ".*/apiserver:.*"}
+- target: {kind: FormerTag8, name: ".*/apiserver:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.8.0"}]'
-- target: {kind: UnchangedImage, name: ".*/gc:.*"}
+- target: {kind: FormerTag8, name: ".*/gc:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.8.0"}]'
-- target: {kind: UnchangedImage, name: ".*/nodehandler:.*"}
+- target: {kind: FormerTag8, name: ".*/nodehandler:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.8.0"}]'
+- target: {kind: UnchangedImage, name: ".*/apiserver:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.9.0"}]'
+- target: {kind: UnchangedImage, name: ".*/gc:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.9.0"}]'
+- target: {kind: UnchangedImage, name: ".*/nodehandler:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.9.0"}]'
 - target: {kind: FormerTag2, name: ".*/kubectl-coredump:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.2.0"}]'
 - target: {kind: FormerTag3, name: ".*/kubectl-coredump:.*"}
@@ -100,5 +106,7 @@ patches:
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.6.0"}]'
 - target: {kind: FormerTag7, name: ".*/kubectl-coredump:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.7.0"}]'
-- target: {kind: UnchangedImage, name: ".*/kubectl-coredump:.*"}
+- target: {kind: FormerTag8, name: ".*/kubectl-coredump:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.8.0"}]'
+- target: {kind: UnchangedImage, name: ".*/kubectl-coredump:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.9.0"}]'

@@ -2,37 +2,37 @@
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/apiserver:v0.8.0
+  name: coredump.invalid/apiserver:v0.9.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/gc:v0.8.0
+  name: coredump.invalid/gc:v0.9.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/nodehandler:v0.8.0
+  name: coredump.invalid/nodehandler:v0.9.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/apiserver:v0.8.0
+  name: registry.example/io/coredump/apiserver:v0.9.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/gc:v0.8.0
+  name: registry.example/io/coredump/gc:v0.9.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/nodehandler:v0.8.0
+  name: registry.example/io/coredump/nodehandler:v0.9.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
@@ -162,27 +162,45 @@ metadata:
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag8
 metadata:
   name: coredump.invalid/apiserver:v0.7.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag8
 metadata:
   name: coredump.invalid/gc:v0.7.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag8
 metadata:
   name: coredump.invalid/nodehandler:v0.7.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/apiserver:v0.8.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/gc:v0.8.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/nodehandler:v0.8.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
 kind: FormerTag2
 metadata:
-  name: coredump.invalid/kubectl-coredump:v0.8.0
+  name: coredump.invalid/kubectl-coredump:v0.9.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
@@ -216,7 +234,13 @@ metadata:
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag8
 metadata:
   name: coredump.invalid/kubectl-coredump:v0.7.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/kubectl-coredump:v0.8.0
   annotations: {config.kubernetes.io/local-config: "true"}

@@ -9,6 +9,7 @@ images:
 - {kind: FormerTag5, path: metadata/name}
 - {kind: FormerTag6, path: metadata/name}
 - {kind: FormerTag7, path: metadata/name}
+- {kind: FormerTag8, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -31,6 +32,8 @@ nameReference:
 - kind: FormerTag6
   fieldSpecs: *images
 - kind: FormerTag7
+  fieldSpecs: *images
+- kind: FormerTag8
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images

@@ -13,7 +13,7 @@ import (
 // 6761), so a node cannot pull a foreign image.
 const (
 	Registry = "coredump.invalid"
-	Version  = "v0.8.0"
+	Version  = "v0.9.0"
 )
 
 // Program is a program of this project with its own image.
