@@ -1,0 +1,103 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package dumpdir
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"example.io/coredump/test/required"
+)
+
+// makeDirectory creates a directory with exactly the given mode. New parents have unpreparedMode.
+func makeDirectory(t *testing.T, name string, mode fs.FileMode) {
+	t.Helper()
+	if _, err := os.Stat(filepath.Dir(name)); err != nil {
+		makeDirectory(t, filepath.Dir(name), unpreparedMode)
+	}
+	must(t, errors.Join(os.Mkdir(name, 0o700), os.Chmod(name, mode)))
+}
+
+// modesBelow returns the modes of all files in a directory, by their relative paths.
+func modesBelow(t *testing.T, dir string) map[string]fs.FileMode {
+	t.Helper()
+	modes := map[string]fs.FileMode{}
+	must(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		must(t, err)
+		info, err := e.Info()
+		must(t, err)
+		modes[name] = info.Mode()
+		return nil
+	}))
+	return modes
+}
+
+func TestW14_OnlyEmptyDirectoriesOfEarlyContainersBecomeWritable(t *testing.T) {
+	required.Root(t, "needs directories that root owns")
+	for mode, repairs := range map[fs.FileMode]bool{
+		fs.ModeSticky | 0o777: true, fs.ModeSticky | 0o733: true, 0o777: true,
+		0o755: false, 0o775: false, 0o700: false, 0o776: false,
+	} {
+		t.Run(mode.String(), func(t *testing.T) {
+			root, dir := openRoot(t)
+			must(t, os.Chmod(dir, mode))
+			early := []string{"shop/cart/app", "shop/cart/proxy", "office/mail-0.x/app"}
+			for _, name := range append(early,
+				"shop/used/app", "shop/nested/app/sub", "shop/tenant/app", "shop/no-container", "no-pod",
+				"No_Namespace/cart/app", "shop/No_Pod/app", "shop/cart/No_Container", ".spool/ready/x",
+			) {
+				makeDirectory(t, filepath.Join(dir, name), unpreparedMode)
+			}
+			makeDirectory(t, filepath.Join(dir, "shop/private/app"), 0o700)
+			makeDirectory(t, filepath.Join(dir, "shop/sticky/app"), fs.ModeSticky|0o755)
+			write(t, filepath.Join(dir, "shop/used/app/.settings"), nil)
+			write(t, filepath.Join(dir, "shop/cart/file"), nil)
+			must(t, os.Chmod(filepath.Join(dir, "shop/cart/file"), 0o755))
+			must(t, os.Chown(filepath.Join(dir, "shop/tenant/app"), 1000, 0))
+			outside := t.TempDir()
+			makeDirectory(t, filepath.Join(outside, "a/b/c"), unpreparedMode)
+			for link, target := range map[string]string{"link": "a", "shop/link": "a/b", "shop/cart/link": "a/b/c"} {
+				must(t, os.Symlink(filepath.Join(outside, target), filepath.Join(dir, link)))
+			}
+			want := modesBelow(t, dir)
+			wantOutside := modesBelow(t, outside)
+			if !repairs {
+				early = nil
+			}
+			for _, name := range early {
+				want[name] = fs.ModeDir | mode
+			}
+
+			if n, err := root.repairModes(t.Context()); n != len(early) || err != nil {
+				t.Errorf("repairModes() = %d, %v; want %d", n, err, len(early))
+			}
+			for name, got := range modesBelow(t, dir) {
+				if got != want[name] {
+					t.Errorf("%s has the mode %v, want %v", name, got, want[name])
+				}
+			}
+			if got := modesBelow(t, outside); !maps.Equal(got, wantOutside) {
+				t.Errorf("the targets of the links have the modes %v, want %v", got, wantOutside)
+			}
+		})
+	}
+}
+
+// A pod can replace a directory by a link after the node handler has read its name.
+func TestW14_RepairFollowsNoLinkThatHasReplacedADirectory(t *testing.T) {
+	root, dir := openRoot(t)
+	makeDirectory(t, filepath.Join(dir, "other/pod/app"), unpreparedMode)
+	makeDirectory(t, filepath.Join(dir, "shop/cart"), unpreparedMode)
+	must(t, os.Symlink("../../other/pod/app", filepath.Join(dir, "shop/cart/app")))
+	must(t, os.Symlink("../other/pod", filepath.Join(dir, "shop/link")))
+	for _, name := range []string{"shop/cart/app", "shop/link/app"} {
+		if changed, err := root.repairMode(name, 0o777); changed || err == nil {
+			t.Errorf("repairMode(%s) = %t, %v; want an error", name, changed, err)
+		}
+	}
+}
