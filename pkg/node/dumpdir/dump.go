@@ -117,7 +117,10 @@ func (d *Dump) Open() (*upload.Opened, error) {
 	}
 	core := d.core
 	core.Record = core.Record.DeepCopy()
-	return &upload.Opened{Core: core, File: f, Identify: d.source.opts.Pods.Identify, Quarantine: f.Quarantine}, nil
+	quarantine := func(reason upload.QuarantineReason, problem string) error {
+		return d.source.moveAndReport(f, reason, problem)
+	}
+	return &upload.Opened{Core: core, File: f, Identify: d.source.opts.Pods.Identify, Quarantine: quarantine}, nil
 }
 
 func (d *Dump) openFile() (*File, error) {

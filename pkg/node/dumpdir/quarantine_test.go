@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,6 +36,31 @@ func TestQuarantineKeepsFileWithNote(t *testing.T) {
 	kept, err := os.ReadFile(strings.TrimSuffix(notes[0], ".json"))
 	if err != nil || string(kept) != "text" {
 		t.Errorf("quarantined file = %q, %v; want text", kept, err)
+	}
+}
+
+// reports contains the arguments of each call of Reporter.
+type reports []string
+
+func (r *reports) FileQuarantined(quarantine, reason string) { *r = append(*r, quarantine+" "+reason) }
+
+func TestFilesThatAScanOrAnUploadQuarantinesAreReported(t *testing.T) {
+	f := newFixture(t)
+	var got reports
+	f.opts.Reporter = &got
+	f.opts.Settle = 0
+	write(t, filepath.Join(f.dir, "core.1"), core(1000))
+	write(t, filepath.Join(f.dir, "ns/pod/c/core.2"), core(1000))
+	o, err := f.expect(t, "ns/pod/c/core.2")["ns/pod/c/core.2"].Open()
+	must(t, err)
+	defer o.File.Close()
+	must(t, o.Quarantine(upload.QuarantineCorrupt, "a text of the tenant"))
+	if err := o.Quarantine(upload.QuarantineTooLarge, ""); err == nil {
+		t.Error("the second Quarantine of a file succeeds, want an error")
+	}
+	want := reports{f.dir + "/.aside unidentified", f.dir + "/.aside corrupt-compression"}
+	if !slices.Equal(got, want) {
+		t.Errorf("the reports are %q, want %q", got, want)
 	}
 }
 

@@ -35,6 +35,15 @@ type Options struct {
 	// kernel does not notify the source, such as those from other hosts.
 	MaxScanInterval time.Duration
 	Pods            Pods
+	// Reporter can be nil.
+	Reporter Reporter
+}
+
+// Reporter reports to the administrators of the node. It is implemented by reporting.Reporter.
+type Reporter interface {
+	// FileQuarantined is called for each file that was moved to the directory quarantine, with an
+	// upload.QuarantineReason. It must not block.
+	FileQuarantined(quarantine, reason string)
 }
 
 // Pods describes the pods that the paths of files name. It is implemented by identity.Sources.
@@ -184,10 +193,19 @@ func (s *Source) check(ctx context.Context, name string, previous *observation, 
 
 // quarantine moves a finished file that cannot be uploaded to the quarantine.
 func (s *Source) quarantine(ctx context.Context, f *File, unusable *unusable) error {
-	if err := f.Quarantine(unusable.reason, unusable.err.Error()); err != nil {
+	if err := s.moveAndReport(f, unusable.reason, unusable.err.Error()); err != nil {
 		return err
 	}
 	klog.FromContext(ctx).Info("[coredump] Quarantined a file, because it cannot be uploaded (moved to the directory .aside)",
 		"path", printable(f.path), "reason", unusable.reason, "err", unusable.err)
 	return nil
+}
+
+// moveAndReport moves a file to the quarantine, for a scan or an upload, and reports that.
+func (s *Source) moveAndReport(f *File, reason upload.QuarantineReason, problem string) error {
+	err := f.Quarantine(reason, problem)
+	if err == nil && s.opts.Reporter != nil {
+		s.opts.Reporter.FileQuarantined(s.root.quarantine.Name(), string(reason))
+	}
+	return err
 }

@@ -52,6 +52,7 @@ func (o *Options) ChangesKernel() bool { return o.Mode != ModeFile && o.Mode != 
 
 // Capturer makes the kernel pass crashes to the handler. In mode pipe, it installs corepipe, which
 // asks the handler and writes the dumps to the spool. In mode socket, it does that work itself.
+// In mode file, it only reports if the kernel writes no core files.
 type Capturer struct {
 	*Options
 	Config capture.Config
@@ -92,6 +93,8 @@ func (c *Capturer) Run(ctx context.Context) {
 		loops.Go(func() { c.installCorepipe(ctx) })
 	case spool.ModeSocket:
 		loops.Go(func() { c.Components.Retry(ctx, health.ComponentSocket, c.captureFromSocket) })
+	case ModeFile:
+		c.watchPattern(ctx, ownProcSys)
 	}
 	loops.Wait()
 }

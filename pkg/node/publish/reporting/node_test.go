@@ -31,10 +31,23 @@ func TestLastingProblemsAreRepeatedEvery15Minutes(t *testing.T) {
 			r.RuntimeMissing(t.Context(), "missing")
 			r.SpoolFull(t.Context(), "full")
 			r.StoreUnavailable(t.Context(), "unavailable")
+			r.OtherHandler(t.Context(), "|/bin/false")
+			r.FileQuarantined("/var/coredump/.aside", "unidentified")
 			<-time.After(time.Minute)
 		}
-		if got := len(events.take()); got != 4*4 {
-			t.Errorf("four problems create %d Events in an hour, want four each", got)
+		if got := len(events.take()); got != 6*4 {
+			t.Errorf("six problems create %d Events in an hour, want four each", got)
 		}
 	})
+}
+
+func TestEventOfAQuarantinedFileHasOnlyTheDirectoryAndTheReason(t *testing.T) {
+	const want = "A file went to /dumps/.aside (unidentified). A core is unidentified if its pod mounts the " +
+		"directory without subPathExpr, or if a process of the host wrote it."
+	r, events := newReporter()
+	r.FileQuarantined("/dumps/.aside", "unidentified")
+	r.FileQuarantined("/dumps/.aside", "not-a-core")
+	if got := events.take(); len(got) != 1 || got[0].note != want {
+		t.Errorf("two files create the Events %+v, want one with %q", got, want)
+	}
 }

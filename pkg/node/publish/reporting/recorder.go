@@ -48,6 +48,8 @@ const (
 	LogsUnreadable      EventReason = "CoreDumpLogsUnreadable"
 	SpoolFull           EventReason = "CoreDumpSpoolFull"
 	StoreUnavailable    EventReason = "CoreDumpStoreUnavailable"
+	otherHandler        EventReason = "CoreDumpOtherHandler"
+	fileQuarantined     EventReason = "CoreDumpFileQuarantined"
 )
 
 // eventKind contains the action of Events, and their limits for each object: a burst, and then one
@@ -75,6 +77,8 @@ var eventKinds = map[EventReason]eventKind{
 	LogsUnreadable:      {"Record", 1, time.Hour},
 	SpoolFull:           {"Capture", 1, 15 * time.Minute},
 	StoreUnavailable:    {"Store", 1, 15 * time.Minute},
+	otherHandler:        {"Configure", 1, 15 * time.Minute},
+	fileQuarantined:     {"Quarantine", 1, 15 * time.Minute},
 }
 
 const (

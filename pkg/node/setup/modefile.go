@@ -1,0 +1,39 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package setup
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/klog/v2"
+)
+
+const (
+	// ownProcSys is the read-only /proc/sys of the container. In mode file, nothing is mounted at
+	// Options.ProcSys. core_pattern is the same in all namespaces.
+	ownProcSys = "/proc/sys"
+	// patternInterval is the interval in which mode file reads core_pattern.
+	patternInterval = time.Minute
+)
+
+// watchPattern reports until ctx ends if core_pattern names a program or a socket; see core(5). It
+// does not assess a file name, because pods can mount the dump directory at any path.
+func (c *Capturer) watchPattern(ctx context.Context, procSys string) {
+	settings := &Settings{ProcSys: procSys}
+	var logOnce sync.Once
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		switch pattern, err := settings.read(CorePattern); {
+		case err != nil:
+			logOnce.Do(func() {
+				klog.FromContext(ctx).Error(err, "Failed to check whether the kernel writes core files; uploads are not affected")
+			})
+		case strings.HasPrefix(pattern, "|"), strings.HasPrefix(pattern, "@"):
+			c.Reporter.OtherHandler(ctx, pattern)
+		}
+	}, patternInterval)
+}

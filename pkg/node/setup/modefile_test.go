@@ -1,0 +1,72 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package setup
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/client-go/tools/events"
+
+	"example.io/coredump/pkg/node/publish/reporting"
+	"example.io/coredump/test/required"
+)
+
+func TestFileModeReportsAHandlerInCorePattern(t *testing.T) {
+	const event = `Warning CoreDumpOtherHandler core_pattern is %q, so the kernel writes no core files itself. ` +
+		`Ignore this if that handler writes them to the dump directory, or if you want no cores. ` +
+		`Otherwise see File mode in docs/nodes.md.`
+	for pattern, reports := range map[string]bool{
+		"|/usr/lib/systemd/systemd-coredump %P %u %g %s %t %c %h": true,
+		"|/bin/false":                    true,
+		"@/run/systemd/coredump":         true,
+		"@@/run/coredump/core.sock":      true,
+		"/var/coredump/core-%e-%t-%p-%s": false,
+		"/elsewhere/core@%h|%p":          false,
+		"core":                           false,
+		"":                               false,
+	} {
+		t.Run(pattern, func(t *testing.T) {
+			procSys := t.TempDir()
+			required.NoError(t, os.Mkdir(filepath.Join(procSys, "kernel"), 0o700))
+			set := func(pattern string) {
+				required.NoError(t, os.WriteFile(filepath.Join(procSys, string(CorePattern)), []byte(pattern+"\n"), 0o600))
+			}
+			synctest.Test(t, func(t *testing.T) {
+				recorder := events.NewFakeRecorder(100)
+				expectWithin := func(d time.Duration, n int) {
+					t.Helper()
+					<-time.After(d)
+					var got, want []string
+					for len(recorder.Events) > 0 {
+						got = append(got, <-recorder.Events)
+					}
+					if reports {
+						want = slices.Repeat([]string{fmt.Sprintf(event, pattern)}, n)
+					}
+					if !slices.Equal(got, want) {
+						t.Errorf("after %v more, the new Events are %q, want %q", d, got, want)
+					}
+				}
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				go (&Capturer{Reporter: reporting.New(recorder, "n1")}).watchPattern(ctx, procSys)
+
+				expectWithin(90*time.Second, 0) // the setting cannot be read yet
+				set(pattern)
+				expectWithin(time.Minute, 1)
+				expectWithin(14*time.Minute, 0)
+				expectWithin(47*time.Minute, 4)
+				set("core")
+				expectWithin(time.Hour, 0)
+			})
+		})
+	}
+}
