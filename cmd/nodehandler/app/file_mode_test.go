@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -18,8 +19,11 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/corefile/corefiletest"
+	"example.io/coredump/pkg/node/dumpdir"
+	"example.io/coredump/pkg/node/publish/reporting"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
 )
 
 // TestExistingDirectoryIsTakenOver uploads files that pods have written directly into the
@@ -50,6 +54,47 @@ func TestExistingDirectoryIsTakenOver(t *testing.T) {
 				t.Errorf("record %+v", r)
 			}
 		})
+	}
+}
+
+// With maxSurge, a new node handler is ready while the old one still uses the directory.
+func TestEarlyDirectoryIsWritableWhenTheNodeHandlerIsReady(t *testing.T) {
+	required.Root(t, "needs a directory that root owns")
+	const early, prepared = fs.ModeDir | 0o755, fs.ModeDir | fs.ModeSticky | 0o777
+	for mode, want := range map[string]fs.FileMode{"file": prepared, "none": early} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			container := filepath.Join(dir, "shop/cart/app")
+			must(t, errors.Join(os.MkdirAll(container, early), os.Chmod(container, early), os.Chmod(dir, prepared)))
+			old, err := dumpdir.OpenRoot(dir)
+			must(t, err)
+			defer old.Close()
+			must(t, old.Lock(t.Context(), func() {}))
+			check := filepath.Join(t.TempDir(), "check")
+			h := startProcess(t, nil, "--capture="+mode, "--store=file://"+t.TempDir(), "--check-file="+check,
+				"--cri-endpoint=unix://"+check+".sock", dir)
+			h.eventually(t, "the node handler has started", func() bool { return readCheck(check) == "alive" })
+			info, err := os.Stat(container)
+			must(t, err)
+			if info.Mode() != want {
+				t.Errorf("the container's directory has the mode %v, want %v:\n%s", info.Mode(), want, h.output())
+			}
+		})
+	}
+}
+
+func TestCoreFileIsUploadedBelowMinFreeWithoutAWarning(t *testing.T) {
+	t.Parallel()
+	d := &dumps{dir: t.TempDir()}
+	d.add(t, 0, 1<<20)
+	store := "file://" + t.TempDir()
+	h := startProcess(t, nil, "--store="+store, "--min-free=1Ei", d.dir)
+	h.eventually(t, "the core is uploaded", func() bool { return len(d.remaining(t)) == 0 })
+	must(t, h.terminate(t))
+	d.check(t, store)
+	if strings.Contains(h.output(), string(reporting.SpoolFull)) {
+		t.Errorf("the log has %s, want no such Event:\n%s", reporting.SpoolFull, h.output())
 	}
 }
 

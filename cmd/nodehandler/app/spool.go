@@ -35,6 +35,9 @@ func (o *options) openSpool() (*spool.Spool, error) {
 	return s, o.capture.Validate()
 }
 
+// copiesDumps reports whether the node copies dumps to the spool, from the kernel or from volumes.
+func (o *options) copiesDumps() bool { return o.kernel.ChangesKernel() || o.kubeletPods != "" }
+
 // openRecorder opens the spool, with the crash records and the list of exits in it.
 func (o *options) openRecorder(bucket storage.Bucket, p *pods) (*spool.Spool, *crashrecord.Recorder, *exits.Watcher, error) {
 	s, err := o.openSpool()

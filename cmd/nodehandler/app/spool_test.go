@@ -4,6 +4,7 @@
 package app
 
 import (
+	"strings"
 	"testing"
 
 	"example.io/coredump/pkg/corefile/corefiletest"
@@ -15,20 +16,25 @@ import (
 
 func TestSpoolFullIsReportedOnlyWithoutSpace(t *testing.T) {
 	for name, c := range map[string]struct {
-		flag    string
+		flags   string
 		waiting bool // a dump of 8 MiB waits for its upload
 		lost    bool // corepipe had no space for a dump
 		full    bool
 	}{
-		"empty spool":          {flag: "--spool-size=10Mi"},
-		"dump leaves space":    {flag: "--spool-size=20Mi", waiting: true},
-		"dump fills the spool": {flag: "--spool-size=10Mi", waiting: true, full: true},
-		"file system is full":  {flag: "--min-free=1Ei", full: true},
-		"dump was lost":        {flag: "--spool-size=10Mi", lost: true, full: true},
+		"empty spool":          {flags: "--spool-size=10Mi"},
+		"dump leaves space":    {flags: "--spool-size=20Mi", waiting: true},
+		"dump fills the spool": {flags: "--spool-size=10Mi", waiting: true, full: true},
+		"file system is full":  {flags: "--min-free=1Ei", full: true},
+		"dump was lost":        {flags: "--spool-size=10Mi", lost: true, full: true},
+		"mode socket":          {flags: "--min-free=1Ei --capture=socket", full: true},
+		"mode file":            {flags: "--min-free=1Ei --capture=file"},
+		"mode none":            {flags: "--min-free=1Ei --capture=none"},
+		"file with volumes":    {flags: "--min-free=1Ei --capture=file --collect-volumes-from=/pods", full: true},
+		"none with volumes":    {flags: "--min-free=1Ei --capture=none --collect-volumes-from=/pods", full: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			o, err := parse(t, "--store=file:///x", "--min-free=0%", c.flag, dir)
+			o, err := parse(t, append([]string{"--store=file:///x", "--min-free=0%", dir}, strings.Fields(c.flags)...)...)
 			must(t, err)
 			if c.waiting {
 				addToSpool(t, dir, corefiletest.Core(8<<20, 1))
@@ -42,7 +48,7 @@ func TestSpoolFullIsReportedOnlyWithoutSpace(t *testing.T) {
 			events := &eventRecorder{}
 			m := decide.SpoolMonitor{
 				Spool: s, Quota: o.capture.Quota, Admitter: admission.New(o.admission), Copier: podcopy.New(o.copyLimits()),
-				Reporter: reporting.New(events, "n1"),
+				Reporter: reporting.New(events, "n1"), NoCopies: !o.copiesDumps(),
 			}
 			must(t, m.Update(t.Context()))
 			if got := events.has(reporting.SpoolFull); got != c.full {

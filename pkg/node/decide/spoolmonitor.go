@@ -46,6 +46,9 @@ type SpoolMonitor struct {
 	Admitter *admission.Admitter
 	Copier   *podcopy.Copier
 	Reporter *reporting.Reporter
+	// NoCopies is true if the node copies no dumps to the spool. A lack of space is then not
+	// reported, because Quota applies neither to exits nor to the files in the dump directory.
+	NoCopies bool
 }
 
 // Run updates the gauges until ctx ends.
@@ -88,7 +91,7 @@ func (m SpoolMonitor) Update(ctx context.Context) error {
 	}
 	spoolBytes.Set(float64(usage.Bytes))
 	spoolFreeBytes.Set(float64(free.Bytes))
-	if !free.Entry || free.Bytes < capture.MinSpace {
+	if full := !free.Entry || free.Bytes < capture.MinSpace; full && !m.NoCopies {
 		m.Reporter.SpoolFull(ctx, fmt.Sprintf("--min-free and --spool-size leave %s for dumps; %d dumps (%s) wait for their upload in %s",
 			bytesize.Phrase(free.Bytes), usage.Entries, bytesize.Phrase(usage.Bytes), m.Spool.Path()))
 	}
