@@ -18,15 +18,19 @@ import (
 
 const spoolFull = "CoreDumpSpoolFull"
 
-// eventRules contains the reasons with which even a ready node handler reports that it cannot
-// capture. An Event counts until the next one is due; release 0.7.0 repeats two of them hourly.
+// eventRules contains the reasons with which even a ready node handler reports a problem. An Event
+// that is repeated counts until the next one is due; release 0.7.0 repeats two of them hourly.
 var eventRules = map[string]struct {
 	lifetime time.Duration
-	section  string
+	advice   string
+	// isNote is true if the Event does not prove that the node fails to capture.
+	isNote bool
 }{
-	spoolFull:                     {16 * time.Minute, "coredumpdisknearlyfull"},
-	"CoreDumpHostSettingsRefused": {time.Hour, "coredumpnotcapturing"},
-	"CoreDumpRuntimeMissing":      {time.Hour, "coredumpruntimemissing"},
+	spoolFull:                     {lifetime: 16 * time.Minute, advice: see("coredumpdisknearlyfull")},
+	"CoreDumpHostSettingsRefused": {lifetime: time.Hour, advice: see("coredumpnotcapturing")},
+	"CoreDumpRuntimeMissing":      {lifetime: time.Hour, advice: see("coredumpruntimemissing")},
+	"CoreDumpOtherHandler":        {lifetime: 16 * time.Minute, isNote: true}, // the message has the advice
+	"CoreDumpFileQuarantined":     {lifetime: time.Hour, advice: see("coredumpquarantinegrowing"), isNote: true},
 }
 
 // census divides the nodes that can run a node handler by their state.
@@ -35,7 +39,7 @@ type census struct {
 	// down are the nodes that are not Ready. The nodes in the other fields are Ready.
 	down, withoutHandler []string
 	starting             fault
-	// faults begins with the most frequent one. A node can have several.
+	// faults begins with the most frequent one, and ends with the notes. A node can have several.
 	faults []*fault
 }
 
@@ -45,6 +49,14 @@ type fault struct {
 	nodes  []string
 	event  *corev1.Event
 	pod    now.Part
+}
+
+// verdict returns ok for a note, and otherwise problem.
+func (f *fault) verdict() verdict {
+	if eventRules[f.reason].isNote {
+		return ok
+	}
+	return problem
 }
 
 // takeCensus assesses each node. It sends no request.
@@ -65,15 +77,18 @@ func (in *installation) takeCensus(d *appsv1.DaemonSet) (c census) {
 		c.ready++
 		p := now.AssessOnNode(d, pods[n.Name], n.Status.Conditions[i].LastTransitionTime.Time, in.now)
 		reports := in.currentEvents(events[n.Name], pods[n.Name])
+		reportsFault := false
 		for _, reason := range cli.SortedKeys(reports) {
-			c.add(n.Name, fault{reason: reason, event: reports[reason]})
+			f := fault{reason: reason, event: reports[reason]}
+			c.add(n.Name, f)
+			reportsFault = reportsFault || f.verdict() != ok
 		}
 		switch {
 		case pods[n.Name] == nil:
 			c.withoutHandler = append(c.withoutHandler, n.Name)
 		case p.Status == now.Failing:
 			c.add(n.Name, fault{reason: p.Reason, pod: p})
-		case len(reports) > 0:
+		case reportsFault:
 		case p.ReadyPods > 0:
 			c.working++
 		default:
@@ -81,7 +96,9 @@ func (in *installation) takeCensus(d *appsv1.DaemonSet) (c census) {
 			c.starting.pod = cmp.Or(c.starting.pod, p)
 		}
 	}
-	slices.SortStableFunc(c.faults, func(a, b *fault) int { return len(b.nodes) - len(a.nodes) })
+	slices.SortStableFunc(c.faults, func(a, b *fault) int {
+		return cmp.Or(cmp.Compare(b.verdict(), a.verdict()), len(b.nodes)-len(a.nodes))
+	})
 	return c
 }
 

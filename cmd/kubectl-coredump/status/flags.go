@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/spf13/pflag"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 )
 
@@ -35,6 +36,10 @@ func stores(spec *corev1.PodSpec) string {
 	switch f := flagsOf(spec); {
 	case f.mode == "none":
 		return "record exits, but no cores (mode none)"
+	case f.mode == "file" && f.exits:
+		return "upload the core files that pods write, and store exits (mode file)"
+	case f.mode == "file":
+		return "upload the core files that pods write, but store no exits (mode file)"
 	case f.exits:
 		return "store cores and exits (mode " + f.mode + ")"
 	default:
@@ -42,8 +47,10 @@ func stores(spec *corev1.PodSpec) string {
 	}
 }
 
-// needsSpool reports whether a node handler copies dumps to the node's disk. The limits of that
-// space apply neither to exits nor to the cores that pods write to the hostPath.
+func usesModeFile(d *appsv1.DaemonSet) bool { return flagsOf(&d.Spec.Template.Spec).mode == "file" }
+
+// needsSpool reports whether a node handler copies dumps to the node's disk. Releases up to 0.8.0
+// report a full spool even if it does not.
 func needsSpool(spec *corev1.PodSpec) bool {
 	f := flagsOf(spec)
 	fromKernel := f.mode != "none" && f.mode != "file"

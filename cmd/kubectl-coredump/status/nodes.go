@@ -35,14 +35,17 @@ func (in *installation) checkNodes(ctx context.Context) row {
 	c := in.takeCensus(sets[0])
 	r := row{name: "Nodes"}
 	r.note(words.Number(c.working) + " of " + words.Number(c.ready) + " " + describeEach(sets, stores))
+	if slices.ContainsFunc(sets, usesModeFile) {
+		r.note("Only a test crash proves that pods can write their cores. See docs/nodes.md#file-mode")
+	}
 	for _, f := range c.faults[:min(len(c.faults), maxFaults)] {
-		r.add(problem, in.describeFault(ctx, f)...)
+		r.add(f.verdict(), in.describeFault(ctx, f)...)
 	}
 	if more := len(c.faults) - maxFaults; more > 0 {
 		r.note("Not shown: " + words.Count(more, "further reason"))
 	}
 	r.note(cli.Enclose("Starting: ", some(c.starting.nodes), ""))
-	if c.working == 0 && c.faults == nil && c.starting.nodes != nil {
+	if c.working == 0 && r.verdict == ok && c.starting.nodes != nil {
 		r.add(starting, in.quotePod(ctx, &c.starting))
 	}
 	if c.withoutHandler != nil {
@@ -102,12 +105,15 @@ func describeEach(sets []*appsv1.DaemonSet, describe func(*corev1.PodSpec) strin
 
 // describeFault returns a line with the nodes and their reason, and one with a quote.
 func (in *installation) describeFault(ctx context.Context, f *fault) []string {
-	heading := some(f.nodes) + ": " + f.reason + ". "
+	heading := some(f.nodes) + ": " + f.reason + "."
+	if f.verdict() == ok {
+		heading = "Note for " + heading
+	}
 	if e := f.event; e != nil {
 		quote := fmt.Sprintf("  Event of %s, %s: %s", f.nodes[0], in.ago(now.LastSeen(e)), e.Message)
-		return []string{heading + see(eventRules[e.Reason].section), quote}
+		return []string{heading + cli.Enclose(" ", eventRules[e.Reason].advice, ""), quote}
 	}
-	return []string{heading + see(handlerSection), in.quotePod(ctx, f)}
+	return []string{heading + " " + see(handlerSection), in.quotePod(ctx, f)}
 }
 
 // quotePod returns a line about the pod on the first node. It names that pod, because the logs of

@@ -141,7 +141,37 @@ func TestNodes(t *testing.T) {
 		},
 		"no exits": func(f *fixture) {
 			f.setArgs("--capture-exits", "--capture=file", "/var/coredump", "--capture-exits=false")
-			f.expect(0, `store cores, but no exits \(mode file\)`)
+			f.expect(0, `1 of 1 upload the core files that pods write, but store no exits \(mode file\)`,
+				"Only a test crash proves", "!store cores")
+			f.setArgs("--capture=socket")
+			f.expect(0, `store cores, but no exits \(mode socket\)`, "!test crash")
+		},
+		"mode file with exits": func(f *fixture) {
+			f.setArgs("--capture-exits", "--capture=file")
+			f.expect(0, `upload the core files that pods write, and store exits \(mode file\)`, "Only a test crash proves")
+		},
+		"notes": func(f *fixture) {
+			f.report("CoreDumpOtherHandler", 16*time.Minute).Message = "about the pattern"
+			f.report("CoreDumpFileQuarantined", time.Hour).Message = "about a file"
+			second := f.addHandler(f.addNode("node-2"))
+			e := f.report("CoreDumpOtherHandler", time.Minute)
+			e.InvolvedObject.Name = "node-2"
+			e.ReportingInstance = second.Name
+			f.expect(0, "works", "^Nodes  ok     2 of 2",
+				`Note for node-1, node-2: CoreDumpOtherHandler.\n +Event of node-1, 16 minutes ago: about the pattern$`,
+				`Note for node-1: CoreDumpFileQuarantined. See .*quarantinegrowing\n +Event of node-1, .* ago: about a file$`)
+			f.report("CoreDumpRuntimeMissing", time.Minute)
+			f.expect(1, "has a problem", "1 of 2", "^ +node-1: CoreDumpRuntimeMissing", "about the pattern", "about a file")
+		},
+		"a note while the only node starts": func(f *fixture) {
+			f.unready(f.handler, time.Minute, denial)
+			f.report("CoreDumpOtherHandler", 0)
+			f.expect(1, "Try again in a minute", "not accept the credentials", "Note for node-1", "!FAILS")
+		},
+		"outdated notes": func(f *fixture) {
+			f.report("CoreDumpOtherHandler", 16*time.Minute+time.Second)
+			f.report("CoreDumpFileQuarantined", time.Hour+time.Second)
+			f.expect(0, "!Note")
 		},
 		"a node is down, and returns": func(f *fixture) {
 			n := f.addNode("node-2")
@@ -294,6 +324,8 @@ func TestHostileTextsInAllRowsFitOnAScreen(t *testing.T) {
 	f.setArgs("--capture=" + hostile)
 	f.proxyError = hostile
 	f.report("CoreDumpSpoolFull", 0).Message = hostile
+	f.report("CoreDumpOtherHandler", 0).Message = hostile
+	f.report("CoreDumpFileQuarantined", 0).Message = hostile
 	f.unready(f.handler, time.Hour, line)
 	for code := range int32(5) {
 		f.exit(f.addHandler(f.addNode(fmt.Sprint("failing-", code))), code+1, line)
@@ -304,7 +336,7 @@ func TestHostileTextsInAllRowsFitOnAScreen(t *testing.T) {
 	f.exit(f.server, 1, line)
 	f.warn(f.addStore(), hostile)
 	f.addFailedJob(time.Minute, line)
-	f.expect(1, "Not shown: 4 further reasons", `!^coredump in dumps works`, `!\r`, "!.{600}")
+	f.expect(1, "Not shown: 6 further reasons", "!Note", `!^coredump in dumps works`, `!\r`, "!.{600}")
 }
 
 func TestRequestsDoNotGrowWithTheNodes(t *testing.T) {
