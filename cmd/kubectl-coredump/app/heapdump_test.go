@@ -236,7 +236,7 @@ func addEvent(c *clustertest.Cluster, crash *v1alpha1.PodCrash, reason, message 
 }
 
 func TestInfoQuotesWhyTheCoreOfAnExitStaysInItsVolume(t *testing.T) {
-	for file, want := range map[string]string{"core.1": "An Event of the pod says: core.1", "a.hprof": "must mount the dump directory"} {
+	for file, want := range map[string]string{"core.1": "An Event of the pod says: core.1", "a.hprof": "must mount its part"} {
 		c := clustertest.New(t, Command)
 		exit := endOrders(c, clustertest.Death{Code: 139, Reason: "Error"}, "")
 		exit.Status.Core.Reason = "not-capturing"

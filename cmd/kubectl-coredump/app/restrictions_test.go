@@ -4,6 +4,7 @@
 package app
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -103,6 +104,30 @@ func TestFaultWithoutARecordOmitsTheReasonsThatTheSpecRulesOut(t *testing.T) {
 			c.Expect(4, []string{"This exit has no record. Possible reasons:"}, "info", "pay-0")
 			expectOnly(t, c, []string{user, escalation, setcap, itself}, want...)
 		})
+	}
+}
+
+func TestFaultWithoutACoreNamesWhatModeFileNeeds(t *testing.T) {
+	needs := []string{"subPathExpr", "core_pattern", "docs/troubleshooting.md#a-core-file-is-not-uploaded"}
+	for code, want := range map[int32][]string{139: needs, 134: needs, 137: nil, 143: nil, 1: nil} {
+		t.Run(fmt.Sprint("no record of ", code), func(t *testing.T) {
+			c := clustertest.New(t, Command)
+			c.Restarted(time.Minute).LastTerminationState.Terminated.ExitCode = code
+			c.Expect(4, []string{"This exit has no record"}, "info", "pay-0")
+			expectOnly(t, c, needs, want...)
+		})
+	}
+	for reason, want := range map[string][]string{crash.ReasonNotCapturing: needs, crash.ReasonModeNone: nil, "exited": nil} {
+		t.Run("record with "+reason, func(t *testing.T) {
+			c := clustertest.New(t, Command)
+			end := endWithSpec(t, c, clustertest.Death{Code: 139, Reason: "Error"}, "", "")
+			end.Status.Core.Reason = reason
+			c.Expect(0, nil, "info", end.Name)
+			expectOnly(t, c, needs, want...)
+		})
+	}
+	if page := clustertest.Read(t, "../../../docs/troubleshooting.md"); !strings.Contains(string(page), "\n## A core file is not uploaded\n") {
+		t.Errorf("info names %s, want a section that exists", needs[2])
 	}
 }
 
