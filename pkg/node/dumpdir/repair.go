@@ -26,10 +26,10 @@ const (
 )
 
 // RepairModes allows containers to write cores if they have started before the node was prepared.
-// The kubelet gives a new subPath the mode that its volume has at that moment, and never corrects
-// it; see makeMounts in pkg/kubelet/kubelet_pods.go of Kubernetes.
+// The kubelet creates a subPath with the mode that its volume has at that moment, and never
+// corrects it; see makeMounts in pkg/kubelet/kubelet_pods.go of Kubernetes.
 //
-// If all users can write to the dump directory, RepairModes gives its mode to each empty directory
+// If all users can write to the dump directory, RepairModes copies its mode to each empty directory
 // NAMESPACE/POD/CONTAINER that root owns with 0755. It follows no links, does not need the lock,
 // and logs its errors.
 func (r *Root) RepairModes(ctx context.Context) {
