@@ -9,15 +9,18 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/crash"
+	"example.io/coredump/test/required"
 )
 
 // TestKernelCoreOpensInGDBAfterDownload crashes a program, so that the kernel writes its core, and
@@ -82,11 +85,36 @@ func TestKernelCoreOpensInGDBAfterDownload(t *testing.T) {
 	out := shell(t, work, "", "gdb -nx -batch -ex bt "+program+" app/core-crasher-*-11 2>&1")
 	contains(t, out, "main.checkout", "main.main")
 
-	if err := logged(f.handler.Process, "[coredump]"); err != nil {
+	if err := logged(f.handler.Process, "[coredump] Uploaded dump"); err != nil {
 		t.Errorf("no log line with the keyword: %v", err)
 	}
 	record := shell(t, work, "", "cat app/core-crasher-*.json")
 	contains(t, record, `"executable": "`+program+`"`, `"signalName": "SIGSEGV"`, `"identity": "claimed"`, `"clusterName": "test"`, want)
+}
+
+// A pod writes its core there if it mounts the whole directory.
+func TestCoreDirectlyInTheDumpDirectoryCausesAnEvent(t *testing.T) {
+	f := &shared
+	name := filepath.Join(f.handler.Dir, "core-secret-1700000000-7-11")
+	required.NoError(t, os.WriteFile(name, core{}.bytes(), 0o600))
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	var event string
+	err := cluster.Poll(ctx, func(context.Context) error {
+		event = f.admin(t, "get", "events", "-n", "default", "--field-selector=reason=CoreDumpFileQuarantined",
+			"-o=jsonpath={range .items[*]}{.involvedObject.name}: {.message}{end}")
+		if event == "" {
+			return errors.New("there is no such Event")
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatalf("wait for CoreDumpFileQuarantined: %v\n%s", err, f.handler.Tail())
+	}
+	contains(t, event, "node-1: A file went to "+f.handler.Dir+"/.aside (unidentified).")
+	if strings.Contains(event, "secret") {
+		t.Errorf("the Event is %q, want it without the name of the file", event)
+	}
 }
 
 func fileSum(t *testing.T, name string) string {

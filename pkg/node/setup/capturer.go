@@ -52,7 +52,7 @@ func (o *Options) ChangesKernel() bool { return o.Mode != ModeFile && o.Mode != 
 
 // Capturer makes the kernel pass crashes to the handler. In mode pipe, it installs corepipe, which
 // asks the handler and writes the dumps to the spool. In mode socket, it does that work itself.
-// In mode file, it only reports if the kernel writes no core files.
+// In mode file, it changes nothing, and reports a core_pattern that names a program or a socket.
 type Capturer struct {
 	*Options
 	Config capture.Config
@@ -94,7 +94,7 @@ func (c *Capturer) Run(ctx context.Context) {
 	case spool.ModeSocket:
 		loops.Go(func() { c.Components.Retry(ctx, health.ComponentSocket, c.captureFromSocket) })
 	case ModeFile:
-		c.watchPattern(ctx, ownProcSys)
+		c.watchPattern(ctx)
 	}
 	loops.Wait()
 }

@@ -13,18 +13,17 @@ import (
 	"k8s.io/klog/v2"
 )
 
-const (
-	// ownProcSys is the read-only /proc/sys of the container. In mode file, nothing is mounted at
-	// Options.ProcSys. core_pattern is the same in all namespaces.
-	ownProcSys = "/proc/sys"
-	// patternInterval is the interval in which mode file reads core_pattern.
-	patternInterval = time.Minute
-)
+// patternInterval is the interval in which mode file reads core_pattern.
+const patternInterval = time.Minute
+
+// ownProcSys is the read-only /proc/sys of the container. In mode file, nothing is mounted at
+// Options.ProcSys. core_pattern is the same in all namespaces. Tests change the path.
+var ownProcSys = "/proc/sys"
 
 // watchPattern reports until ctx ends if core_pattern names a program or a socket; see core(5). It
 // does not assess a file name, because pods can mount the dump directory at any path.
-func (c *Capturer) watchPattern(ctx context.Context, procSys string) {
-	settings := &Settings{ProcSys: procSys}
+func (c *Capturer) watchPattern(ctx context.Context) {
+	settings := &Settings{ProcSys: ownProcSys}
 	var logOnce sync.Once
 	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		switch pattern, err := settings.read(CorePattern); {

@@ -34,10 +34,11 @@ func TestFileModeReportsAHandlerInCorePattern(t *testing.T) {
 		"":                               false,
 	} {
 		t.Run(pattern, func(t *testing.T) {
-			procSys := t.TempDir()
-			required.NoError(t, os.Mkdir(filepath.Join(procSys, "kernel"), 0o700))
+			defer func(previous string) { ownProcSys = previous }(ownProcSys)
+			ownProcSys = t.TempDir()
+			required.NoError(t, os.Mkdir(filepath.Join(ownProcSys, "kernel"), 0o700))
 			set := func(pattern string) {
-				required.NoError(t, os.WriteFile(filepath.Join(procSys, string(CorePattern)), []byte(pattern+"\n"), 0o600))
+				required.NoError(t, os.WriteFile(filepath.Join(ownProcSys, string(CorePattern)), []byte(pattern+"\n"), 0o600))
 			}
 			synctest.Test(t, func(t *testing.T) {
 				recorder := events.NewFakeRecorder(100)
@@ -57,7 +58,8 @@ func TestFileModeReportsAHandlerInCorePattern(t *testing.T) {
 				}
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
-				go (&Capturer{Reporter: reporting.New(recorder, "n1")}).watchPattern(ctx, procSys)
+				c := &Capturer{Options: &Options{Mode: ModeFile, ProcSys: "/unmounted"}, Reporter: reporting.New(recorder, "n1")}
+				go c.Run(ctx)
 
 				expectWithin(90*time.Second, 0) // the setting cannot be read yet
 				set(pattern)
