@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"iter"
 	"path"
 	"syscall"
 
@@ -48,31 +47,21 @@ func (r *Root) repairModes(ctx context.Context) (repaired int, last error) {
 	if err != nil || root.Mode()&writableByAll != writableByAll {
 		return 0, err
 	}
-	for name := range r.containerDirectories(ctx) {
-		changed, err := r.repairMode(name, root.Mode())
-		switch {
-		case err == nil && changed:
-			repaired++
-		case err != nil && !errors.Is(err, fs.ErrNotExist):
-			last = fmt.Errorf("directory %q: %w", name, err)
-		}
-	}
-	return repaired, last
-}
-
-// containerDirectories returns the directories with a valid name NAMESPACE/POD/CONTAINER.
-func (r *Root) containerDirectories(ctx context.Context) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for namespace := range r.subdirectories(ctx, ".", storage.ValidNamespace) {
-			for pod := range r.subdirectories(ctx, namespace, storage.ValidPod) {
-				for container := range r.subdirectories(ctx, path.Join(namespace, pod), storage.ValidContainer) {
-					if !yield(path.Join(namespace, pod, container)) {
-						return
-					}
+	for namespace := range r.subdirectories(ctx, ".", storage.ValidNamespace) {
+		for pod := range r.subdirectories(ctx, namespace, storage.ValidPod) {
+			for container := range r.subdirectories(ctx, path.Join(namespace, pod), storage.ValidContainer) {
+				name := path.Join(namespace, pod, container)
+				switch changed, err := r.repairMode(name, root.Mode()); {
+				case errors.Is(err, fs.ErrNotExist): // since its parent was read
+				case err != nil:
+					last = fmt.Errorf("directory %q: %w", name, err)
+				case changed:
+					repaired++
 				}
 			}
 		}
 	}
+	return repaired, last
 }
 
 // repairMode sets the mode of a directory if it is still as the kubelet has created it on an

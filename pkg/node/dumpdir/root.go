@@ -8,7 +8,7 @@
 // Pods can write to the directory, so its contents are untrusted: names, links, special files, and
 // files that change while they are read. All files are opened relative to a descriptor of the
 // directory, without following links. Only regular files are read. A file is only moved or removed
-// if it is still the one that was checked.
+// if it is still the one that was checked. Only repair.go changes modes, and only of directories.
 package dumpdir
 
 import (
