@@ -57,6 +57,9 @@ A file is uploaded when no process has it open for writing, and it either has th
 changed for --settle. Files that match the template but are not cores are moved to DIRECTORY/.aside. Links, FIFOs,
 devices and all other files are ignored. Only one node handler at a time can use a directory.
 
+In mode file, if all users can write to DIRECTORY, nodehandler copies its permissions to each empty directory
+<namespace>/<pod>/<container> that root owns with 0755. It does so once at its start.
+
 Stack traces: while the kernel writes a core, the program corestack reads the stacks from the memory
 of the process. If the dump is dropped, the process is held for them for at most one second. If the
 core exceeds a limit or has much unused memory, they can add up to ten seconds. Processes of pods
