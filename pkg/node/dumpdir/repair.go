@@ -53,6 +53,7 @@ func (r *Root) repairModes(ctx context.Context) (repaired int, last error) {
 				name := path.Join(namespace, pod, container)
 				switch changed, err := r.repairMode(name, root.Mode()); {
 				case errors.Is(err, fs.ErrNotExist): // since its parent was read
+				case errors.Is(err, syscall.EXDEV): // another file system, which the scans report
 				case err != nil:
 					last = fmt.Errorf("directory %q: %w", name, err)
 				case changed:
@@ -77,7 +78,8 @@ func (r *Root) repairMode(name string, mode fs.FileMode) (changed bool, err erro
 	if err != nil {
 		return false, err
 	}
-	if info.Mode() != unpreparedMode || info.Sys().(*syscall.Stat_t).Uid != 0 {
+	own := info.Mode() &^ fs.ModeSetgid // a directory inherits that bit from its parent
+	if own != unpreparedMode || info.Sys().(*syscall.Stat_t).Uid != 0 {
 		return false, nil
 	}
 	if _, err := dir.ReadDir(1); err != io.EOF {

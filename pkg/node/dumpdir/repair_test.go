@@ -53,6 +53,7 @@ func TestW14_OnlyEmptyDirectoriesOfEarlyContainersBecomeWritable(t *testing.T) {
 			) {
 				makeDirectory(t, filepath.Join(dir, name), unpreparedMode)
 			}
+			must(t, os.Chmod(filepath.Join(dir, early[0]), fs.ModeSetgid|0o755))
 			makeDirectory(t, filepath.Join(dir, "shop/private/app"), 0o700)
 			makeDirectory(t, filepath.Join(dir, "shop/sticky/app"), fs.ModeSticky|0o755)
 			write(t, filepath.Join(dir, "shop/used/app/.settings"), nil)
@@ -99,5 +100,16 @@ func TestW14_RepairFollowsNoLinkThatHasReplacedADirectory(t *testing.T) {
 		if changed, err := root.repairMode(name, 0o777); changed || err == nil {
 			t.Errorf("repairMode(%s) = %t, %v; want an error", name, changed, err)
 		}
+	}
+}
+
+func TestW15_RepairLeavesOtherFileSystemsAlone(t *testing.T) {
+	root, dir := openRoot(t)
+	must(t, os.Chmod(dir, 0o777))
+	makeDirectory(t, filepath.Join(dir, "shop/cart"), unpreparedMode)
+	mountTmpfs(t, filepath.Join(dir, "shop/cart/app"))
+	must(t, os.Chmod(filepath.Join(dir, "shop/cart/app"), unpreparedMode))
+	if n, err := root.repairModes(t.Context()); n != 0 || err != nil {
+		t.Errorf("repairModes() = %d, %v; want 0 and no error", n, err)
 	}
 }
