@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -535,13 +536,15 @@ func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
 }
 
 // serveObjects serves objects by their paths, and returns the path of a kubeconfig. The test fails
-// if the client creates an object, such as an Event.
+// if the client creates an object, such as an Event other than eventAboutMachine.
 func serveObjects(t *testing.T, objects map[string]string) (kubeconfig string) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch object, found := objects[r.URL.Path]; {
 		case r.Method == http.MethodPost:
-			t.Errorf("the node handler has sent POST %s, want no new object", r.URL.Path)
+			if body, _ := io.ReadAll(r.Body); !bytes.Contains(body, []byte(eventAboutMachine)) {
+				t.Errorf("the node handler has sent POST %s, want no new object", r.URL.Path)
+			}
 		case !found, r.URL.Query().Has("sendInitialEvents"): // the client then sends a list
 			http.NotFound(w, r)
 		case r.URL.Query().Has("watch"):
