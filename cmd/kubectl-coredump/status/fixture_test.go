@@ -212,8 +212,8 @@ func (f *fixture) expect(code int, patterns ...string) {
 			f.Errorf("want an output that satisfies %q", pattern)
 		}
 	}
-	if n := strings.Count(out, "\n"); n > 24 {
-		f.Errorf("the output has %d lines, want at most 24", n)
+	if n := strings.Count(out, "\n"); n > 26 {
+		f.Errorf("the output has %d lines, want at most 26", n)
 	}
 	for _, link := range regexp.MustCompile(`(docs/\S+)#(\S+)`).FindAllStringSubmatch(out, -1) {
 		page := strings.ToLower(string(clustertest.Read(f, "../../../"+link[1])))

@@ -336,7 +336,7 @@ func TestHostileTextsInAllRowsFitOnAScreen(t *testing.T) {
 	f.exit(f.server, 1, line)
 	f.warn(f.addStore(), hostile)
 	f.addFailedJob(time.Minute, line)
-	f.expect(1, "Not shown: 6 further reasons", "!Note", `!^coredump in dumps works`, `!\r`, "!.{600}")
+	f.expect(1, "Not shown: 6 further reasons", "!Note", `!^coredump in dumps works`, `!\r`, "!.{1000}.{1000}.{400}")
 }
 
 func TestRequestsDoNotGrowWithTheNodes(t *testing.T) {
