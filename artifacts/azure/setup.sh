@@ -21,7 +21,9 @@ here=$(dirname "${BASH_SOURCE[0]}")
 . "$here/../setup-common.sh"
 
 issuer=$(az aks show --name="$cluster" --resource-group="$cluster_group" --query=oidcIssuerProfile.issuerUrl --output=tsv)
-if [[ ! $issuer ]]; then
+# Since Kubernetes 1.34, AKS enables the issuer by default, but not workload identity.
+enabled=$(az aks show --name="$cluster" --resource-group="$cluster_group" --query=securityProfile.workloadIdentity.enabled --output=json)
+if [[ ! $issuer || $enabled != true ]]; then
   echo "The cluster $cluster needs the options --enable-oidc-issuer and --enable-workload-identity." >&2
   exit 1
 fi

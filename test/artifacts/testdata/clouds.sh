@@ -57,6 +57,7 @@ cloud() {
     ;;
 
   'az account show '*) echo subscription ;;
+  'az aks show '*workloadIdentity.enabled*) answer no-workload-identity '' true ;;
   'az aks show '*) echo "https://issuer.invalid/$_resource_group/$_name/" ;;
   'az group exists '*) answer group true false ;;
   'az group create '*) put group ;;

@@ -42,7 +42,12 @@ var kindOfCode = map[bloberror.Code]error{
 func (s *store) Kind(err error) error { return kindOf(err) }
 
 // Explain implements httpstore.Client. The text of the SDK contains the whole response.
-func (s *store) Explain(err error) error { return explain(err) }
+func (s *store) Explain(err error) error {
+	if errors.Is(kindOf(err), storage.ErrDenied) && usesMachine() {
+		return fmt.Errorf("%w; the program has used the machine's identity, because it has no workload identity", explain(err))
+	}
+	return explain(err)
+}
 
 // kindOf returns the kind of err, or nil if it has none.
 func kindOf(err error) error {
@@ -97,7 +102,10 @@ func explain(err error) error {
 	case errors.As(err, &urlErr):
 		return httpstore.Explained{Text: urlErr.Err.Error(), Err: err}
 	}
-	return httpstore.Explained{Text: firstLine(err.Error(), kind), Err: err}
+	// Microsoft's library for tokens puts the cause of "server response error:" on the next line.
+	// Its other further lines are omitted, because they can contain a token.
+	text := strings.ReplaceAll(err.Error(), "error:\n", "error:")
+	return httpstore.Explained{Text: firstLine(text, kind), Err: err}
 }
 
 // description returns the reason in a response of the token service, such as "AADSTS70021: No

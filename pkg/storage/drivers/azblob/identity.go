@@ -18,15 +18,25 @@ import (
 // principalEnv contains the environment variables that select a service principal.
 var principalEnv = []string{"AZURE_CLIENT_SECRET", "AZURE_CLIENT_CERTIFICATE_PATH", "AZURE_USERNAME"}
 
+// workloadEnv is the environment variable that the webhook of Workload ID adds to a new pod.
+const workloadEnv = "AZURE_FEDERATED_TOKEN_FILE"
+
+func anyIsSet(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return os.Getenv(name) != "" })
+}
+
+// usesMachine reports whether newClient uses the managed identity of the machine.
+func usesMachine() bool { return !anyIsSet(keyEnv, workloadEnv) && !anyIsSet(principalEnv...) }
+
 // identity returns the identity of the program: a service principal in environment variables, a
 // workload identity of Kubernetes, or the managed identity of the machine. An invalid one is an
 // error, and does not select the next one. The default chain of the SDK would also run programs
 // such as the Azure CLI.
 func identity(options policy.ClientOptions) (azcore.TokenCredential, error) {
 	switch {
-	case slices.ContainsFunc(principalEnv, func(name string) bool { return os.Getenv(name) != "" }):
+	case anyIsSet(principalEnv...):
 		return principal{options}, nil
-	case os.Getenv("AZURE_FEDERATED_TOKEN_FILE") != "":
+	case anyIsSet(workloadEnv):
 		return azidentity.NewWorkloadIdentityCredential(&azidentity.WorkloadIdentityCredentialOptions{ClientOptions: options})
 	}
 	managed := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: options}

@@ -11,9 +11,13 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
@@ -98,4 +102,62 @@ func (c withRequestID) Do(req *http.Request) (*http.Response, error) {
 		resp.Header.Set("X-Ms-Request-Id", "id")
 	}
 	return resp, err
+}
+
+// roundTrip answers requests without a connection.
+type roundTrip func(*http.Request) (*http.Response, error)
+
+func (f roundTrip) Do(req *http.Request) (*http.Response, error) { return f(req) }
+
+func TestDenialSaysWhetherTheMachinesIdentityWasUsed(t *testing.T) {
+	provideIdentity(t, "https://storage.azure.com")
+	b := responding(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Ms-Request-Id", "id")
+		w.Header().Set("X-Ms-Error-Code", "AuthorizationPermissionMismatch")
+		w.WriteHeader(http.StatusForbidden)
+	})
+	t.Setenv(keyEnv, "") // the bucket keeps its key, because the SDK sends no token without TLS
+	for _, name := range []string{"", keyEnv, workloadEnv, "AZURE_CLIENT_SECRET"} {
+		t.Run("with "+name, func(t *testing.T) {
+			if name != "" {
+				t.Setenv(name, "set")
+			}
+			err := b.Ping(t.Context())
+			if want := name == ""; !errors.Is(err, storage.ErrDenied) || strings.Contains(err.Error(), "the machine's identity") != want {
+				t.Errorf("Ping returns %v, want a denial that names the machine's identity: %t", err, want)
+			}
+		})
+	}
+}
+
+func TestTokenErrorKeepsItsCauseButNoResponse(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(file, []byte("assertion"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, value := range map[string]string{"AZURE_TENANT_ID": "tenant", "AZURE_CLIENT_ID": "client", workloadEnv: file,
+		"AZURE_CLIENT_SECRET": "", "AZURE_CLIENT_CERTIFICATE_PATH": "", "AZURE_AUTHORITY_HOST": ""} {
+		t.Setenv(name, value)
+	}
+	for want, respond := range map[string]roundTrip{
+		"x509: unknown authority": func(*http.Request) (*http.Response, error) { return nil, errors.New("x509: unknown authority") },
+		"invalid character": func(req *http.Request) (*http.Response, error) {
+			return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("<secret>")), Request: req}, nil
+		},
+	} {
+		credential, err := identity(policy.ClientOptions{Retry: policy.RetryOptions{MaxRetries: -1},
+			Transport: roundTrip(func(req *http.Request) (*http.Response, error) {
+				if req.Method == http.MethodPost {
+					return respond(req)
+				}
+				return (&tokenService{t: t}).Do(req)
+			})})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = credential.GetToken(t.Context(), policy.TokenRequestOptions{Scopes: []string{"https://storage.azure.com/.default"}})
+		if text := explain(err).Error(); !strings.Contains(text, want) || strings.Contains(text, "secret") || strings.Contains(text, "\n") {
+			t.Errorf("the error is %q, want one line with %q and without the response", text, want)
+		}
+	}
 }

@@ -171,3 +171,29 @@ func TestConnectionsOfParallelRequestsStayOpen(t *testing.T) {
 		t.Errorf("two rounds of %d requests open %d connections, want at most %d", httpstore.MaxIdle, connections, most)
 	}
 }
+
+func TestWrongRegionIsNamed(t *testing.T) {
+	const advice = `the bucket is in the region "eu-west-1"`
+	for _, tc := range []struct {
+		status       int
+		code, region string
+		named        bool
+	}{
+		{301, "PermanentRedirect", "eu-west-1", true},
+		{400, "AuthorizationHeaderMalformed", "eu-west-1", true},
+		{400, "InvalidRequest", "us-east-1", false}, // the configured one
+		{403, "AccessDenied", "eu-west-1", false},
+		{301, "PermanentRedirect", "", false},
+	} {
+		t.Setenv("AWS_REGION", "us-east-1")
+		b := answering(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("X-Amz-Bucket-Region", tc.region)
+			fail(w, tc.status, tc.code)
+		})
+		for _, err := range []error{b.Ping(t.Context()), storage.PutTestObject(t.Context(), b, storage.WriteTestKey)} {
+			if text := fmt.Sprint(err); strings.Contains(text, "region") != tc.named || tc.named && !strings.Contains(text, advice) {
+				t.Errorf("%s with the region %q returns %v, want it to name the region: %t", tc.code, tc.region, err, tc.named)
+			}
+		}
+	}
+}
