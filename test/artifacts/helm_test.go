@@ -316,3 +316,38 @@ var (
 	kustomizeHash = regexp.MustCompile(`-[2456789bcdfghkmt]{10}"`)
 	policyComment = regexp.MustCompile(`#[^"]*\\nnamespaces`)
 )
+
+// A cloud adds its identity only to new pods.
+func TestAnnotationsOfAServiceAccountReplaceOnlyItsPods(t *testing.T) {
+	t.Parallel()
+	templates := func(annotations string) map[string]string {
+		all := render(t, "--values=helm/presets/aks.yaml", "--set=quickStart.enabled=true", "--set="+annotations)
+		store := get[*appsv1.StatefulSet](t, all, "coredump-quick-start").Spec.Template.Annotations
+		got := map[string]string{"quickStart": store["checksum/service-account"]}
+		for _, program := range programs {
+			got[program] = pod(t, all, program).Annotations["checksum/service-account"]
+		}
+		return got
+	}
+	for _, program := range programs {
+		first, second := templates(program+".serviceAccount.annotations.id=a"), templates(program+".serviceAccount.annotations.id=b")
+		for name, sum := range first {
+			if own := name == program; own && (sum == "" || sum == second[name]) || !own && sum != "" {
+				t.Errorf("with annotations for %s, %s has the checksums %q and %q, want different ones only for that program",
+					program, name, sum, second[name])
+			}
+		}
+	}
+}
+
+// Without the variable, Google's library remembers that a late metadata server does not exist.
+func TestPresetForGKENamesTheMetadataServer(t *testing.T) {
+	t.Parallel()
+	all := render(t, "--values=helm/presets/gke.yaml")
+	for _, program := range programs {
+		want := corev1.EnvVar{Name: "GCE_METADATA_HOST", Value: "169.254.169.254"}
+		if env := pod(t, all, program).Spec.Containers[0].Env; !slices.Contains(env, want) {
+			t.Errorf("%s has the variables %v, want %v among them", program, env, want)
+		}
+	}
+}

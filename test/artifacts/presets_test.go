@@ -120,12 +120,13 @@ func canonical(t *testing.T, all objects) map[string]any {
 	return contents
 }
 
-// simplify sorts all lists in a JSON value, and removes the checksum of the ConfigMap and empty
+// simplify sorts all lists in a JSON value, and removes the checksums that replace pods, and empty
 // maps.
 func simplify(value any) any {
 	switch v := value.(type) {
 	case map[string]any:
 		delete(v, "checksum/config")
+		delete(v, "checksum/service-account")
 		for key, element := range v {
 			v[key] = simplify(element)
 			if capabilities, ok := v[key].([]any); ok && key == "add" { // see the component collect-volumes
