@@ -84,7 +84,7 @@ var deaths = map[string]death{
 	"no-record": {func(c *clustertest.Cluster) string {
 		c.Restarted(time.Minute, "logging in with "+password, "FATAL: DATABASE_URL is not set")
 		return "pay-0"
-	}, "missing setting", "helm test"},
+	}, "missing setting", "kubectl coredump status"},
 	"no-image": {func(c *clustertest.Cluster) string {
 		*c.Restarted(time.Minute) = corev1.ContainerStatus{Name: "app", State: corev1.ContainerState{
 			Waiting: &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff", Message: "Back-off pulling image " + password},

@@ -35,8 +35,8 @@ var wording = [...]struct{ word, sentence string }{
 	broken:   {"FAILS", "does not work."},
 }
 
-// maxLine limits the bytes of a line. It exceeds the quotes of package now.
-const maxLine = 500
+// maxLine limits the bytes of a line. It exceeds a quote of now.Part with the name of its pod.
+const maxLine = 2300
 
 // row is the result for one program. Its first line is the summary. Lines can contain any text, and
 // empty ones are not printed.
@@ -58,8 +58,8 @@ func (r *row) note(lines ...string) { r.add(ok, lines...) }
 type report struct {
 	namespace string
 	rows      []row
-	// unread is a sentence about missing quotes, or "".
-	unread string
+	// footer follows the rows, and does not change the verdict. Empty lines are not printed.
+	footer []string
 }
 
 func (r report) verdict() verdict {
@@ -71,11 +71,17 @@ func (r report) print(w io.Writer) {
 	for _, row := range r.rows {
 		prefix := fmt.Sprintf("%-7s%-7s", row.name, wording[row.verdict].word)
 		for _, line := range row.lines {
-			fmt.Fprint(w, cli.Enclose(prefix, safetext.Short(cli.Line(line), maxLine), "\n"))
+			printLine(w, prefix, line)
 			prefix = strings.Repeat(" ", len(prefix))
 		}
 	}
-	fmt.Fprint(w, cli.Enclose("", r.unread, "\n"))
+	for _, line := range r.footer {
+		printLine(w, "", line)
+	}
+}
+
+func printLine(w io.Writer, prefix, line string) {
+	fmt.Fprint(w, cli.Enclose(prefix, safetext.Short(strings.ReplaceAll(line, "\n", " "), maxLine), "\n"))
 }
 
 // describe returns a line with the state of a workload, and one with its best quote.

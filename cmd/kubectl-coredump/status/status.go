@@ -16,7 +16,8 @@ import (
 )
 
 const long = `status checks the node handlers, the API server and gc, and quotes the reason of each problem. It
-finds their namespace itself. It does not check notify, or the access of other users.
+finds their namespace itself. It does not check notify, or the access of other users. It also prints
+the tags of the images, and notes an unfinished rollout, which is not a failure.
 
 It exits with 1 if coredump is not installed or still starting, no node works, a node handler on a
 Ready node fails or cannot capture, or a list of records fails. It also does so if gc's newest Job
@@ -62,7 +63,7 @@ func run(ctx context.Context, s *cluster.Session) error {
 		api.verdict = min(api.verdict, starting)
 	}
 	r.rows = slices.Concat(store, []row{in.checkNodes(ctx), api, in.checkGC(ctx)})
-	r.unread = s.Unread()
+	r.footer = []string{in.describeImages(), in.describeRollouts(), s.Unread()}
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -322,6 +322,7 @@ func TestHostileTextsInAllRowsFitOnAScreen(t *testing.T) {
 	line := strings.NewReplacer("\n", "", "\r", "").Replace(hostile)
 	f := newFixture(t)
 	f.setArgs("--capture=" + hostile)
+	f.daemonSet.Spec.Template.Spec.Containers[0].Image = "image:" + hostile
 	f.proxyError = hostile
 	f.report("CoreDumpSpoolFull", 0).Message = hostile
 	f.report("CoreDumpOtherHandler", 0).Message = hostile
@@ -383,4 +384,36 @@ func TestOverlappingStates(t *testing.T) {
 			f.expect(0, "!Refused")
 		},
 	})
+}
+
+// AWS names the reason of a denial at the end of its message.
+func TestLongestMessageOfAStoreIsQuotedWhole(t *testing.T) {
+	message := strings.Repeat("x", 950) + " because no VPC endpoint policy allows the action"
+	key := "_crashes/" + strings.Repeat("k", 500)
+	line := `E1121 04:10:00.000000       1 components.go:70] "Failed to run a part of the node handler; this node is not ready ` +
+		`until a retry succeeds" err="for 5 minutes: put ` + key + `: access denied: AccessDenied (` + message + `)" component="records"`
+	f := newFixture(t)
+	f.unready(f.handler, 10*time.Minute, line)
+	f.listError = apierrors.NewServiceUnavailable(message)
+	f.addFailedJob(time.Minute, line)
+	f.expect(1, `pod/on-node-1, log.*allows the action\)" component="records"$`, `^ +x+ because.* the action$`,
+		`(?s)job/first.*allows the action`)
+}
+
+func TestVersionsAndRolloutsDoNotChangeTheExitCode(t *testing.T) {
+	f := newFixture(t)
+	const digest = "@sha256:3f1c9a7be0423f1c9a7be042"
+	f.daemonSet.Spec.Template.Spec.Containers[0].Image = "registry.test:5000/nodehandler:v0.9.0" + digest
+	f.handler.Spec.Containers[0].Image = "registry.test:5000/nodehandler:v0.9.0"
+	f.deployment.Spec.Template.Spec.Containers = []corev1.Container{{Image: "registry.test:5000/apiserver" + digest}}
+	f.cronJob.Spec.JobTemplate.Spec.Template.Spec.Containers = []corev1.Container{{Image: "registry.test:5000/gc"}}
+	f.daemonSet.Status.CurrentNumberScheduled = 1
+	f.daemonSet.Status.UpdatedNumberScheduled = 1
+	f.expect(0, `^Images: nodehandler v0.9.0, apiserver sha256:3f1c9a7be042, gc latest$`, "!rollout")
+
+	f.addHandler(f.addNode("node-2")).Spec.Containers[0].Image = "nodehandler:v0.8.0"
+	f.daemonSet.Status.CurrentNumberScheduled = 2
+	f.deployment.Status = appsv1.DeploymentStatus{Replicas: 3, UpdatedReplicas: 1}
+	f.expect(0, "works", `^Images: nodehandler v0.9.0 and v0.8.0, `,
+		`^Unfinished rollout: daemonset/coredump-nodehandler has 1 old pod, and deployment/coredump-apiserver has 2 old pods$`)
 }

@@ -63,7 +63,12 @@ func (r *reader) quoteOf(e *corev1.Event) string {
 
 // quoteWithAge is like quote, for a message from a time.
 func (r *reader) quoteWithAge(source string, t time.Time, message string) string {
-	return quote(source+", "+duration.Words(r.now.Sub(t))+" ago", message)
+	return quote(r.withAge(source, t), message)
+}
+
+// withAge returns the source of a quote with the age of a time.
+func (r *reader) withAge(source string, t time.Time) string {
+	return source + ", " + duration.Words(r.now.Sub(t)) + " ago"
 }
 
 // warning returns the newest Warning Event of an object, or nil. The server reads all Events of a

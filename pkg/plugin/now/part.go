@@ -87,6 +87,10 @@ func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 	}
 }
 
+// maxOwnQuote limits the bytes of a quote from the log of coredump's programs. It suffices for a key
+// and a store's message of 1,000 bytes, because AWS names the reason of a denial at the end.
+const maxOwnQuote = 2000
+
 // klogHeader matches the level, time, thread and source that begin a line of klog.
 var klogHeader = regexp.MustCompile(`^[A-Z]\d{4} [\d:.]+ +\d+ \S+\] `)
 
@@ -94,7 +98,8 @@ var klogHeader = regexp.MustCompile(`^[A-Z]\d{4} [\d:.]+ +\d+ \S+\] `)
 func (r *reader) quoteLast(w *workload, log []entry, match func(entry) bool) {
 	for _, e := range slices.Backward(log) {
 		if match(e) {
-			w.Quotes = slices.Insert(w.Quotes, 0, r.quoteWithAge("log", e.time, klogHeader.ReplaceAllString(e.text, "")))
+			text := quoteUpTo(maxOwnQuote, r.withAge("log", e.time), klogHeader.ReplaceAllString(e.text, ""))
+			w.Quotes = slices.Insert(w.Quotes, 0, text)
 			return
 		}
 	}

@@ -1,0 +1,78 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package status
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/util/words"
+)
+
+// describeImages returns a line with the tags of the programs' images, or "". A tag is listed if a
+// template has it, or a pod of the node handler or the API server.
+func (in *installation) describeImages() string {
+	specs := map[string][]corev1.PodSpec{}
+	for _, d := range ofProgram(in.daemonSets, nodeHandler) {
+		specs[nodeHandler] = append(specs[nodeHandler], d.Spec.Template.Spec)
+	}
+	for _, d := range ofProgram(in.deployments, apiServer) {
+		specs[apiServer] = append(specs[apiServer], d.Spec.Template.Spec)
+	}
+	for _, c := range ofProgram(in.cronJobs, gc) {
+		specs[gc] = append(specs[gc], c.Spec.JobTemplate.Spec.Template.Spec)
+	}
+	for _, p := range in.pods {
+		if program := p.Labels[programLabel]; program != gc && p.Status.Phase == corev1.PodRunning {
+			specs[program] = append(specs[program], p.Spec)
+		}
+	}
+	var texts []string
+	for _, program := range []string{nodeHandler, apiServer, gc} {
+		if tags := tagsOf(specs[program]); tags != nil {
+			texts = append(texts, strings.TrimPrefix(program, "coredump-")+" "+strings.Join(words.Some(tags, maxNames), " and "))
+		}
+	}
+	return cli.Enclose("Images: ", strings.Join(texts, ", "), "")
+}
+
+// tagsOf returns the different tags of the first containers, in their order. An image without a tag
+// has its digest instead.
+func tagsOf(specs []corev1.PodSpec) (tags []string) {
+	for _, spec := range specs {
+		if len(spec.Containers) == 0 || spec.Containers[0].Image == "" {
+			continue
+		}
+		image := spec.Containers[0].Image
+		name, _, _ := strings.Cut(image, "@")
+		tag := strings.TrimPrefix(name[len(timeline.Repository(name)):], ":")
+		if tag = cmp.Or(tag, timeline.Digest(image), "latest"); !slices.Contains(tags, tag) {
+			tags = append(tags, tag)
+		}
+	}
+	return tags
+}
+
+// describeRollouts returns a line about the workloads that still have pods of an earlier template,
+// or "".
+func (in *installation) describeRollouts() string {
+	var texts []string
+	add := func(workload string, updated, all int32) {
+		if updated < all {
+			texts = append(texts, workload+" has "+words.Count(int(all-updated), "old pod"))
+		}
+	}
+	for _, d := range ofProgram(in.daemonSets, nodeHandler) {
+		add("daemonset/"+d.Name, d.Status.UpdatedNumberScheduled, d.Status.CurrentNumberScheduled)
+	}
+	for _, d := range ofProgram(in.deployments, apiServer) {
+		add("deployment/"+d.Name, d.Status.UpdatedReplicas, d.Status.Replicas)
+	}
+	return cli.Enclose("Unfinished rollout: ", strings.Join(texts, ", and "), "")
+}
