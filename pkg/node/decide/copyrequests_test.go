@@ -27,7 +27,11 @@ func (noWatchList) IsWatchListSemanticsUnSupported() bool { return true }
 
 // watchPods returns the pods of the node n1, when they are known.
 func watchPods(t *testing.T, client *fake.Clientset) *identity.Kubernetes {
-	k8s := identity.NewKubernetes(noWatchList{client.CoreV1()}, "n1")
+	return runPods(t, identity.NewKubernetes(noWatchList{client.CoreV1()}, "n1"))
+}
+
+// runPods runs k8s until the test ends, and waits for the list of the pods.
+func runPods(t *testing.T, k8s *identity.Kubernetes) *identity.Kubernetes {
 	done := make(chan struct{})
 	go func() { defer close(done); k8s.Run(t.Context()) }()
 	t.Cleanup(func() { <-done })

@@ -37,7 +37,7 @@ type HeapProfiles struct {
 // privileged, if it has another language and is the only process, if the pod has opted out or is
 // unknown, and after errors.
 func (h HeapProfiles) Read(ctx context.Context, id cgroup.ID) *v1alpha1.HeapProfile {
-	profile, err := h.read(ctx, id)
+	profile, err := h.read(identity.WithoutCrash(ctx), id)
 	if err != nil {
 		klog.FromContext(ctx).V(2).Info("Failed to read heap profile", "container", id.ContainerID, "err", safetext.Line(err.Error(), 512))
 	}

@@ -76,7 +76,7 @@ func (r *SnapshotRequests) confirm(ctx context.Context, pod identity.Container) 
 	if r.tried[pod.PodUID].IsZero() {
 		r.tried[pod.PodUID] = time.Now()
 	}
-	ctx, cancel := context.WithTimeout(ctx, settingsTimeout)
+	ctx, cancel := context.WithTimeout(identity.WithoutCrash(ctx), settingsTimeout)
 	defer cancel()
 	return r.Pods.Confirm(ctx, pod, r.tried[pod.PodUID])
 }

@@ -4,6 +4,7 @@
 package decide
 
 import (
+	"context"
 	"errors"
 	"sync/atomic"
 	"testing"
@@ -18,7 +19,9 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/node/capture/snapshotrequest"
+	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/admission"
+	"example.io/coredump/pkg/node/pod/identity"
 )
 
 // hangingPod is a snapshotFixture of package synctest, with a pod that has stopped being ready.
@@ -28,6 +31,8 @@ type hangingPod struct {
 	pod    *corev1.Pod
 	// label is the label capture of the namespace. If it is "down", requests for it fail.
 	label atomic.Value
+	// reported counts the errors that affect the node's readiness.
+	reported atomic.Int32
 }
 
 func newHangingPod(t *testing.T, label string) *hangingPod {
@@ -46,7 +51,13 @@ func newHangingPod(t *testing.T, label string) *hangingPod {
 		}
 		return true, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{UID: "u", Labels: map[string]string{admission.KeyCapture: label}}}, nil
 	})
-	f.requests.Pods = watchPods(t, f.client)
+	pods := identity.NewKubernetes(noWatchList{f.client.CoreV1()}, "n1")
+	pods.ReportTo(func(_ context.Context, result error) {
+		if result != nil {
+			f.reported.Add(1)
+		}
+	})
+	f.requests.Pods = runPods(t, pods)
 	time.Sleep(6 * time.Second)
 	return f
 }
@@ -134,6 +145,28 @@ func TestHangingPodWaitsForASlotOfItsNamespace(t *testing.T) {
 		second()
 		if f.request(t, "app,unready", snapshotPause); early != 0 || len(f.taken) != 1 {
 			t.Errorf("%d snapshots without a slot and %d with one, want 0 and 1", early, len(f.taken))
+		}
+	})
+}
+
+// Tenants decide about both, so they must not make an idle node unready.
+func TestSnapshotsAndHeapProfilesReportNoOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newHangingPod(t, "down")
+		f.request(t, "app,unready", time.Minute)
+		pod := identity.Container{Namespace: "shop", Verified: true, Unconfirmed: true}
+		profiles := HeapProfiles{
+			Admitter: admission.New(admission.Config{}), Confirm: f.requests.Pods.Confirm,
+			Lookup: func(context.Context, cgroup.ID, time.Time) (identity.Container, error) { return pod, nil },
+		}
+		time.Sleep(time.Minute)
+		profiles.Read(t.Context(), cgroup.ID{})
+		if n := f.reported.Load(); n != 0 {
+			t.Errorf("%d errors are reported without a crash, want none", n)
+		}
+		time.Sleep(time.Minute)
+		if _, err := f.requests.Pods.Confirm(t.Context(), pod, time.Now()); err == nil || f.reported.Load() != 1 {
+			t.Errorf("Confirm for a crash returns %v and reports %d errors, want one error", err, f.reported.Load())
 		}
 	})
 }

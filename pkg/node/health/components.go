@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/node/spool"
 )
 
-// Components that can fail without stopping uploads. They are label values of
+// Components that can fail without ending the program. They are label values of
 // component_failures_total.
 const (
 	ComponentSpool     = "spool"           // the directory for dumps from the kernel
@@ -27,14 +27,16 @@ const (
 	ComponentSocket    = "core-socket"     // mode socket
 	ComponentHTTP      = "http"            // probes and metrics
 	ComponentFile      = "check-file"
+	ComponentRecords   = "records"        // writes of crash records to the store
+	ComponentKubeAPI   = "kube-apiserver" // requests for namespaces
 )
 
 // retries defines the pauses between attempts to run a component.
 var retries = wait.Backoff{Duration: time.Second, Factor: 2, Steps: 10, Cap: time.Minute}
 
-// Components runs components that uploads do not need, and stores their current errors. It
-// retries a failed component, so that the failure does not end the program and stop uploads. The
-// zero value is ready to use. It is safe for concurrent use.
+// Components stores the current errors of components. It retries a failed component, so that the
+// failure does not end the program and stop uploads. The zero value is ready to use. It is safe for
+// concurrent use.
 type Components struct {
 	mu      sync.Mutex
 	current map[string]error
@@ -54,15 +56,20 @@ func (c *Components) Retry(ctx context.Context, component string, run func(ctx c
 			backoff = retries
 		}
 		pause := backoff.Step()
-		componentFailures.WithLabelValues(component).Inc()
-		klog.FromContext(ctx).Error(err, "Failed to run a part of the node handler; restarting it while uploads continue",
-			"component", component, "retryAfter", pause)
+		report(ctx, component, err, "retryAfter", pause)
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(pause):
 		}
 	}
+}
+
+// report counts and logs a failure. kubectl coredump status quotes the last error in the log.
+func report(ctx context.Context, component string, err error, keysAndValues ...any) {
+	componentFailures.WithLabelValues(component).Inc()
+	klog.FromContext(ctx).Error(err, "Failed to run a part of the node handler; this node is not ready until a retry succeeds",
+		append([]any{"component", component}, keysAndValues...)...)
 }
 
 // RetryUntilReplaced is like Retry, but ends with spool.ErrReplaced when run returns that error.

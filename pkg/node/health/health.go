@@ -35,7 +35,9 @@ type uploads interface {
 //     API server is unavailable, so they have no effect.
 //   - Ready: started, the pods of the node are known, no component has failed, the store has
 //     passed its last check and accepted the last upload, and the program is not about to stop. The
-//     node handler receives no traffic. Readiness informs users and stops a faulty rollout.
+//     node handler receives no traffic. Readiness informs users and stops a faulty rollout. A
+//     DaemonSet replaces all unready pods at once, so an outage of kube-apiserver must not make an
+//     idle node unready.
 //
 // The exported fields are required, except Runtime, Address and File.
 type Health struct {
@@ -45,7 +47,7 @@ type Health struct {
 	Synced func() bool
 	// Stopping is closed when the program is about to stop.
 	Stopping <-chan struct{}
-	// ComponentErr returns the current errors of components that uploads do not need.
+	// ComponentErr returns the current errors of the components.
 	ComponentErr func() error
 	// Runtime is nil unless the node records nothing without it. Readiness then needs it.
 	Runtime *Runtime

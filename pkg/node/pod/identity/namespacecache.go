@@ -5,6 +5,7 @@ package identity
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
@@ -34,13 +35,29 @@ type namespaceCache struct {
 	received func(namespace)
 
 	mu sync.Mutex
+	// report is described at Kubernetes.ReportTo.
+	report func(ctx context.Context, result error)
 	// failed and succeeded are the times at which a request last ended in this way.
 	failed, succeeded time.Time
+	// refused is true if a request has had the status 401 or 403 since one has succeeded.
+	refused bool
+}
+
+// withoutCrashKey marks the contexts from WithoutCrash.
+type withoutCrashKey struct{}
+
+// WithoutCrash returns a context for requests for which no crash waits. An outage of kube-apiserver
+// during these requests is not reported; see Kubernetes.ReportTo.
+func WithoutCrash(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutCrashKey{}, true)
 }
 
 // namespaceRequest is a request for a namespace. The fields after done are set when it is closed.
 type namespaceRequest struct {
 	began time.Time
+	// crashWaits is true if a crash has waited for the request. The mutex of the cache protects it.
+	crashWaits bool
+
 	done  chan struct{}
 	ended time.Time
 	ns    namespace
@@ -80,6 +97,7 @@ func (c *namespaceCache) request(ctx context.Context, name string, since time.Ti
 		c.Add(name, r)
 		go c.send(context.WithoutCancel(ctx), name, r)
 	}
+	r.crashWaits = r.crashWaits || ctx.Value(withoutCrashKey{}) == nil
 	if r.ended.IsZero() && c.failed.After(c.succeeded) {
 		timeout = time.After(outageInterval - time.Since(r.began))
 	}
@@ -108,9 +126,16 @@ func (c *namespaceCache) send(ctx context.Context, name string, r *namespaceRequ
 	if err != nil && !apierrors.IsNotFound(err) {
 		r.err = err
 		c.failed = r.ended
+		refused := apierrors.IsUnauthorized(err) || apierrors.IsForbidden(err)
+		c.refused = c.refused || refused
+		if refused || r.crashWaits {
+			c.report(ctx, fmt.Errorf("get namespace %s: %w", name, err))
+		}
 		return
 	}
 	c.succeeded = r.ended
+	c.refused = false
+	c.report(ctx, nil)
 	if err == nil {
 		r.ns = namespace{string(got.UID), got.CreationTimestamp.Time, limitEntries(got.Labels, false), limitEntries(got.Annotations, true)}
 		c.received(r.ns)
@@ -122,4 +147,11 @@ func (c *namespaceCache) failedSince(t time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.failed.Before(t)
+}
+
+// isRefused reports whether a request has had the status 401 or 403 since one has succeeded.
+func (c *namespaceCache) isRefused() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.refused
 }

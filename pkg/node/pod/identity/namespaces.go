@@ -6,6 +6,7 @@ package identity
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,6 +19,9 @@ import (
 // The namespaces of the node are also requested without a crash, for decisions that cannot be
 // confirmed. Those that have opted out have the shorter interval, because their cores are dropped.
 const optedOutInterval, refreshInterval = time.Minute, 10 * time.Minute
+
+// refusedInterval is the interval of repeatRefused.
+const refusedInterval = time.Minute
 
 // namespace contains the required fields of a namespace. The zero value stands for a namespace that
 // does not exist. It is immutable.
@@ -38,7 +42,7 @@ func (k *Kubernetes) clusterUID(ctx context.Context) (string, error) {
 	if uid, ok := k.cluster.Load().(string); ok {
 		return uid, nil
 	}
-	ns, err := k.namespaces.get(ctx, metav1.NamespaceSystem, time.Time{})
+	ns, err := k.namespaces.get(WithoutCrash(ctx), metav1.NamespaceSystem, time.Time{})
 	if err != nil {
 		return "", fmt.Errorf("identify cluster: get namespace %s: %w", metav1.NamespaceSystem, err)
 	}
@@ -66,7 +70,7 @@ func (ns namespace) at(t time.Time) namespace {
 func (k *Kubernetes) addNamespace(ctx context.Context, c *Container, p *pod, created, crash time.Time) error {
 	if p != nil && p.NS != nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, confirmTimeout)
+		ctx, cancel = context.WithTimeout(WithoutCrash(ctx), confirmTimeout)
 		defer cancel()
 	}
 	ns, err := k.namespaces.get(ctx, c.Namespace, crash.Truncate(time.Second)) // the crashes of a second share a request
@@ -119,4 +123,18 @@ func (k *Kubernetes) refresh(ctx context.Context, interval time.Duration, match 
 			}
 		}
 	}, interval)
+}
+
+// repeatRefused requests one namespace in each interval while kube-apiserver refuses such requests,
+// until ctx ends. That shows whether the refusal lasts, and when it is repaired. The namespace is
+// that of a random pod, because a refusal can apply to a single one.
+func (k *Kubernetes) repeatRefused(ctx context.Context) {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		if !k.namespaces.isRefused() {
+			return
+		}
+		if pods := k.cache.list(); len(pods) > 0 {
+			_, _ = k.namespaces.get(ctx, pods[rand.N(len(pods))].Namespace, time.Now()) // the cache reports the result
+		}
+	}, refusedInterval)
 }
