@@ -5,8 +5,13 @@ package dumpdir
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
+	"path"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"example.io/coredump/pkg/storage"
 )
@@ -46,4 +51,22 @@ func pathIdentity(name, host string, defaults PathIdentity) (PathIdentity, error
 		}
 	}
 	return c, nil
+}
+
+// MayHaveFiles reports whether the dump directory dir can contain a file of a pod, if c replaces
+// the names that a path lacks. It is true in doubt.
+func (c PathIdentity) MayHaveFiles(dir, namespace, pod string) bool {
+	if c.Container != "" { // a file then needs no directory of its pod
+		return true
+	}
+	root, err := unix.Open(dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return true
+	}
+	defer unix.Close(root)
+	fd, err := openBelow(root, path.Join(namespace, pod), unix.O_PATH|unix.O_DIRECTORY)
+	if err == nil {
+		unix.Close(fd)
+	}
+	return !errors.Is(err, fs.ErrNotExist)
 }

@@ -4,6 +4,8 @@
 package dumpdir
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -34,6 +36,28 @@ func TestClaimUsesPathAndDefaults(t *testing.T) {
 			}
 		} else if err != nil || got != c.want {
 			t.Errorf("claim of %q = %v, %v; want %v", c.path, got, err, c.want)
+		}
+	}
+}
+
+func TestOnlyAMissingDirectoryShowsThatAPodHasNoFiles(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.MkdirAll(filepath.Join(dir, "shop/web-0"), 0o700))
+	must(t, os.Symlink(t.TempDir(), filepath.Join(dir, "link")))
+	for name, tc := range map[string]struct {
+		defaults            PathIdentity
+		dir, namespace, pod string
+		want                bool
+	}{
+		"directory":            {PathIdentity{}, dir, "shop", "web-0", true},
+		"other pod":            {PathIdentity{}, dir, "shop", "web-1", false},
+		"other namespace":      {PathIdentity{}, dir, "bank", "web-0", false},
+		"default container":    {PathIdentity{Container: "app"}, dir, "shop", "web-1", true},
+		"link is not followed": {PathIdentity{}, dir, "link", "web-0", true},
+		"no dump directory":    {PathIdentity{}, filepath.Join(dir, "gone"), "shop", "web-0", true},
+	} {
+		if got := tc.defaults.MayHaveFiles(tc.dir, tc.namespace, tc.pod); got != tc.want {
+			t.Errorf("%s: MayHaveFiles = %t, want %t", name, got, tc.want)
 		}
 	}
 }
