@@ -21,21 +21,17 @@ import (
 func (r *Reporter) Exited(ctx context.Context, c *publish.Crash) {
 	p := c.PodCrash()
 	s := p.Status.Summary
-	counter := otherFailuresTotal
 	series := failureSeries
 	reason := otherFailure(c, s)
 	if reason == "" {
-		counter = exitsTotal
 		series = exitSeries
 		reason = exitReasons[uncaughtKind(c, s)]
 	}
-	l := crashLabels{c.Container.Namespace, p.Workload(), reason}
-	if crashgroup.IsShared(l.workload) { // these pods must neither use up the series nor cause an alert
-		l = crashLabels{other, other, l.signal}
-	} else if contains, _ := series.add(l); !contains {
-		l = crashLabels{other, other, l.signal}
+	l := workloadLabels{c.Container.Namespace, p.Workload(), reason}
+	// The pods of a shared workload must neither use up the series nor cause an alert.
+	if crashgroup.IsShared(l.workload) || !series.count(l) {
+		series.counter.WithLabelValues(other, other, reason).Inc()
 	}
-	counter.WithLabelValues(l.namespace, l.workload, l.signal).Inc()
 	text := safetext.Line(crash.Text("", s), maxCalls)
 	r.emit(podReference(c.Container), nil, Crashed, note(text+" (container "+c.Container.Container+"): no core dump.", showCommand(c)))
 	if r.allowLine() {

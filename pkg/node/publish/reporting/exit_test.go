@@ -80,7 +80,7 @@ func TestPodsOfACISystemShareAGroupAndASeries(t *testing.T) {
 	const pods = 5000
 	r, _ := newReporter()
 	before := value(t, series)
-	used := len(failureSeries.values)
+	used := len(failureSeries.counted)
 	groups := map[string]bool{}
 	for i := range pods {
 		c := publish.NewExit(exitOf(podexit.Run{Code: int32(1 + i%3), Finished: start}))
@@ -93,8 +93,8 @@ func TestPodsOfACISystemShareAGroupAndASeries(t *testing.T) {
 		r.Exited(t.Context(), c)
 		groups[crashgroup.Name(c.PodCrash())] = true
 	}
-	if got := value(t, series) - before; got != pods || len(failureSeries.values) != used {
-		t.Errorf("%s has increased by %v, with %d further series; want %d and none", series, got, len(failureSeries.values)-used, pods)
+	if got := value(t, series) - before; got != pods || len(failureSeries.counted) != used {
+		t.Errorf("%s has increased by %v, with %d further series; want %d and none", series, got, len(failureSeries.counted)-used, pods)
 	}
 	if len(groups) != 3 {
 		t.Errorf("the pods have %d groups, want one for each of their 3 exit codes", len(groups))

@@ -11,8 +11,8 @@ import (
 	"example.io/coredump/pkg/node/publish"
 )
 
-// Tenants choose the names of namespaces and workloads. Only the first ones have their own series,
-// which are never deleted.
+// Tenants choose the names of namespaces and workloads, so their series are limited. Only the first
+// namespaces have their own series, which are never deleted. For workloads, see seriesTable.
 const (
 	// unknown is the label value for unidentified dumps and unknown signals.
 	unknown = "_unknown"
@@ -21,45 +21,38 @@ const (
 	privileged = "_privileged"
 	// other is the label value for all names beyond the limit.
 	other = "_other"
-	// maxNamespaces limits the namespaces, and maxCrashSeries the series of crashesTotal and of
-	// groupCrashesTotal.
-	maxNamespaces, maxCrashSeries = 200, 200
+	// maxNamespaces limits the namespaces.
+	maxNamespaces = 200
 )
 
 // sharedNamespaces are the values of the label namespace that do not belong to one.
 var sharedNamespaces = []string{unknown, privileged, other}
 
-// crashLabels are the labels of crashesTotal. In exitsTotal, signal is the reason.
-type crashLabels struct{ namespace, workload, signal string }
-
-// groupLabels are the labels of groupCrashesTotal.
-type groupLabels struct{ namespace, workload, group string }
-
 var (
-	namespaces    = &limitedSet[string]{limit: maxNamespaces}
-	crashSeries   = &limitedSet[crashLabels]{limit: maxCrashSeries}
-	failureSeries = &limitedSet[crashLabels]{limit: maxCrashSeries}
-	exitSeries    = &limitedSet[crashLabels]{limit: maxCrashSeries}
-	groupSeries   = &limitedSet[groupLabels]{limit: maxCrashSeries}
+	namespaces    = &limitedSet{limit: maxNamespaces}
+	crashSeries   = &seriesTable{counter: crashesTotal}
+	failureSeries = &seriesTable{counter: otherFailuresTotal}
+	exitSeries    = &seriesTable{counter: exitsTotal}
+	groupSeries   = &seriesTable{counter: groupCrashesTotal}
 )
 
 // limitedSet contains the first values that are added to it. It is safe for concurrent use.
-type limitedSet[T comparable] struct {
+type limitedSet struct {
 	limit  int
 	mu     sync.Mutex
-	values map[T]bool
+	values map[string]bool
 }
 
 // add adds the value unless the set is full. It reports whether the set contains the value, and
 // whether it was added now.
-func (s *limitedSet[T]) add(value T) (contains, added bool) {
+func (s *limitedSet) add(value string) (contains, added bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.values[value] || len(s.values) == s.limit {
 		return s.values[value], false
 	}
 	if s.values == nil {
-		s.values = map[T]bool{}
+		s.values = map[string]bool{}
 	}
 	s.values[value] = true
 	return true, true
@@ -98,16 +91,15 @@ func initNamespace(namespace string) {
 
 // countCrash increases crashesTotal and unidentifiedTotal.
 func countCrash(c *publish.Crash) {
-	l := crashLabels{c.Container.Namespace, c.CoreDump().Workload(), cmp.Or(c.SignalName(), unknown)}
 	if reason := c.Container.Unidentified; reason != "" {
 		unidentifiedTotal.WithLabelValues(string(reason)).Inc()
 	}
+	signal := cmp.Or(c.SignalName(), unknown)
 	if !c.Container.Verified {
-		l = crashLabels{namespaceLabel(c), namespaceLabel(c), l.signal}
-	} else if contains, _ := crashSeries.add(l); !contains {
-		l = crashLabels{other, other, l.signal}
+		crashesTotal.WithLabelValues(namespaceLabel(c), namespaceLabel(c), signal).Inc()
+	} else if !crashSeries.count(workloadLabels{c.Container.Namespace, c.CoreDump().Workload(), signal}) {
+		crashesTotal.WithLabelValues(other, other, signal).Inc()
 	}
-	crashesTotal.WithLabelValues(l.namespace, l.workload, l.signal).Inc()
 }
 
 // countGroup increases groupCrashesTotal.
@@ -116,9 +108,7 @@ func countGroup(c *publish.Crash) {
 		return
 	}
 	p := c.PodCrash()
-	l := groupLabels{c.Container.Namespace, p.Workload(), crashgroup.Name(p)}
-	if contains, _ := groupSeries.add(l); !contains {
-		l = groupLabels{other, other, other}
+	if !groupSeries.count(workloadLabels{c.Container.Namespace, p.Workload(), crashgroup.Name(p)}) {
+		groupCrashesTotal.WithLabelValues(other, other, other).Inc()
 	}
-	groupCrashesTotal.WithLabelValues(l.namespace, l.workload, l.group).Inc()
 }

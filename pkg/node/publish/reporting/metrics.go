@@ -26,18 +26,19 @@ var (
 			"share _other. Unidentified dumps are in _unknown, and dumps of processes that changed their user or privileges in _privileged.",
 		metrics.Label("namespace", sharedNamespaces...))
 	crashesTotal = metrics.Counters("crashes_total",
-		"Crashes with and without a dump, by namespace, workload (such as deployment/web) and signal. Only the first 200 combinations have "+
-			"their own series; the others share the namespace and the workload _other. Unidentified crashes are in _unknown, and crashes of processes that changed their user or privileges in _privileged.",
+		"Crashes with and without a dump, by namespace, workload (such as deployment/web) and signal. "+
+			"At 200 series, a new one replaces the longest idle series of the namespace with the most, if that has been idle for two hours. "+
+			"Otherwise the crash has the namespace and the workload _other. Unidentified crashes are in _unknown, and crashes of processes that changed their user or privileges in _privileged.",
 		metrics.Label("namespace", unknown), metrics.Label("workload", unknown), metrics.Label("signal", unknown))
 	exitsTotal = metrics.Counters("exits_total",
 		"Containers that failed without a core dump (--capture-exits), by namespace, workload and reason: uncaught (panic or exception), "+
-			"out-of-memory, exit-code. Only the first 200 combinations have their own series; the others share _other.",
+			"out-of-memory, exit-code. Its series are limited like those of crashes_total.",
 		metrics.Label("namespace", other), metrics.Label("workload", other), metrics.Label("reason", slices.Collect(maps.Values(exitReasons))...))
 	otherFailuresTotal = metrics.Counters("other_failures_total",
 		"Failures without a core dump (--capture-exits) that exits_total does not count, by namespace, workload and reason: "+
 			"exit-code-0 (in a loop, or after a failed probe), task (the restart policy is not Always, as in a Job), failed-start, "+
-			"worker-out-of-memory, evicted (for a storage limit of the pod), deadline. Only the first 200 combinations have their own "+
-			"series; the others share _other, as do pods that run once and have no lasting name.",
+			"worker-out-of-memory, evicted (for a storage limit of the pod), deadline. Its series are limited like those of crashes_total. "+
+			"Pods that run once and have no lasting name always count as _other.",
 		metrics.Label("namespace", other), metrics.Label("workload", other),
 		metrics.Label("reason", failureCodeZero, failureTask, failureStart, failureWorker, failureEvicted, failureDeadline))
 	unrecordedTotal = metrics.Counters("unrecorded_ends_total",
@@ -45,7 +46,7 @@ var (
 			"opted-out, unidentified, log-removed, unseen, earlier. The rules for exits explain them.",
 		metrics.Label("reason", slices.Collect(maps.Keys(podexit.Reasons))...))
 	groupCrashesTotal = metrics.Counters("group_crashes_total",
-		"Crashes of identified pods, by namespace, workload and crash group. Only the first 200 groups have their own series; the others share _other.",
+		"Crashes of identified pods, by namespace, workload and crash group. Its series are limited like those of crashes_total.",
 		metrics.Label("namespace", other), metrics.Label("workload", other), metrics.Label("group", other))
 	unidentifiedTotal = metrics.Counters("unidentified_total",
 		"Crashes without a known pod, by reason: exited (the process exited before its information was read), "+

@@ -141,7 +141,7 @@ func TestCapturesAreReported(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			namespaces.values = nil // other tests have filled them
-			crashSeries.values = nil
+			crashSeries.counted = nil
 			r, events := newReporter()
 			c := newTestCrash()
 			tc.change(c)
