@@ -60,7 +60,7 @@ func newPod(d *v1alpha1.CoreDump, image string, o *options) *corev1.Pod {
 			GenerateName: "coredump-debug-",
 			Namespace:    d.Namespace,
 			Labels:       map[string]string{"app.kubernetes.io/name": "coredump-debug"},
-			Annotations:  map[string]string{coredump.GroupName + "/coredump": d.Name},
+			Annotations:  map[string]string{coredump.DebugAnnotation: d.Name},
 		},
 		Spec: corev1.PodSpec{
 			Affinity:                      preferNode(d.Spec.NodeName),

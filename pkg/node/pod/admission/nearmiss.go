@@ -52,14 +52,17 @@ func hasKey(labels, annotations map[string]string, key string) bool {
 	return isLabel || isAnnotation
 }
 
+// wrongPlurals contains collect-volume and collect-files, each with its wrong plural.
+var wrongPlurals = [][2]string{
+	{coredump.CollectVolumeAnnotation, coredump.CollectVolumeAnnotation + "s"},
+	{coredump.CollectFilesAnnotation, strings.TrimSuffix(coredump.CollectFilesAnnotation, "s")},
+}
+
 // MisplacedCollectSettings returns the problems of a pod that has collect-volume or collect-files
 // as a label, or with a wrong plural.
 func MisplacedCollectSettings(annotations, labels map[string]string) []InvalidSetting {
 	var invalid invalidSettings
-	for _, keys := range [][2]string{
-		{coredump.CollectVolumeAnnotation, coredump.CollectVolumeAnnotation + "s"},
-		{coredump.CollectFilesAnnotation, strings.TrimSuffix(coredump.CollectFilesAnnotation, "s")},
-	} {
+	for _, keys := range wrongPlurals {
 		key, misspelled := keys[0], keys[1]
 		checkPlace(annotations, labels, OnPod, key, &invalid)
 		if hasKey(labels, annotations, misspelled) {

@@ -4,6 +4,7 @@
 package identity
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -24,11 +25,22 @@ func TestLongAnnotationsDoNotDisplaceOtherSettings(t *testing.T) {
 		if d.MaxSize != 20<<10 || kept[coredump.SnapshotAnnotation] != "app" || kept[admission.KeyOwnLibraries] != longest {
 			t.Errorf("with %d bytes of helpers, the limit is %d and %d annotations are kept; want 20Ki and all", len(helpers), d.MaxSize, len(kept))
 		}
+		d.Invalid = slices.DeleteFunc(d.Invalid, func(s admission.InvalidSetting) bool { return s.Key == AnnotationPrefix+"a" })
 		if applies := pod.Names(admission.KeyHelpers) != nil; applies != valid || (len(d.Invalid) == 0) != valid {
 			t.Errorf("%d bytes of helpers apply: %t, with the problems %v; want valid: %t", len(helpers), applies, d.Invalid, valid)
 		}
 		if _, err := (Container{Annotations: kept, NamespaceAnnotations: kept}).Encode(); err != nil {
 			t.Errorf("Encode = %v, want that the settings can be saved", err)
+		}
+	}
+}
+
+func TestNoSettingIsAnUnknownKey(t *testing.T) {
+	for key := range settingBytes {
+		for _, s := range admission.New(admission.Config{}).Unreported(admission.Pod{Annotations: map[string]string{key: "1"}}) {
+			if strings.Contains(s.Problem, "unknown key") {
+				t.Errorf("%s has the problem %q, want that package admission knows it", key, s.Problem)
+			}
 		}
 	}
 }
