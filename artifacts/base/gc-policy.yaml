@@ -4,7 +4,6 @@
 # namespaces:
 #   payments:
 #     maxAge: 90d
-#     keepLast: 3
 #     maxPerContainer: 50
 #     maxBytes: 500Gi
 namespaces: {}

@@ -19,7 +19,7 @@ import (
 // namespaceLimits reads the limits of single namespaces from the file for --config:
 //
 //	namespaces:
-//	  payments: {maxAge: 90d, keepLast: 3, maxPerContainer: 50, maxBytes: 500Gi}
+//	  payments: {maxAge: 90d, maxPerContainer: 50, maxBytes: 500Gi}
 //
 // The namespaces do not have to exist, but their names must be valid. The administrator controls
 // the file, so its limits can be higher than those of the flags. --max-bytes always limits all
