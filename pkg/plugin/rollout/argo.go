@@ -31,7 +31,7 @@ type argoRollout struct {
 	} `json:"status"`
 }
 
-func readArgo(ctx context.Context, c kubernetes.Interface, namespace string) ([]argoRollout, error) {
+func readArgo(ctx context.Context, c kubernetes.Interface, namespace string) ([]*argoRollout, error) {
 	path := "/apis/argoproj.io/v1alpha1/"
 	if namespace != "" {
 		path += "namespaces/" + namespace + "/"
@@ -41,7 +41,11 @@ func readArgo(ctx context.Context, c kubernetes.Interface, namespace string) ([]
 	if err == nil {
 		err = json.Unmarshal(data, &list)
 	}
-	return list.Items, err
+	all := make([]*argoRollout, len(list.Items))
+	for i := range all {
+		all[i] = &list.Items[i]
+	}
+	return all, err
 }
 
 func ofArgo(r *argoRollout, sets []appsv1.ReplicaSet) *Workload {

@@ -4,8 +4,10 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,54 +18,68 @@ import (
 
 // Read returns the workloads of a namespace, or of all namespaces if it is empty. The role view
 // contains the permissions that it needs. If it returns an error, it also returns the workloads
-// that it could read before.
+// that it could read.
 func Read(ctx context.Context, c kubernetes.Interface, namespace string) ([]*Workload, error) {
 	return From(ctx, objects.Lists{Client: c, Namespace: namespace})
 }
 
 // From is like Read, with lists that others can share. The caller owns the workloads.
-func From(ctx context.Context, l objects.Lists) (all []*Workload, err error) {
-	defer func() { linkPrimaries(all) }()
-	sets, err := l.ReplicaSets(ctx)
-	if err != nil {
-		return nil, err
+//
+// It sends two rounds of requests: first for the versions, and then for their controllers. If a
+// controller were older than its versions, gate would misjudge a rollback.
+func From(ctx context.Context, l objects.Lists) ([]*Workload, error) {
+	var sets []*appsv1.ReplicaSet
+	var revisions []*appsv1.ControllerRevision
+	var setsErr, revisionsErr error
+	var round sync.WaitGroup
+	round.Go(func() { sets, setsErr = l.ReplicaSets(ctx) })
+	round.Go(func() { revisions, revisionsErr = l.ControllerRevisions(ctx) })
+	round.Wait()
+	if setsErr != nil {
+		return nil, setsErr
 	}
-	deployments, err := l.Deployments(ctx)
-	if err != nil {
-		return nil, err
+
+	kinds := []reader{readerOf(l.Deployments, sets, ofDeployment)}
+	if revisionsErr == nil {
+		kinds = append(kinds, readerOf(l.StatefulSets, revisions, ofStatefulSet), readerOf(l.DaemonSets, revisions, ofDaemonSet))
 	}
-	for _, d := range deployments {
-		all = append(all, ofDeployment(d, owned(sets, d)))
+	if slices.ContainsFunc(sets, func(s *appsv1.ReplicaSet) bool { return s.Labels[argoLabel] != "" }) {
+		kinds = append(kinds, readerOf(argoRollouts(l), sets, ofArgo))
 	}
-	revisions, err := l.ControllerRevisions(ctx)
-	if err != nil {
+	workloads := make([][]*Workload, len(kinds))
+	errs := make([]error, len(kinds))
+	for i, read := range kinds {
+		round.Go(func() { workloads[i], errs[i] = read(ctx) })
+	}
+	round.Wait()
+	all := slices.Concat(workloads...)
+	linkPrimaries(all)
+	return all, cmp.Or(revisionsErr, cmp.Or(errs...))
+}
+
+// reader returns the workloads of one kind.
+type reader func(context.Context) ([]*Workload, error)
+
+// readerOf returns a reader that lists controllers, and converts each one with its versions.
+func readerOf[C metav1.Object, T any, P object[T]](
+	list func(context.Context) ([]C, error), versions []P, convert func(C, []T) *Workload,
+) reader {
+	return func(ctx context.Context) (all []*Workload, err error) {
+		controllers, err := list(ctx)
+		for _, c := range controllers {
+			all = append(all, convert(c, owned(versions, c)))
+		}
 		return all, err
 	}
-	statefulSets, err := l.StatefulSets(ctx)
-	if err != nil {
-		return all, err
+}
+
+// argoRollouts returns the function that lists the Rollouts of Argo, like a method of l.
+func argoRollouts(l objects.Lists) func(context.Context) ([]*argoRollout, error) {
+	return func(ctx context.Context) ([]*argoRollout, error) {
+		return objects.Once(l.Memo, "rollouts "+l.Namespace, func() ([]*argoRollout, error) {
+			return readArgo(ctx, l.Client, l.Namespace)
+		})
 	}
-	for _, s := range statefulSets {
-		all = append(all, ofStatefulSet(s, owned(revisions, s)))
-	}
-	daemonSets, err := l.DaemonSets(ctx)
-	if err != nil {
-		return all, err
-	}
-	for _, d := range daemonSets {
-		all = append(all, ofDaemonSet(d, owned(revisions, d)))
-	}
-	if !slices.ContainsFunc(sets, func(s *appsv1.ReplicaSet) bool { return s.Labels[argoLabel] != "" }) {
-		return all, nil
-	}
-	rollouts, err := objects.Once(l.Memo, "rollouts "+l.Namespace, func() ([]argoRollout, error) {
-		return readArgo(ctx, l.Client, l.Namespace)
-	})
-	for i := range rollouts {
-		r := &rollouts[i]
-		all = append(all, ofArgo(r, owned(sets, r)))
-	}
-	return all, err
 }
 
 // object is a pointer to a T with metadata.
