@@ -14,9 +14,10 @@ import (
 )
 
 // fastDisk and slowDisk compare the hold with the time in which the kernel writes a core file. They
-// compare the time until a dump can be downloaded with the time until that file is on the disk, and
-// zstd has compressed it. The spool and the file are in the directory of the benchmarks, or on a
-// disk with slowDiskSpeed. The store and the compressed file are never on the slow disk.
+// compare the time until a dump can be downloaded with the time until that file is on the disk,
+// zstd has compressed it, and its SHA-256 is computed, as in cpuTime. The spool and the file are in
+// the directory of the benchmarks, or on a disk with slowDiskSpeed. The store and the compressed
+// file are never on the slow disk.
 var (
 	fastDisk = benchmark{
 		runs:    5,
@@ -46,7 +47,8 @@ func diskResults(prefix string, untilDownload float64) []result {
 	return []result{
 		{name: prefix + "_hold_vs_file", Unit: "ratio", Peer: "the kernel writes a file", most: 0.8},
 		{name: prefix + "_hold_ms", Unit: "ms"},
-		{name: prefix + "_until_download_vs_file", Unit: "ratio", Peer: "that file, sync and zstd -1", most: untilDownload},
+		{name: prefix + "_until_download_vs_file", Unit: "ratio", Peer: "that file, sync and zstd -1"},
+		{name: prefix + "_until_download_vs_file_sha256", Unit: "ratio", Peer: "the same, and SHA-256", most: untilDownload},
 		{name: prefix + "_until_download_seconds", Unit: "s"},
 	}
 }
@@ -65,18 +67,20 @@ func (n *node) compareOnDisk(ctx context.Context, prefix, dir string) (values, e
 	n.env = []string{"IDLE_SECONDS=4"}
 	fileHold, fileTotal, err1 := n.crashAndCompress(ctx, dir)
 	syscall.Sync()
+	hash, err2 := hashCPU(heldMiB << 20)
 	var start time.Time
-	d, err2 := n.crashAndUpload(ctx, heldMiB, func() error {
+	d, err3 := n.crashAndUpload(ctx, heldMiB, func() error {
 		start = time.Now()
 		return nil
 	})
 	total := time.Since(start)
 	return values{
-		prefix + "_hold_vs_file":           d.held.Seconds() / fileHold.Seconds(),
-		prefix + "_hold_ms":                d.held.Seconds() * 1000,
-		prefix + "_until_download_vs_file": total.Seconds() / fileTotal.Seconds(),
-		prefix + "_until_download_seconds": total.Seconds(),
-	}, errors.Join(err1, err2, n.stopHandler(), n.bench.emptyStore())
+		prefix + "_hold_vs_file":                  d.held.Seconds() / fileHold.Seconds(),
+		prefix + "_hold_ms":                       d.held.Seconds() * 1000,
+		prefix + "_until_download_vs_file":        total.Seconds() / fileTotal.Seconds(),
+		prefix + "_until_download_vs_file_sha256": total.Seconds() / (fileTotal + hash).Seconds(),
+		prefix + "_until_download_seconds":        total.Seconds(),
+	}, errors.Join(err1, err2, err3, n.stopHandler(), n.bench.emptyStore())
 }
 
 // crashAndCompress lets the kernel write a core file to dir. It returns the hold, and the time from

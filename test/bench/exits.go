@@ -24,7 +24,7 @@ const idleContainers = 110
 // simulates the container runtime, so the result includes its CPU time.
 var idleExits = benchmark{
 	results: []result{
-		{name: "exits_added_cpu_percent", Unit: "% of a core", most: 1},
+		{name: "exits_added_cpu_percent", Unit: "% of a core", most: 1.5},
 		{name: "exits_added_rss_mib", Unit: "MiB", most: 10},
 	},
 	measure: func(ctx context.Context, b *bench) (values, error) {

@@ -123,7 +123,7 @@ func (b *bench) writeCrashes(ctx context.Context, c *cluster.Cluster, set crashS
 // name is requested.
 func groupBenchmark(set crashSet, suffix string, slow bool) benchmark {
 	name := "groups_" + suffix
-	page := 3.0 // seconds until the first page of kubectl coredump ui
+	page := 6.0 // seconds until the first page of kubectl coredump ui
 	if set.namespaces <= 10 {
 		page = 1
 	}

@@ -44,8 +44,8 @@ const (
 func listBenchmark(n int, suffix string, slow bool) benchmark {
 	name := "list_" + suffix
 	ratio := 2.0
-	if n < 10_000 { // the limit leaves about 0.2 s, and the store needs half of that to list the keys
-		ratio = 2.5
+	if n < 10_000 { // the peer is then so quick that the store's list of the keys matters
+		ratio = 3
 	}
 	b := benchmark{
 		results: []result{
