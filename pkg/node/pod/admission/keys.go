@@ -36,7 +36,7 @@ func (p *Pod) checkKeys(invalid *invalidSettings) {
 	}
 	// The plugin takes an Event with the whole key of collect-volume for a problem of the volume.
 	valid := strings.ReplaceAll(strings.Join(settingKeys, ", "), keyPrefix, "")
-	invalid.add(where, slices.Min(unknown), "unknown key; ignoring it. The valid keys are %s", valid)
+	invalid.add(where, slices.Min(unknown), "unknown key; ignoring it. After %s, the valid keys are %s", keyPrefix, valid)
 }
 
 // unknownKeys returns the keys of an object that have keyPrefix, and are not settings.
