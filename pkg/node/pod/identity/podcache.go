@@ -38,10 +38,15 @@ type podCache struct {
 	// added contains new pods. Their namespaces are requested before a process crashes. If it is
 	// full, the namespace is requested at the first crash.
 	added chan *pod
+	// mayHaveFiles is the argument of SetMayHaveFiles.
+	mayHaveFiles func(namespace, pod string) bool
 }
 
 func newPodCache() *podCache {
-	return &podCache{pods: map[string]*pod{}, added: make(chan *pod, maxNamespaces)}
+	return &podCache{
+		pods: map[string]*pod{}, added: make(chan *pod, maxNamespaces),
+		mayHaveFiles: func(_, _ string) bool { return true },
+	}
 }
 
 // Transformer returns the function that converts pods before the Reflector stores them.
