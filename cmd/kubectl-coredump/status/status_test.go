@@ -322,6 +322,7 @@ func TestHostileTextsInAllRowsFitOnAScreen(t *testing.T) {
 	line := strings.NewReplacer("\n", "", "\r", "").Replace(hostile)
 	f := newFixture(t)
 	f.setArgs("--capture=" + hostile)
+	f.daemonSet.Spec.Template.Spec.Containers[0].Name = "nodehandler"
 	f.daemonSet.Spec.Template.Spec.Containers[0].Image = "image:" + hostile
 	f.proxyError = hostile
 	f.report("CoreDumpSpoolFull", 0).Message = hostile
@@ -403,15 +404,18 @@ func TestLongestMessageOfAStoreIsQuotedWhole(t *testing.T) {
 func TestVersionsAndRolloutsDoNotChangeTheExitCode(t *testing.T) {
 	f := newFixture(t)
 	const digest = "@sha256:3f1c9a7be0423f1c9a7be042"
-	f.daemonSet.Spec.Template.Spec.Containers[0].Image = "registry.test:5000/nodehandler:v0.9.0" + digest
-	f.handler.Spec.Containers[0].Image = "registry.test:5000/nodehandler:v0.9.0"
-	f.deployment.Spec.Template.Spec.Containers = []corev1.Container{{Image: "registry.test:5000/apiserver" + digest}}
-	f.cronJob.Spec.JobTemplate.Spec.Template.Spec.Containers = []corev1.Container{{Image: "registry.test:5000/gc"}}
+	withSidecar := func(name, image string) []corev1.Container {
+		return []corev1.Container{{Name: "proxy", Image: "proxy:1"}, {Name: name, Image: "registry.test:5000/" + name + image}}
+	}
+	f.daemonSet.Spec.Template.Spec.Containers = withSidecar("nodehandler", ":v0.9.0"+digest)
+	f.handler.Spec.Containers = withSidecar("nodehandler", ":v0.9.0")
+	f.deployment.Spec.Template.Spec.Containers = withSidecar("apiserver", digest)
+	f.cronJob.Spec.JobTemplate.Spec.Template.Spec.Containers = withSidecar("gc", "")
 	f.daemonSet.Status.CurrentNumberScheduled = 1
 	f.daemonSet.Status.UpdatedNumberScheduled = 1
 	f.expect(0, `^Images: nodehandler v0.9.0, apiserver sha256:3f1c9a7be042, gc latest$`, "!rollout")
 
-	f.addHandler(f.addNode("node-2")).Spec.Containers[0].Image = "nodehandler:v0.8.0"
+	f.addHandler(f.addNode("node-2")).Spec.Containers = withSidecar("nodehandler", ":v0.8.0")
 	f.daemonSet.Status.CurrentNumberScheduled = 2
 	f.deployment.Status = appsv1.DeploymentStatus{Replicas: 3, UpdatedReplicas: 1}
 	f.expect(0, "works", `^Images: nodehandler v0.9.0 and v0.8.0, `,

@@ -35,21 +35,23 @@ func (in *installation) describeImages() string {
 	}
 	var texts []string
 	for _, program := range []string{nodeHandler, apiServer, gc} {
-		if tags := tagsOf(specs[program]); tags != nil {
-			texts = append(texts, strings.TrimPrefix(program, "coredump-")+" "+strings.Join(words.Some(tags, maxNames), " and "))
+		name := strings.TrimPrefix(program, "coredump-")
+		if tags := tagsOf(name, specs[program]); tags != nil {
+			texts = append(texts, name+" "+strings.Join(words.Some(tags, maxNames), " and "))
 		}
 	}
 	return cli.Enclose("Images: ", strings.Join(texts, ", "), "")
 }
 
-// tagsOf returns the different tags of the first containers, in their order. An image without a tag
-// has its digest instead.
-func tagsOf(specs []corev1.PodSpec) (tags []string) {
+// tagsOf returns the different tags of a container, in their order. An image without a tag has its
+// digest instead.
+func tagsOf(container string, specs []corev1.PodSpec) (tags []string) {
 	for _, spec := range specs {
-		if len(spec.Containers) == 0 || spec.Containers[0].Image == "" {
+		i := slices.IndexFunc(spec.Containers, func(c corev1.Container) bool { return c.Name == container })
+		if i < 0 {
 			continue
 		}
-		image := spec.Containers[0].Image
+		image := spec.Containers[i].Image
 		name, _, _ := strings.Cut(image, "@")
 		tag := strings.TrimPrefix(name[len(timeline.Repository(name)):], ":")
 		if tag = cmp.Or(tag, timeline.Digest(image), "latest"); !slices.Contains(tags, tag) {

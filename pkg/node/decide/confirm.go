@@ -33,10 +33,13 @@ type Confirm func(ctx context.Context, c identity.Container, since time.Time) (i
 // checkOptOut confirms the pod's settings first if it seems to have opted out, so that its log is
 // not read. A scan always does so, because it repeats all steps while the API server is down.
 func (h *Handler) checkOptOut(ctx context.Context, j *job) error {
-	if !j.inScan() && h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()) {
-		return nil
+	switch {
+	case !h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()):
+		return h.confirm(identity.WithoutCrash(ctx), j) // probably nothing will be stored
+	case j.inScan():
+		return h.confirm(ctx, j)
 	}
-	return h.confirm(ctx, j)
+	return nil
 }
 
 // confirm fails until the settings of the pod are confirmed, and changes the outcome if it has

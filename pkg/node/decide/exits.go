@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
+	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/pod/memoryusage"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
@@ -99,6 +100,9 @@ func (h *Handler) collect(ctx context.Context, j *job) (podexit.Verdict, error) 
 // advance, because the kubelet can remove the log soon.
 func (h *Handler) observe(ctx context.Context, j *job) (err error) {
 	e := j.Exit
+	if e.Code == 0 { // rarely a crash, and then the step confirm reports the wait
+		ctx = identity.WithoutCrash(ctx)
+	}
 	if e.Log == nil {
 		h.readKills(ctx, e)
 	}

@@ -43,6 +43,11 @@ func (s *Sources) identify(ctx context.Context, c *Container, crash time.Time) e
 	k := s.Kubernetes
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	// The file of a known pod does not wait for kube-apiserver.
+	suffices := func(p *pod) bool { return p != nil && p.NS != nil && !p.deletedBefore(crash) }
+	if suffices(k.cache.at(c.Namespace, c.Pod, crash)) {
+		ctx = WithoutCrash(ctx)
+	}
 	ns, err := k.namespaces.get(ctx, c.Namespace, time.Time{})
 	if err != nil {
 		err = fmt.Errorf("get namespace %s: %w", c.Namespace, err)
@@ -51,7 +56,7 @@ func (s *Sources) identify(ctx context.Context, c *Container, crash time.Time) e
 	}
 	p := k.cache.at(c.Namespace, c.Pod, crash)
 	if err != nil {
-		if p == nil || p.NS == nil || p.deletedBefore(crash) {
+		if !suffices(p) {
 			return err
 		}
 		ns = *p.NS

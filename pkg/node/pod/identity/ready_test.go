@@ -100,6 +100,14 @@ func TestOutageMakesANodeUnreadyOnlyWhileACrashWaits(t *testing.T) {
 		"a snapshot waits": {step: func(t *testing.T, c *trackedCluster, w Container) {
 			_, _ = c.Confirm(WithoutCrash(t.Context()), w, time.Now())
 		}},
+		"a known pod writes core files": {step: func(t *testing.T, c *trackedCluster, _ Container) {
+			c.identify(t, at(150))
+		}},
+		"the core file of another pod waits": {unready: true, step: func(t *testing.T, c *trackedCluster, _ Container) {
+			d := crash(at(150))
+			d.Spec.PodName = "other"
+			_ = c.sources(nil).Identify(t.Context(), d)
+		}},
 		"a crash waits": {unready: true, step: func(t *testing.T, c *trackedCluster, w Container) {
 			_, _ = c.Confirm(t.Context(), w, time.Now())
 		}},
