@@ -37,12 +37,13 @@ spec:
         resources: {limits: {memory: 64Mi}}
 `
 
-// paymentsService is the address at which orders expects payments.
+// paymentsService is the address at which orders expects payments. It is headless, so its name
+// resolves only while payments has a ready pod.
 const paymentsService = `---
 apiVersion: v1
 kind: Service
 metadata: {name: payments}
-spec: {selector: {app: payments}, ports: [{port: 8080}]}
+spec: {selector: {app: payments}, ports: [{port: 8080}], clusterIP: None}
 `
 
 // shopProgram returns the path of a version of the shop, which hack/demo.sh has compiled.

@@ -15,8 +15,9 @@ import (
 )
 
 // startDNS resolves the names of Services for the pods of the node. Since no kube-proxy runs, the
-// answer is the address of a pod, so the port of the Service and that of the pod must be equal. The
-// server ends with the process.
+// answer is the address of a pod, so the port of the Service and that of the pod must be equal.
+// Without a ready pod, a name does not resolve, which other clusters do only for headless Services.
+// The server ends with the process.
 func (n *Node) startDNS(ctx context.Context) error {
 	client, err := n.Cluster.Client(n.Cluster.Admin)
 	if err != nil {

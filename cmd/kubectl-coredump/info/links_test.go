@@ -58,6 +58,26 @@ func TestServiceWithoutPodsIsLinkedWhateverTheWording(t *testing.T) {
 	}
 }
 
+func TestOnlyAHeadlessServiceExplainsAFailedLookup(t *testing.T) {
+	for _, log := range []string{
+		"FATAL dial tcp: lookup db on 10.96.0.10:53: no such host",
+		"FATAL dial tcp: lookup db on 10.96.0.10:53: read udp 10.1.0.9:4000->10.96.0.10:53: i/o timeout",
+		`nginx: [emerg] host not found in upstream "db" in /app/nginx.conf:3`,
+		"FATAL NXDOMAIN (db:5432)",
+		"FATAL cannot connect to db:5432\nsocket.gaierror: [Errno -2] Name or service not known",
+	} {
+		t.Run(log, func(t *testing.T) {
+			s := newScene(t)
+			_, service := s.fullDatabase()
+			s.crash(s.ready("pay"), strings.Split(log, "\n")...)
+			expectOutput(s.Cluster, "info", "!fail to reach", "Service db has a cluster IP, so its name should resolve")
+			expectOutput(s.Cluster, "info -o json", `!"cause"`)
+			service.Spec.ClusterIP = corev1.ClusterIPNone
+			expectOutput(s.Cluster, "info", payBelowDatabase)
+		})
+	}
+}
+
 func TestOwnServiceIsNoLink(t *testing.T) {
 	s := newScene(t)
 	db, _ := s.database()

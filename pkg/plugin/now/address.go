@@ -22,7 +22,7 @@ type address struct {
 	names []string
 	ips   []netip.Addr
 	port  int32 // 0 if the line has none, or several
-	// unresolved is true if the line says that a name was not found.
+	// unresolved is true if the line says that the lookup of a name has failed.
 	unresolved bool
 	// logged is the time of the line.
 	logged time.Time
@@ -41,7 +41,8 @@ const (
 )
 
 var (
-	unresolved   = regexp.MustCompile(noName)
+	// unresolved also matches the errors of Go about a name server that does not answer.
+	unresolved   = regexp.MustCompile(noName + `|\blookup \S+(?: on \S+)?: `)
 	networkError = regexp.MustCompile(noName + `|connection (?:to \S+ )?refused|\beconnrefused\b|\betimedout\b|timed out|` +
 		`(?:i/o|connect|connection) ?timeout|timeout expired|deadline exceeded|(?:failed to|not|n't|unable to) connect|` +
 		`no route to host|unreachable|\behostunreach\b`)
@@ -75,10 +76,15 @@ func isNetworkError(line string) bool {
 	return networkError.MatchString(strings.ToLower(line)) && slices.Contains(networkClasses, lastwords.ClassOf(line))
 }
 
+// isUnresolved reports whether a line says that the lookup of a name has failed.
+func isUnresolved(line string) bool {
+	return unresolved.MatchString(strings.ToLower(line[:min(len(line), maxLine)]))
+}
+
 // parseAddress returns the address in a network error. If waits is true, the line is from an init
 // container, and can also say what that waits for.
 func parseAddress(line string, waits bool) (a address) {
-	a.unresolved = unresolved.MatchString(strings.ToLower(line[:min(len(line), maxLine)]))
+	a.unresolved = isUnresolved(line)
 	line = onlyPeers(line)
 	var ports []int32
 	add := func(host, port string) {

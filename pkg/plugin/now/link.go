@@ -280,6 +280,8 @@ func (r *reader) aboutService(p peer, client *workload) (fact string, cause *wor
 	switch {
 	case s.Spec.Type == corev1.ServiceTypeExternalName:
 		return it + " is another name for " + cli.Line(s.Spec.ExternalName) + ".", nil
+	case hasClusterIP(s) && client.failsToResolve():
+		return it + " has a cluster IP, so its name should resolve even without a ready pod.", nil
 	case hasClusterIP(s) && client.address.port != 0 && target == "":
 		return fmt.Sprintf("%s has no port %d, only %s.", it, client.address.port, some(ports)), nil
 	case len(s.Spec.Selector) == 0:
@@ -317,6 +319,15 @@ func (r *reader) aboutService(p peer, client *workload) (fact string, cause *wor
 		return fact, behind[0]
 	}
 	return fact, nil
+}
+
+// failsToResolve reports whether a workload has failed to look up its address. An error can name
+// the address in one line, and have its class from another.
+func (w *workload) failsToResolve() bool {
+	if c := w.explained; c != nil && c.Spec.Process.Exit != nil && c.Spec.Process.Exit.ErrorClass == "NameNotResolved" {
+		return true
+	}
+	return w.address.unresolved
 }
 
 // selectsNothing returns the sentence about a Service without pods, for a reader of a namespace.

@@ -49,6 +49,7 @@ func mentionsIn(lines []entry) (all []mention) {
 
 func (m mention) address() address {
 	a := parseAddress("://"+m.authority, false)
+	a.unresolved = isUnresolved(m.line)
 	a.logged = m.logged
 	return a
 }
