@@ -13,7 +13,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 )
 
@@ -218,4 +220,57 @@ func TestCaughtFaultQuotesTheLineWithItsSignal(t *testing.T) {
 		l.Run(args...)
 		l.expectLines("exit code 2 after SIGSEGV", "log: "+subject)
 	}
+}
+
+func TestErrorsWithEqualTimesKeepTheOrderOfTheLog(t *testing.T) {
+	const key, listener, health = "ERROR cannot read tls.key", "ERROR the listener has failed", "ERROR no health endpoint"
+	log := strings.Join([]string{key, listener, key, stopPanic, health}, "\n")
+	l := newDoubleLoop(t, twoFailures{code: 143, killed: true, log: log, logAt: 100})
+	l.Run("info", cart)
+	l.expectLines("1:40  log: "+key+" (2 times)\n", "1:40  log: "+listener, "1:40  log: "+panicLine, "1:40  log: "+health, "1:59  kubelet")
+}
+
+func TestKillsOfEarlierRunsAreQuotedWithTheirCountAndAge(t *testing.T) {
+	const kills = "The kubelet has reported 6 kills of this container, the last 8 minutes ago: " + probeTitle + "."
+	r := randomRun{trace: 119, stop: 119, code: 2, probe: usualProbe, last: 9, records: "none"}
+	l, _ := r.play(t)
+	for _, args := range [][]string{{"info"}, {"info", cart}} {
+		l.Run(args...)
+		l.expectLines(cart+": "+panicTitle, kills)
+	}
+	r.records = "all"
+	for _, r.last = range []int{1, 9} {
+		l, _ = r.play(t)
+		for _, args := range [][]string{{"info"}, {"info", cart}} {
+			l.Expect(0, []string{afterProbe + panicTitle}, args...)
+			l.expectNone("has reported")
+		}
+	}
+}
+
+func TestOverviewShowsTheHangAlthoughASnapshotIsTheNewestRecord(t *testing.T) {
+	const hang = "Deadlock in refresh_cache"
+	for _, last := range []int{1, 9} {
+		l, _ := randomRun{stop: 119, code: 1, probe: usualProbe, last: last, records: "all"}.play(t)
+		l.looping.Annotations = map[string]string{coredump.SnapshotAnnotation: "app,unready"}
+		crash.SetDetails(l.Crashes[last].Status.Summary, hang)
+		l.add(last+1, last+1, time.Minute).Spec.Process.Snapshot = true
+		l.Elapsed += 2 * time.Minute
+		l.Expect(0, []string{cart + ": " + probeTitle + ": " + hang}, "info")
+	}
+}
+
+func TestLabelsOfOneRunAgree(t *testing.T) {
+	r := randomRun{errorLine: 100, stop: 119, code: 143, probe: usualProbe, last: 9, records: "all"}
+	l, _ := r.play(t)
+	text := l.ask(page, cart).text
+	if !strings.Contains(text, "The run, from") || !strings.Contains(text, "in another run: ") || strings.Contains(text, "(earlier run)") {
+		t.Errorf("the page is\n%s\nwant the stop of its run, with the message of another run", text)
+	}
+
+	l = newDoubleLoop(t, twoFailures{code: 143, killed: true, log: redisError})
+	l.exits(1, 3)
+	l.Crashes[1].Status.Log = v1alpha1.LogSkipped
+	l.Run("info", cart)
+	l.expectLines("The newest run, from its start", "End of the log (similar crash)")
 }

@@ -34,7 +34,7 @@ func TestFailedProbeDoesNotHideTheLog(t *testing.T) {
 	finished, _ := time.Parse(time.RFC3339Nano, strings.TrimSpace(stamp))
 	run := crash.End{Finished: finished, Kill: exit.Ending}
 	for text, want := range map[string]string{
-		"a\nb\nwaiting for postgres": "kubelet: " + probe + "|end of the log: b|end of the log: waiting for postgres",
+		"a\nb\nwaiting for postgres": "kubelet: " + probe + "|end of the log: waiting for postgres",
 		probe:                        "kubelet: " + probe, // nodes store this instead of an empty log
 	} {
 		log := strings.ReplaceAll("\n"+text, "\n", "\n"+stamp+"stderr ")
@@ -54,19 +54,30 @@ func TestExcerptOfAKillHasTheLinesBeforeTheStop(t *testing.T) {
 		stop      int64
 	}{
 		"error before the stop": {
-			"10 ERROR old|70 ERROR no redis|80 INFO waiting|" + shutdown, "log, 20 seconds before the stop: ERROR no redis", 10,
+			"10 ERROR old|70 ERROR no redis|80 INFO waiting|" + shutdown,
+			"log, 20 seconds before the stop: ERROR no redis|end of the log: INFO waiting", 10,
+		},
+		"error in the last line": {"60 INFO a|70 ERROR no redis|" + shutdown, "log, 20 seconds before the stop: ERROR no redis", 10},
+		"structured error in the last line": {
+			`70 {"level":"error","msg":"no redis"}|` + shutdown, "log, 20 seconds before the stop: no redis", 10,
+		},
+		"no error": {"60 INFO a|70 INFO b|" + shutdown, "end of the log: INFO b", 10},
+		"uncaught error after the stop": {
+			"70 ERROR no redis|80 INFO b|95 " + java + "|95 \tat Main.main(Main.java:3)",
+			"log, 20 seconds before the stop: ERROR no redis|end of the log: INFO b|log, 5 seconds before the exit: " + java, 10,
 		},
 		"the probe has passed since": {
-			"58 ERROR old|60 INFO a|70 INFO b|71 \tat Main.run(Main.java:3)|" + shutdown, "end of the log: INFO a|end of the log: INFO b", 10,
+			"58 ERROR old|60 INFO a|70 INFO b|71 \tat Main.run(Main.java:3)|" + shutdown,
+			"log, 32 seconds before the stop: ERROR old|end of the log: INFO b", 10,
 		},
 		"uncaught error": {
 			"60 " + java + "|60 \tat Main.main(Main.java:3)|" + shutdown, "log, 30 seconds before the stop: " + java, 10,
 		},
 		"uncaught error, and the probe has passed since": {
 			"2 " + java + "|2 \tat Main.main(Main.java:3)|70 INFO b", "log, 88 seconds before the stop: " + java +
-				"|end of the log: " + java + "|end of the log: INFO b", 10,
+				"|end of the log: INFO b", 10,
 		},
-		"unknown stop": {"10 ERROR old|80 INFO waiting", "log, 90 seconds before the exit: ERROR old", -1},
+		"unknown stop": {"10 ERROR old|80 INFO waiting", "log, 90 seconds before the exit: ERROR old|end of the log: INFO waiting", -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			start := time.Unix(1_800_000_000, 0).UTC()

@@ -21,26 +21,25 @@ const lastBeforeKill = 2
 // InRun returns the log of an exit with the run that has written it.
 //
 // A program that is killed often logs its shutdown last. An excerpt therefore has the last error
-// before the stop, unless the probe has passed since. Otherwise it has the last lines before the
-// stop, which often say what the program was waiting for. It also has an uncaught error that does
-// not explain the exit code.
+// before the stop, and then the last line before the stop, which often says what the program was
+// waiting for. Either can be the cause. It also has an uncaught error that does not explain the
+// exit code.
 func (l Log) InRun(podUID string, run crash.End) Log {
 	l.PodUID = podUID
 	l.Run = run
 	if run.Kill == "" && !lastwords.IsStopCode(run.Code) {
 		return l
 	}
-	var last lastwords.Error
 	for _, e := range l.Errors() {
 		if e.Fatal && !slices.Contains(l.Words.Lines, e.Text) {
-			l.errors = []Line{l.quote(e)}
+			l.uncaught = l.quote(e)
 		}
-		if run.Kill.ByProbe() && !run.Stop.Precedes(e.Time) && !run.Stop.PassedSince(e.Time) {
-			last = e
+		if run.Kill.ByProbe() && !run.Stop.Precedes(e.Time) {
+			l.lastError = l.quote(e)
 		}
 	}
-	if l.hasCause = last.Text != ""; l.hasCause && !last.Fatal {
-		l.errors = append(l.errors, l.quote(last))
+	if l.uncaught == l.lastError {
+		l.uncaught = Line{}
 	}
 	if run.Kill != "" {
 		until := cmp.Or(run.Stop.Time, run.Finished.Add(time.Hour)) // the times of lines can be late
@@ -72,7 +71,18 @@ func (l Log) Continue(later []byte) []byte {
 }
 
 // Quotes returns the errors that InRun has found for an excerpt.
-func (l Log) Quotes() []Line { return slices.Clone(l.errors) }
+func (l Log) Quotes() []Line { return present(l.uncaught, l.lastError) }
+
+// quotes reports whether Quotes has a line of the log. It shortens a structured one.
+func (l Log) quotes(line Line) bool {
+	m := logline.Read(logline.Line{Content: []byte(line.Text)})
+	return slices.ContainsFunc(l.Quotes(), func(q Line) bool { return q.Text == line.Text || m.IsQuotedAs(q.Text) })
+}
+
+// present returns the lines that are not zero.
+func present(lines ...Line) []Line {
+	return slices.DeleteFunc(lines, func(l Line) bool { return l == Line{} })
+}
 
 // IsFrom reports whether Text is the whole end of a run in a pod.
 func (l Log) IsFrom(podUID string, run crash.End) bool {

@@ -6,6 +6,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -36,7 +37,8 @@ type Timeline struct {
 // LineKind says what a line of a timeline describes.
 type LineKind string
 
-// The kinds of lines, in their order within one second. Lines that follow the stop come after it.
+// The kinds of lines, in their order within one second. Lines of the log keep their own order, and
+// those that follow the stop come after it.
 const (
 	ErrorLine LineKind = "error"
 	TraceLine LineKind = "trace"
@@ -129,9 +131,9 @@ func (e *Explanation) setTimeline(evidence *Evidence) {
 		return
 	}
 	t := &Timeline{finished: course.Finished, estimated: course.Estimated}
-	t.name(whichRun(course, e.crash, ownLog && !log.RepeatEnd.IsZero()))
+	t.name(whichRun(course, e.crash, ownLog && e.Log.Similar, ownLog && !log.RepeatEnd.IsZero()))
 	e.Timeline = t
-	all := slices.Concat(e.coreMoments(course), traceMoments(course, errors), stopMoments(evidence, log, ownLog), e.endMoments(course))
+	all := slices.Concat(e.coreMoments(course), recordedTrace(course, fatal >= 0), stopMoments(evidence, log, ownLog), e.endMoments(course))
 	if ownLog && e.crash.Spec.Process.Exit == nil {
 		inHead := func(line lastwords.Error) bool { return slices.Contains(e.Log.Words.Lines, line.Text) && !line.Fatal }
 		errors = slices.DeleteFunc(withLastWords(errors, log), inHead)
@@ -151,13 +153,13 @@ func (e *Explanation) setTimeline(evidence *Evidence) {
 	}
 }
 
-// whichRun says how a course relates to the explained crash. newest says that the course is known
-// to be that of the newest run.
-func whichRun(course *crash.Course, c *v1alpha1.PodCrash, newest bool) string {
+// whichRun says how a course relates to the explained crash. similar says that the log of the
+// course is marked as that of another crash, and newest that it is known to be from the newest run.
+func whichRun(course *crash.Course, c *v1alpha1.PodCrash, similar, newest bool) string {
 	switch last := c.LastTime(); {
 	case course.Finished.Before(last):
 		return earlierRun
-	case !course.Started.After(last):
+	case !course.Started.After(last) && !similar:
 		return ownRun
 	case newest:
 		return newestRun
@@ -244,13 +246,10 @@ func (e *Explanation) otherRecord(c *v1alpha1.PodCrash) string {
 	return c.Name
 }
 
-// traceMoments returns the line with the uncaught error, from the log or else from the record.
-func traceMoments(course *crash.Course, errors []lastwords.Error) []moment {
-	if i := slices.IndexFunc(errors, func(e lastwords.Error) bool { return e.Fatal }); i >= 0 {
-		return []moment{{TimelineLine{Kind: TraceLine, Text: "log: " + errors[i].Text}, errors[i].Time}}
-	}
+// recordedTrace returns the line with the uncaught error of the record, unless that is in the log.
+func recordedTrace(course *crash.Course, inLog bool) []moment {
 	c := course.Exit
-	if c == nil || !crash.IsUncaught(c) {
+	if inLog || c == nil || !crash.IsUncaught(c) {
 		return nil
 	}
 	s := c.Status.Summary
@@ -262,25 +261,23 @@ func traceMoments(course *crash.Course, errors []lastwords.Error) []moment {
 }
 
 // stopMoments returns the line of the kubelet, if it has killed the run. log is that of the exit.
+// The stop belongs to the run even if the message does not.
 func stopMoments(evidence *Evidence, log crashlog.Log, ownLog bool) []moment {
 	course := evidence.Course
 	if !course.Killed() {
 		return nil
 	}
-	quotes := []crashlog.Line{log.Kubelet()}
-	if !ownLog {
-		log.Similar = true
-		log.MarkOrigin(quotes)
-	}
+	quote := cmp.Or(log.Kubelet(), evidence.ProbeOutput)
 	ending := cmp.Or(course.Stop.Probe, course.Kill)
 	line := TimelineLine{Kind: StopLine, Text: "kubelet: " + text.Ending(ending)}
-	switch {
-	case quotes[0].Text != "":
-		line.Text = quotes[0].Label + ": " + quotes[0].Text
-	case evidence.ProbeOutput.Text != "":
-		line.Text = evidence.ProbeOutput.Label + ": " + evidence.ProbeOutput.Text
-	case ending == v1alpha1.EndingKubelet:
+	if ending == v1alpha1.EndingKubelet {
 		line.Text = "probably " + text.Ending(ending)
+	}
+	switch ofOtherRun := quote.IsFromEarlierRun() || log.ByKubelet && !ownLog; {
+	case quote.Text != "" && ofOtherRun:
+		line.Text += "; its message in another run: " + quote.Text
+	case quote.Text != "":
+		line.Text = quote.Label + ": " + quote.Text
 	}
 	return []moment{{line, course.Stop.Time}}
 }
@@ -310,17 +307,20 @@ func withLastWords(errors []lastwords.Error, log crashlog.Log) []lastwords.Error
 	return append(errors, lastwords.Error{Time: log.Run.Finished.Add(-log.Words.Before), Text: best})
 }
 
-// errorMoments returns at most n lines for the different errors that were logged last. Only one of
-// them begins after the stop, because such errors are consequences.
+// errorMoments returns at most n lines: the uncaught error, and the different errors that were
+// logged last. Only one of those begins after the stop, because such errors are consequences. Lines
+// with equal times keep their order: CRI-O gives all lines of one write the same time.
 func errorMoments(stop crash.Stop, errors []lastwords.Error, n int) (all []moment) {
 	type repeats struct {
-		first lastwords.Error
+		first int // index in errors
 		count int64
 	}
 	var newest []*repeats
 	byGist := map[string]*repeats{}
-	for _, e := range slices.Backward(errors) {
+	shown := map[int]TimelineLine{}
+	for i, e := range slices.Backward(errors) {
 		if e.Fatal {
+			shown[i] = TimelineLine{Kind: TraceLine, Text: "log: " + e.Text}
 			continue
 		}
 		gist := lastwords.Words{Lines: []string{e.Text}}.Gist()
@@ -328,18 +328,21 @@ func errorMoments(stop crash.Stop, errors []lastwords.Error, n int) (all []momen
 			byGist[gist] = &repeats{}
 			newest = append(newest, byGist[gist])
 		}
-		byGist[gist].first = e
+		byGist[gist].first = i
 		byGist[gist].count++
 	}
 	hasConsequence := false
 	for _, r := range newest {
-		isConsequence := stop.Precedes(r.first.Time)
-		if len(all) < n && (!isConsequence || !hasConsequence) {
+		isConsequence := stop.Precedes(errors[r.first].Time)
+		if len(shown) < n && (!isConsequence || !hasConsequence) {
 			hasConsequence = hasConsequence || isConsequence
-			all = append(all, moment{TimelineLine{Kind: ErrorLine, Text: "log: " + r.first.Text + times(r.count)}, r.first.Time})
+			shown[r.first] = TimelineLine{Kind: ErrorLine, Text: "log: " + errors[r.first].Text + times(r.count)}
 		}
 	}
-	slices.SortFunc(all, func(a, b moment) int { return a.at.Compare(b.at) })
+	for _, i := range slices.Sorted(maps.Keys(shown)) {
+		all = append(all, moment{shown[i], errors[i].Time})
+	}
+	slices.SortStableFunc(all, func(a, b moment) int { return a.at.Compare(b.at) })
 	return all
 }
 

@@ -5,6 +5,7 @@ package inquiry
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -15,11 +16,13 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/podstate"
 	"example.io/coredump/pkg/util/duration"
+	"example.io/coredump/pkg/util/words"
 )
 
 // usualGrace is the time after its stop in which a run is assumed to continue, if only the Events
@@ -27,8 +30,9 @@ import (
 const usualGrace = corev1.DefaultTerminationGracePeriodSeconds * time.Second
 
 // AddCourse sets the fields of the evidence that describe the run of a crash: Pair, Course,
-// ExitLog, ProbeOutput and ProbeBefore. Log must be set before, if the reader is Private. records
-// is the result of Session.RecordsAround, or nil if no other record can belong to the run.
+// ExitLog, ProbeOutput and ProbeBefore. It can add to Notes. Log must be set before, if the reader
+// is Private. records is the result of Session.RecordsAround, or nil if no other record can belong
+// to the run.
 //
 // The facts about a run come from the first source that has it: the record of its exit, the status
 // of its pod, or the Event of its kill.
@@ -54,6 +58,29 @@ func (r Reader) AddCourse(ctx context.Context, to *explain.Evidence, c *v1alpha1
 		r.addCourseOfCore(ctx, to, c, records)
 	}
 	r.addStop(ctx, to, c)
+	to.Notes = append(to.Notes, sentences(r.otherKills(ctx, to.Course, c))...)
+}
+
+// otherKills returns a sentence about the kills by a probe in the Events of a container, or "" if
+// the run of a crash is known to have one. The kubelet omits those Events late in a loop, so the
+// sentence does not say how this run has ended. course can be nil.
+func (r Reader) otherKills(ctx context.Context, course *crash.Course, c *v1alpha1.PodCrash) string {
+	if course != nil && course.Killed() && course.Kill != v1alpha1.EndingKubelet {
+		return ""
+	}
+	run := &podexit.Run{Finished: c.LastTime()}
+	kill := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard).LastKill
+	// An Event has the times of two kills. If one follows the exit, none is missing for this run.
+	refuted := c.Spec.Process.Exit != nil && kill.Time.After(run.Finished) && kill.Count <= 2
+	if refuted || !kill.Ending.ByProbe() {
+		return ""
+	}
+	when := duration.Words(r.Now().Sub(kill.Time)) + " ago"
+	if kill.Count > 1 {
+		when = "the last " + when
+	}
+	return fmt.Sprintf("The kubelet has reported %s of this container, %s: %s.",
+		words.Count(max(kill.Count, 1), "kill"), when, text.Ending(kill.Ending))
 }
 
 // with returns records that include c. It does not change their array.
@@ -262,8 +289,8 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 		course.Stop = crash.Stop{Probe: events.Probe, Time: events.Stop, Threshold: roleIn(runs).Timing(events.Probe).Threshold}
 	}
 	if needsOutput && course.Killed() && events.Output != "" {
-		words := lastwords.Words{Lines: events.OutputLines()}
-		to.ProbeOutput = crashlog.Log{Words: words, ByKubelet: true}.Kubelet()
+		output := lastwords.Words{Lines: events.OutputLines()}
+		to.ProbeOutput = crashlog.Log{Words: output, ByKubelet: true}.Kubelet()
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
@@ -193,6 +194,21 @@ func (r *reader) groupName(w *workload) string {
 // isKill reports whether the kubelet has ended the run of a record because it had failed.
 func isKill(c *v1alpha1.PodCrash) bool {
 	return c.Spec.Process.Exit != nil && c.Spec.Process.Exit.Ending.ByKubelet()
+}
+
+// mayHaveSnapshot reports whether the record of an end, which can be nil, can say where the program
+// was waiting before its kill.
+func mayHaveSnapshot(p *corev1.Pod, end *v1alpha1.PodCrash) bool {
+	return end != nil && isKill(end) && p.Annotations[coredump.SnapshotAnnotation] != ""
+}
+
+// namesProbe reports whether a record, which can be nil, names the probe that has ended its run.
+func namesProbe(c *v1alpha1.PodCrash) bool {
+	if c == nil || c.Spec.Process.Exit == nil {
+		return false
+	}
+	e := c.Spec.Process.Exit
+	return e.Probe != nil || e.Ending.ByProbe() && e.Ending != v1alpha1.EndingKubelet
 }
 
 // namesKill reports whether a record knows a kill that the Events no longer show for an end, which
