@@ -69,6 +69,9 @@ func (r Reader) otherKills(ctx context.Context, course *crash.Course, c *v1alpha
 		return ""
 	}
 	run := &podexit.Run{Finished: c.LastTime()}
+	if c.Spec.Process.Exit == nil { // the kill can follow the core
+		run.Finished = run.Finished.Add(usualGrace)
+	}
 	kill := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard).LastKill
 	// An Event has the times of two kills. If one follows the exit, none is missing for this run.
 	refuted := c.Spec.Process.Exit != nil && kill.Time.After(run.Finished) && kill.Count <= 2
