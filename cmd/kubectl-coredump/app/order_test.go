@@ -185,7 +185,7 @@ func TestAnyOrderOfFailuresIsShownAndNoWordClaimsAnother(t *testing.T) {
 				}
 			}
 			first, _, _ := strings.Cut(text, "\n")
-			if problem := r.falseOrder(first, text); problem != "" {
+			if problem := r.falseOrder(first, text, hasExit); problem != "" {
 				fail("%s", problem)
 			}
 			if public := l.ask("report", cart).text; strings.Contains(public, password) {
@@ -212,6 +212,13 @@ func failuresIn(text string) []string {
 	return titleWords.FindAllString(title, -1)
 }
 
+// hidesKill reports whether no Event, record or exit code shows the kill of the last run. See "The
+// timeline" in docs/reference/exits.md.
+func (r randomRun) hidesKill(hasExit bool) bool {
+	ownCode := r.code == 1 || r.code == 2
+	return r.stop > 0 && r.last >= runsWithEvents && !hasExit && ownCode
+}
+
 // shown returns an expression for each failure that a record, a log or an Event still shows.
 func (r randomRun) shown(hasExit bool) (failures []string) {
 	hasCore := r.core > 0 && r.records != "none"
@@ -221,10 +228,13 @@ func (r randomRun) shown(hasExit bool) (failures []string) {
 	if hasCore {
 		failures = append(failures, childTitle)
 	}
-	if r.trace > 0 && hasLog && (hasTimeline || !hasCore) {
+	// While the core of the newest run waits, only the Events describe the run before it.
+	onlyOrder := r.records == "waiting" && r.last == 1 && hasCore && r.stop > 0 && !hasExit
+	hidesTrace := onlyOrder && r.code == 139
+	if r.trace > 0 && hasLog && (hasTimeline || !hasCore) && !hidesTrace {
 		failures = append(failures, panicLine+"|"+panicTitle)
 	}
-	if r.errorLine > 0 && hasLog && hasTimeline {
+	if r.errorLine > 0 && hasLog && hasTimeline && !onlyOrder && !r.hidesKill(hasExit) {
 		failures = append(failures, redisError)
 	}
 	if r.stop > 0 {
@@ -234,7 +244,7 @@ func (r randomRun) shown(hasExit bool) (failures []string) {
 }
 
 // falseOrder returns a sentence if the title, a note or the timeline has a wrong order or time.
-func (r randomRun) falseOrder(title, text string) string {
+func (r randomRun) falseOrder(title, text string, hasExit bool) string {
 	// The first failure of the probe can have begun this early.
 	failing := r.stop - int((r.probe.FailureThreshold-1)*r.probe.PeriodSeconds+r.probe.TimeoutSeconds)
 	seconds := map[string]int{childTitle: r.core, panicTitle: r.trace, probeTitle: failing}
@@ -242,7 +252,7 @@ func (r randomRun) falseOrder(title, text string) string {
 	if named := failuresIn(title); len(named) > 1 && stopIsKnown && seconds[named[0]] > seconds[named[1]] {
 		return "the title has the wrong order"
 	}
-	if followsStop := r.stop > 0 && r.core > r.stop; followsStop {
+	if followsStop := r.stop > 0 && r.core > r.stop; followsStop && !r.hidesKill(hasExit) {
 		if slices.Equal(failuresIn(title), []string{childTitle}) || strings.Contains(text, "killed the container after") {
 			return "a core that follows the stop is blamed for the kill"
 		}
