@@ -47,7 +47,7 @@ tests e2e-short make e2e SHORT=1
 
 if [ "$layers" = all ]; then
   mv /tmp/coredump-test-e2e.logs $dir/e2e-short.logs 2>/dev/null || true # e2e would replace them
-  for layer in test-integration e2e test-race e2e-vm test-unit-vm e2e-k3s test-demo; do
+  for layer in test-integration e2e test-race test-orders e2e-vm test-unit-vm e2e-k3s test-demo; do
     tests $layer make $layer
   done
   tests soak make soak SOAK=1m

@@ -59,7 +59,7 @@ func TestStagesRunInOrderUntilTheBuildOrACheckFails(t *testing.T) {
 		`test-unit PKG=mail shop RUN=^(TestCart|TestPay|TestSend)\b`, "test-integration SHORT=1", "e2e SHORT=1",
 	}
 	all := slices.Concat(ci, []string{
-		"test-integration", "e2e", "test-race", "e2e-vm", "test-unit-vm", "e2e-k3s", "test-demo", "soak SOAK=1m",
+		"test-integration", "e2e", "test-race", "test-orders", "e2e-vm", "test-unit-vm", "e2e-k3s", "test-demo", "soak SOAK=1m",
 	})
 	for name, c := range map[string]struct {
 		layers, fails string

@@ -26,6 +26,8 @@ var orderSeeds = flag.Uint64("seeds", 100, "number of runs for the test of the o
 
 const (
 	redisError = "ERROR cannot reach redis with " + password
+	// cacheError follows redisError in a run with equal times.
+	cacheError = "ERROR the cache is unavailable"
 	panicLine  = "panic: no queue"
 	panicTitle = "Go panic in main.stop"
 	// runsWithEvents is the number of runs after which the kubelet sends no more Events.
@@ -42,6 +44,8 @@ type randomRun struct {
 	// records is "none", "all", "waiting" if those of the last run wait on the node, or "only" if
 	// the pod is gone.
 	records string
+	// equalTimes is true if all lines of a second have the same time, as CRI-O dates one write.
+	equalTimes bool
 }
 
 func newRandomRun(seed uint64) (r randomRun) {
@@ -69,13 +73,15 @@ func newRandomRun(seed uint64) (r randomRun) {
 	r.code = int32(oneOf(codes...))
 	r.last = oneOf(0, 1, 9)
 	r.records = []string{"none", "all", "all", "waiting", "only"}[random.IntN(5)]
+	r.equalTimes = random.IntN(2) == 0
 	return r
 }
 
 func (r randomRun) String() string {
-	return fmt.Sprintf("core at %d, trace at %d, error at %d, stop at %d, code %d, %d restarts, records: %s, probe: delay %d, %d times %d s",
+	return fmt.Sprintf("core at %d, trace at %d, error at %d, stop at %d, code %d, %d restarts, records: %s, probe: delay %d, %d times %d s, "+
+		"equal times: %t",
 		r.core, r.trace, r.errorLine, r.stop, r.code, r.last, r.records,
-		r.probe.InitialDelaySeconds, r.probe.FailureThreshold, r.probe.PeriodSeconds)
+		r.probe.InitialDelaySeconds, r.probe.FailureThreshold, r.probe.PeriodSeconds, r.equalTimes)
 }
 
 // log returns the log of a run of the loop. Ordinary lines follow each failure, so that the end of
@@ -85,7 +91,9 @@ func (r randomRun) log(n int) string {
 	for second := range int(doubleRun/time.Second) + 1 {
 		at := startOfRun(n).Add(time.Duration(second) * time.Second)
 		write := func(text string) {
-			at = at.Add(200 * time.Millisecond)
+			if !r.equalTimes {
+				at = at.Add(200 * time.Millisecond)
+			}
 			for line := range strings.SplitSeq(text, "\n") {
 				fmt.Fprintln(&log, at.Format(time.RFC3339Nano), line)
 			}
@@ -93,6 +101,9 @@ func (r randomRun) log(n int) string {
 		write("INFO handled order " + strings.Repeat("x", second%20))
 		if second == r.errorLine && second > 0 {
 			write(redisError)
+			if r.equalTimes && r.errorLine < r.stop { // a timeline has only one error after the stop
+				write(cacheError)
+			}
 		}
 		if second == r.trace && second > 0 {
 			write(stopPanic)
@@ -166,40 +177,78 @@ var timedLine = regexp.MustCompile(`(?m)^  (\d):(\d\d)  (.*)$`)
 
 func TestAnyOrderOfFailuresIsShownAndNoWordClaimsAnother(t *testing.T) {
 	for seed := range *orderSeeds {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			r := newRandomRun(seed)
-			l, hasExit := r.play(t)
-			l.Run("info", cart)
-			text := l.Out.String()
-			fail := func(format string, args ...any) {
-				t.Helper()
-				t.Fatalf("the run has: %s\n%s\ninfo prints:\n%s", r, fmt.Sprintf(format, args...), text)
-			}
-			if lines := strings.Count(text, "\n"); lines > 30 {
-				fail("info prints %d lines, want at most 30", lines)
-			}
-			onPage := l.ask(page, cart).text
-			for _, failure := range r.shown(hasExit) {
-				if want := regexp.MustCompile(failure); !want.MatchString(text) || !want.MatchString(onPage) {
-					fail("info and the page must show %q", failure)
-				}
-			}
-			first, _, _ := strings.Cut(text, "\n")
-			if problem := r.falseOrder(first, text, hasExit); problem != "" {
-				fail("%s", problem)
-			}
-			if public := l.ask("report", cart).text; strings.Contains(public, password) {
-				fail("a report without the log has a secret:\n%s", public)
-			}
-			if r.records == "only" {
-				return
-			}
-			l.Run("info")
-			_, overview, _ := strings.Cut(l.Out.String(), cart+": ")
-			if got, want := failuresIn(overview), failuresIn(first); !slices.Equal(got, want) {
-				fail("the title of the overview has %q, want %q:\n%s", got, want, &l.Out)
-			}
-		})
+		t.Run(fmt.Sprint(seed), newRandomRun(seed).check)
+	}
+}
+
+// The keys are the seeds that have found these rare runs.
+func TestRareOrdersOfFailuresAreShown(t *testing.T) {
+	probe := func(delay, period, threshold int32) corev1.Probe {
+		return corev1.Probe{InitialDelaySeconds: delay, PeriodSeconds: period, TimeoutSeconds: 1, FailureThreshold: threshold}
+	}
+	for seed, r := range map[int]randomRun{
+		153:  {30, 111, 120, 120, 1, probe(0, 2, 1), 9, "none", true},
+		185:  {120, 113, 113, 115, 2, probe(60, 10, 3), 9, "all", true},
+		190:  {113, 113, 114, 115, 1, probe(60, 2, 3), 9, "only", false},
+		195:  {120, 72, 88, 90, 1, probe(60, 2, 1), 1, "waiting", true},
+		197:  {120, 120, 84, 120, 1, probe(0, 2, 1), 9, "all", false},
+		227:  {116, 117, 120, 115, 2, probe(0, 2, 1), 9, "all", true},
+		253:  {104, 119, 51, 119, 2, probe(0, 10, 1), 9, "none", true},
+		278:  {51, 120, 120, 119, 2, probe(60, 2, 1), 9, "none", true},
+		412:  {0, 72, 50, 90, 1, probe(0, 10, 1), 9, "none", true},
+		418:  {114, 120, 0, 115, 2, probe(60, 10, 3), 9, "all", false},
+		433:  {120, 111, 52, 119, 2, probe(0, 10, 3), 9, "all", true},
+		444:  {120, 68, 119, 120, 1, probe(0, 10, 3), 9, "none", true},
+		492:  {116, 120, 118, 119, 2, probe(0, 10, 1), 9, "all", false},
+		509:  {120, 24, 102, 120, 139, probe(0, 10, 3), 1, "waiting", true},
+		530:  {0, 120, 0, 115, 1, probe(0, 10, 1), 9, "none", true},
+		544:  {120, 116, 5, 90, 139, probe(60, 2, 3), 1, "waiting", false},
+		627:  {120, 76, 120, 90, 2, probe(60, 10, 1), 9, "all", true},
+		628:  {51, 120, 120, 115, 1, probe(60, 10, 3), 9, "none", false},
+		636:  {117, 120, 0, 115, 1, probe(60, 10, 3), 9, "none", true},
+		659:  {119, 119, 120, 120, 1, probe(60, 10, 1), 1, "only", false},
+		779:  {113, 120, 120, 119, 1, probe(0, 10, 3), 1, "only", true},
+		1135: {120, 114, 116, 115, 2, probe(0, 2, 3), 9, "waiting", false},
+		1147: {10, 0, 51, 119, 1, probe(60, 10, 3), 9, "none", false},
+		1320: {120, 92, 0, 90, 139, probe(0, 2, 1), 1, "waiting", true},
+		1565: {114, 69, 75, 115, 2, probe(0, 10, 3), 0, "only", true},
+	} {
+		t.Run(fmt.Sprint(seed), r.check)
+	}
+}
+
+// check plays the run, and compares the answers with it.
+func (r randomRun) check(t *testing.T) {
+	l, hasExit := r.play(t)
+	l.Run("info", cart)
+	text := l.Out.String()
+	fail := func(format string, args ...any) {
+		t.Helper()
+		t.Fatalf("the run has: %s\n%s\ninfo prints:\n%s", r, fmt.Sprintf(format, args...), text)
+	}
+	if lines := strings.Count(text, "\n"); lines > 30 {
+		fail("info prints %d lines, want at most 30", lines)
+	}
+	onPage := l.ask(page, cart).text
+	for _, failure := range r.shown(hasExit) {
+		if want := regexp.MustCompile(failure); !want.MatchString(text) || !want.MatchString(onPage) {
+			fail("info and the page must show %q", failure)
+		}
+	}
+	first, _, _ := strings.Cut(text, "\n")
+	if problem := r.falseOrder(first, text, hasExit); problem != "" {
+		fail("%s", problem)
+	}
+	if public := l.ask("report", cart).text; strings.Contains(public, password) {
+		fail("a report without the log has a secret:\n%s", public)
+	}
+	if r.records == "only" {
+		return
+	}
+	l.Run("info")
+	_, overview, _ := strings.Cut(l.Out.String(), cart+": ")
+	if got, want := failuresIn(overview), failuresIn(first); !slices.Equal(got, want) {
+		fail("the title of the overview has %q, want %q:\n%s", got, want, &l.Out)
 	}
 }
 
@@ -259,6 +308,7 @@ func (r randomRun) falseOrder(title, text string, hasExit bool) string {
 	}
 	seconds = map[string]int{childTitle: r.core, "panic": r.trace, redisError: r.errorLine, "kubelet": r.stop, "exit code": 120}
 	last := 0
+	var order []string
 	for _, m := range timedLine.FindAllStringSubmatch(text, -1) {
 		at, _ := time.ParseDuration(m[1] + "m" + m[2] + "s")
 		for words, want := range seconds {
@@ -267,6 +317,13 @@ func (r randomRun) falseOrder(title, text string, hasExit bool) string {
 			}
 		}
 		last = int(at.Seconds())
+		if logged, ok := strings.CutPrefix(m[3], "log: "); ok {
+			order = append(order, logged)
+		}
+	}
+	log := r.log(0)
+	if !slices.IsSortedFunc(order, func(a, b string) int { return strings.Index(log, a) - strings.Index(log, b) }) {
+		return "the timeline does not have the order of the log"
 	}
 	return ""
 }

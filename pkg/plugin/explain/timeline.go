@@ -309,7 +309,7 @@ func withLastWords(errors []lastwords.Error, log crashlog.Log) []lastwords.Error
 
 // errorMoments returns at most n lines: the uncaught error, and the different errors that were
 // logged last. Only one of those begins after the stop, because such errors are consequences. Lines
-// with equal times keep their order: CRI-O gives all lines of one write the same time.
+// with equal times keep their order: CRI-O dates all lines of one write alike.
 func errorMoments(stop crash.Stop, errors []lastwords.Error, n int) (all []moment) {
 	type repeats struct {
 		first int // index in errors
