@@ -149,6 +149,36 @@ func TestAdviceLeadsToADump(t *testing.T) {
 	together(t, pipe, tests)
 }
 
+// TestAdviceSavesAHeapDumpInItsPod runs the command that info prints for a dump that nothing has
+// collected.
+func TestAdviceSavesAHeapDumpInItsPod(t *testing.T) {
+	f := collectSideBySide(t)
+	f.load(t, adviceImage)
+	ns := f.namespace(t, "advice-saves")
+	user := inNamespace(t, f.user(t, ns), ns)
+	f.admin(t, "create", "rolebinding", "-n", ns, "view", "--clusterrole=view", "--user="+ns+"-developer")
+	pod := crashing(ns, "orders", adviceDir+"/runtime/bin/java", "-Xmx16m", "-cp", adviceDir,
+		"-XX:+HeapDumpOnOutOfMemoryError", "-XX:HeapDumpPath=/dumps", "Shop")
+	pod.Spec.Containers[0].Image = adviceImage
+	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
+	mountEmptyDir(&pod.Spec, "/dumps")
+	_, err := f.client(t).CoreV1().Pods(ns).Create(t.Context(), pod, metav1.CreateOptions{})
+	required.NoError(t, err)
+	find := func(pattern string) (match [][]byte) {
+		await(t, func(ctx context.Context) error {
+			out, _ := f.pluginCommand(ctx, user, "info", "pod/orders").CombinedOutput()
+			if match = regexp.MustCompile(pattern).FindSubmatch(out); match == nil {
+				return fmt.Errorf("info must match %q:\n%s", pattern, out)
+			}
+			return nil
+		})
+		return match
+	}
+	command := find(`template deletes it.\nTo keep it, run kubectl (annotate pod \S+ \S+ -n \S+)`)[1]
+	f.admin(t, strings.Fields(string(command))...)
+	find(`To download the .*heap dump`)
+}
+
 // adviceSteps applies the steps that info can advise to a pod. Each function gets the value that
 // its pattern has found.
 var adviceSteps = []struct {

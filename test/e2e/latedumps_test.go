@@ -74,7 +74,7 @@ func lateDumps() map[string]lateDump {
 }
 
 // misleading matches what no answer about a lateDump may say.
-var misleading = regexp.MustCompile(`For a snapshot|No heap dump|is not collected|is stripped|Another crash|Could not read`)
+var misleading = regexp.MustCompile(`If the program hangs|No heap dump|is not collected|is stripped|Another crash|Could not read`)
 
 // askAboutDumps asks until the hourly limit has refused several dumps.
 func (f *fixture) askAboutDumps(t *testing.T, name string, d lateDump) {

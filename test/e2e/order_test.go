@@ -31,7 +31,7 @@ import (
 // node searches only one heap dump at a time.
 var collectingTests = []string{
 	"TestAdviceLeadsToADump", "TestFilesAreCollectedWhereThePodWritesThem", "TestHeapLoopFillsNeitherItsVolumeNorItsHour",
-	"TestLateQuestionsGetTheSameAnswer",
+	"TestLateQuestionsGetTheSameAnswer", "TestAdviceSavesAHeapDumpInItsPod",
 }
 
 // lastTests run in this order, after all other tests. They must not depend on those tests, because

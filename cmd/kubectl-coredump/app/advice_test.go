@@ -4,6 +4,7 @@
 package app
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -80,6 +81,7 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		nodeFull   = "[1:0x1] 641 ms: Mark-Compact 54.6 (73.1) -> 48.3 (85.2) MB\nFATAL ERROR: Reached heap limit - JavaScript heap out of memory"
 		warning    = "Writing a heap snapshot can take 20 times the memory of the heap"
 		nodeFlags  = " For a heap dump, run node with --heapsnapshot-near-heap-limit=1 --diagnostic-dir=/dumps."
+		save       = "A change of the pod template deletes the files in its emptyDir volumes. If a heap dump is there, first save it with kubectl cp."
 		small      = "resources: {limits: {memory: 256Mi}}"
 		snapshotOn = small + ", env: [{name: NODE_OPTIONS, value: --heapsnapshot_near_heap_limit=3 --max-old-space-size=64}]"
 	)
@@ -96,17 +98,19 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		log, spec string
 		want      []string
 	}{
-		"JNI":                {jni, report, plain, []string{javaFirst, "To keep the file hs_err" + manual}},
-		"JNI without a log":  {jni, "", "", []string{javaFirst}},
-		"JNI with a PID":     {jni, "#  SIGSEGV (0xb) at pc=0x1, pid=7, tid=8", plain, nil},
-		"JNI with all":       {jni, report, "shareProcessNamespace: true, annotations: {" + coredump.CollectFilesAnnotation + ": hs_err*}", nil},
+		"JNI":               {jni, report, plain, []string{javaFirst, "To keep the next file hs_err" + manual}},
+		"JNI without a log": {jni, "", "", []string{javaFirst}},
+		"JNI with a PID":    {jni, "#  SIGSEGV (0xb) at pc=0x1, pid=7, tid=8", plain, nil},
+		"JNI with all":      {jni, report, "shareProcessNamespace: true, annotations: {" + coredump.CollectFilesAnnotation + ": hs_err*}", nil},
+		"JNI with an emptyDir": {jni, report, tmp,
+			[]string{strings.Replace(save, "a heap dump", "the file hs_err", 1), javaFirst, "To keep the next file hs_err" + manual}},
 		"cgo":                {cgo, "", plain, []string{traceback + " " + goFirst}},
 		"cgo with the spec":  {cgo, "", "env: [{name: GOTRACEBACK, value: crash}]", []string{goFirst}},
 		"cgo with the log":   {cgo, "-----\nSIGQUIT: quit", "", []string{goFirst}},
 		"cgo with a PID":     {cgo, "", "shareProcessNamespace: true", []string{traceback}},
 		"panic":              {traced(2, stacktrace.Go, "Go panic: nil pointer"), "[signal SIGSEGV: segmentation violation]", plain, nil},
 		"signal from a user": {traced(2, stacktrace.Go, "SIGABRT sent by kill"), "SIGABRT: abort", plain, nil},
-		"Erlang":             {clustertest.ExitCode, "Crash dump is being written to: erl_crash.dump...done", plain, []string{"To keep the file erl_crash.dump" + manual}},
+		"Erlang":             {clustertest.ExitCode, "Crash dump is being written to: erl_crash.dump...done", plain, []string{"To keep the next file erl_crash.dump" + manual}},
 
 		"MySQL":                 {caught, mysqlLog, plain, []string{coreFile + " " + anyFirst}},
 		"MySQL with the option": {caught, mysqlLog, "args: [--core-file]", []string{anyFirst}},
@@ -121,40 +125,40 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		"Java": {fullJavaHeap, "", plain, []string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/dumps.", mount}},
 		"Java that crashes": {fullJavaHeap, "Aborting due to java.lang.OutOfMemoryError: Java heap space\n# An error report file with more information is saved as:",
 			collects("v"), []string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/tmp."}},
-		"working directory":   {fullJavaHeap, wrote("a.hprof"), plain, []string{"To keep the heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
-		"working emptyDir":    {fullJavaHeap, wrote("a.hprof"), tmp + ", workingDir: /tmp", []string{"To keep the heap dump, " + annotate + "/tmp" + nodes}},
-		"no annotation":       {fullJavaHeap, wrote("/tmp/heap/a.hprof"), tmp, []string{"To keep the heap dump, " + annotate + "/tmp/heap" + nodes}},
-		"only the spec":       {fullJavaHeap, "", javaOn + tmp, []string{"To keep the heap dump, " + annotate + "/tmp" + nodes}},
-		"beside the emptyDir": {fullJavaHeap, wrote("/tmp2/a.hprof"), collects("/tmp"), []string{"To keep the heap dump, run java with -XX:HeapDumpPath=/tmp."}},
+		"working directory":   {fullJavaHeap, wrote("a.hprof"), plain, []string{"To keep the next heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
+		"working emptyDir":    {fullJavaHeap, wrote("a.hprof"), tmp + ", workingDir: /tmp", []string{save, "To keep the next heap dump, " + annotate + "/tmp" + nodes}},
+		"no annotation":       {fullJavaHeap, wrote("/tmp/heap/a.hprof"), tmp, []string{save, "To keep the next heap dump, " + annotate + "/tmp/heap" + nodes}},
+		"only the spec":       {fullJavaHeap, "", javaOn + tmp, []string{save, "To keep the next heap dump, " + annotate + "/tmp" + nodes}},
+		"beside the emptyDir": {fullJavaHeap, wrote("/tmp2/a.hprof"), collects("/tmp"), []string{"To keep the next heap dump, run java with -XX:HeapDumpPath=/tmp."}},
 		"no emptyDir": {fullJavaHeap, wrote("/dumps/a.hprof"), plain,
-			[]string{"To keep the heap dump, mount an emptyDir at /dumps, and " + annotate + "/dumps" + nodes}},
+			[]string{"To keep the next heap dump, mount an emptyDir at /dumps, and " + annotate + "/dumps" + nodes}},
 		"small emptyDir": {fullJavaHeap, wrote("/tmp/a.hprof"), strings.Replace(tmp, "{}", "{sizeLimit: 10Mi}", 1),
-			[]string{"To keep the heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
+			[]string{save, "To keep the next heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
 		"emptyDir in memory": {fullJavaHeap, wrote("/tmp/a.hprof"), strings.Replace(tmp, "{}", "{medium: Memory}", 1),
-			[]string{"To keep the heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
+			[]string{save, "To keep the next heap dump, run java with -XX:HeapDumpPath=/dumps.", mount}},
 		"large emptyDir": {fullJavaHeap, wrote("/tmp/a.hprof"), small + ", " + strings.Replace(tmp, "{}", "{sizeLimit: 1Gi}", 1),
-			[]string{"To keep the heap dump, " + annotate + "/tmp" + nodes}},
+			[]string{save, "To keep the next heap dump, " + annotate + "/tmp" + nodes}},
 		"other volume at /dumps": {fullJavaHeap, wrote("a.hprof"), "volumes: [{name: v}], volumeMounts: [{name: v, mountPath: /dumps}]",
-			[]string{"To keep the heap dump, run java with -XX:HeapDumpPath=/heap-dumps.", strings.ReplaceAll(mount, " /dumps", " /heap-dumps")}},
+			[]string{"To keep the next heap dump, run java with -XX:HeapDumpPath=/heap-dumps.", strings.ReplaceAll(mount, " /dumps", " /heap-dumps")}},
 		"earlier file": {fullJavaHeap, wrote("/tmp/a.hprof") + "\nUnable to create /tmp/a.hprof: File exists", collects("v"),
 			[]string{"The heap dump was not written. The log says: Unable to create /tmp/a.hprof: File exists"}},
 		"quoted by a client": {clustertest.ExitCode, "TransportError(500, 'java.lang.OutOfMemoryError: Java heap space')", plain, nil},
 		"quoted in Python":   {traced(1, stacktrace.Python, "KeyError"), "500: java.lang.OutOfMemoryError: Java heap space", plain, nil},
 		"logged as JSON": {clustertest.ExitCode, `{"error":"java.lang.OutOfMemoryError: Java heap space\n\tat A.b(A.java:1)"}`, plain,
 			[]string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/dumps.", mount}},
-		"not yet collected": {fullJavaHeap, "", javaOn + collects("v"), []string{"No heap dump from /tmp was found so far. The node collects only finished files."}},
+		"not yet collected": {fullJavaHeap, "", javaOn + collects("v"), []string{"No heap dump from /tmp was found so far. The node collects only finished files, and needs capture.collectVolumes=true."}},
 		"deleted pod": {fullJavaHeap, wrote("/tmp/a.hprof"), "",
 			[]string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation coredump.example.io/collect-volume."}},
 
 		"subdirectory":      {fullJavaHeap, "", collects("/tmp/dumps"), []string{javaFlags + "/tmp/dumps.", "Also " + create + "."}},
 		"trailing space":    {fullJavaHeap, "", collects(`"/tmp/dumps "`), []string{javaFlags + "/tmp/dumps.", "Also " + create + "."}},
-		"written as a file": {fullJavaHeap, wrote("/tmp/dumps"), collects("/tmp/dumps"), []string{"To keep the heap dump, " + create + "."}},
+		"written as a file": {fullJavaHeap, wrote("/tmp/dumps"), collects("/tmp/dumps"), []string{save, "To keep the next heap dump, " + create + "."}},
 		"pattern":           {fullJavaHeap, "", collects("/tmp/*.hprof"), []string{javaFlags + "/tmp.", "Also " + correct}},
-		"name of the dump":  {fullJavaHeap, wrote("/tmp/a.hprof"), collects("/tmp/a.hprof"), []string{"To keep the heap dump, " + correct}},
+		"name of the dump":  {fullJavaHeap, wrote("/tmp/a.hprof"), collects("/tmp/a.hprof"), []string{save, "To keep the next heap dump, " + correct}},
 		"missing directory": {fullJavaHeap, wrote("/tmp/dumps/") + "\nUnable to create /tmp/dumps/: Is a directory", tmp,
-			[]string{"To keep the heap dump, " + create + ", and " + annotate + "/tmp/dumps" + nodes}},
+			[]string{"The heap dump was not written. The log says: Unable to create /tmp/dumps/: Is a directory", "To keep the next heap dump, " + create + ", and " + annotate + "/tmp/dumps" + nodes}},
 		"directory with an extension": {fullJavaHeap, wrote("/tmp/a.dump/a.hprof"), collects("/tmp/a.dump"),
-			[]string{"No heap dump from /tmp/a.dump was found so far. The node collects only finished files."}},
+			[]string{"No heap dump from /tmp/a.dump was found so far. The node collects only finished files, and needs capture.collectVolumes=true."}},
 
 		"Node.js": {abort, nodeFull, small,
 			[]string{warning + ". For that run, raise the memory limit to 1216Mi, and keep the heap at its size with --max-old-space-size=48." + nodeFlags, mount}},
@@ -165,14 +169,17 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 				"Remove --max-old-space-size-percentage, because it overrides --max-old-space-size." + nodeFlags, mount}},
 		"Node.js with enough": {abort, nodeFull, "resources: {limits: {memory: 2Gi}}", []string{warning + ", here 1216 MiB in all." + nodeFlags, mount}},
 		"OOM kill":            {clustertest.OOMKill, "", small, nil},
+		"OOM kill of Java": {clustertest.OOMKill, "", javaOn + small,
+			[]string{"A kill by the kernel writes no heap dump, even with -XX:+HeapDumpOnOutOfMemoryError."}},
+		"OOM kill during the dump": {clustertest.OOMKill, wrote("/tmp/a.hprof"), javaOn + small, nil},
 		"OOM kill with the flag": {clustertest.OOMKill, "", snapshotOn, []string{"The heap snapshot of --heapsnapshot-near-heap-limit can be the cause of this kill. " +
 			warning + ". For that run, raise the memory limit to 1536Mi."}},
 
 		".NET": {traced(134, stacktrace.DotNet, "System.OutOfMemoryException"), "", plain,
 			[]string{"For a heap dump, set the environment variables DOTNET_DbgEnableMiniDump=1 DOTNET_DbgMiniDumpName=/dumps/dump.%t.", mount}},
-		"not .NET": {abort, "Out of memory.", "securityContext: {runAsUser: 1}", []string{"There is no core, probably because " +
-			"the program has file capabilities. If it works without file capabilities, set allowPrivilegeEscalation: false. " +
-			"The program may also have chosen this exit code itself."}},
+		"not .NET": {abort, "Out of memory.", "securityContext: {runAsUser: 1}", []string{"There is no core. Possible reasons: " +
+			"the program has file capabilities, the program has turned its dumps off, or it has chosen this exit code itself. " +
+			"If it has file capabilities and works without them, set allowPrivilegeEscalation: false. Check its calls of prctl(PR_SET_DUMPABLE)."}},
 	} {
 		c := clustertest.New(t, Command)
 		end := endWithSpec(t, c, test.death, test.log, test.spec)
@@ -181,6 +188,77 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 				t.Errorf("%s: info %s advises\n%q, want\n%q", name, target, got, test.want)
 			}
 		}
+	}
+}
+
+func TestHeapDumpInAnEmptyDirIsSavedBeforeThePodChanges(t *testing.T) {
+	const (
+		tmp      = "volumes: [{name: v, emptyDir: {}}], volumeMounts: [{name: v, mountPath: /tmp}]"
+		deletes  = " A change of the pod template deletes it."
+		warning  = "The heap dump is in an emptyDir." + deletes
+		annotate = "To keep it, run kubectl annotate pod orders coredump.example.io/collect-volume="
+		nodes    = "Nodes need capture.collectVolumes=true for that. Otherwise, "
+		exists   = "Unable to create /tmp/a.hprof: File exists"
+		failed   = "The heap dump was not written. The log says: "
+		next     = "To keep the next heap dump, add the pod annotation coredump.example.io/collect-volume: /tmp. Nodes need capture.collectVolumes=true."
+		begun    = "Dumping heap to /tmp/a.hprof ...\n"
+	)
+	whole := func(file string) string {
+		return "Dumping heap to " + file + " ...\nHeap dump file created [9 bytes in 0.1 secs]"
+	}
+	copies := func(file string) string {
+		return "kubectl cp saves " + file + " while the container runs, if its image has tar."
+	}
+	saves := func(first, directory, file, flags string) []string {
+		return []string{first, annotate + directory + " -n " + "shop" + flags, nodes + copies(file)}
+	}
+	long := "/tmp/" + strings.Repeat("'", 70)
+	for name, test := range map[string]struct {
+		death     clustertest.Death
+		log, spec string
+		phase     corev1.PodPhase
+		want      []string
+	}{
+		"finished":     {fullJavaHeap, whole("/tmp/a.hprof"), tmp, "", saves(warning, "/tmp", "/tmp/a.hprof", "")},
+		"subdirectory": {fullJavaHeap, whole("a.hprof"), tmp + ", workingDir: /tmp/b", "", saves(warning, "/tmp/b", "/tmp/b/a.hprof", "")},
+		"shell":        {fullJavaHeap, whole("/tmp/it's $(id)/a"), tmp, "", saves(warning, `'/tmp/it'\''s $(id)'`, "/tmp/it's $(id)/a", "")},
+		"long":         {fullJavaHeap, whole(long + "/a"), tmp, "", []string{warning, copies(long + "/a")}},
+		"other annotation": {fullJavaHeap, whole("/tmp/a.hprof"), tmp + ", annotations: {" + coredump.CollectVolumeAnnotation + ": /tmp/b}", "",
+			saves(warning, "/tmp", "/tmp/a.hprof", " --overwrite")},
+		"OOM kill of Node.js": {clustertest.OOMKill, "Wrote snapshot to /tmp/a", tmp, "", saves(warning, "/tmp", "/tmp/a", "")},
+		"earlier file": {fullJavaHeap, begun + exists, tmp, "",
+			saves(failed+exists+". That file can be an earlier heap dump."+deletes, "/tmp", "/tmp/a.hprof", "")},
+		"full disk": {fullJavaHeap, begun + "Dump file is incomplete: No space left", tmp, "", []string{failed + "Dump file is incomplete: No space left", next}},
+		"ended pod": {fullJavaHeap, whole("/tmp/a.hprof"), tmp, corev1.PodFailed, []string{next}},
+	} {
+		c := clustertest.New(t, Command)
+		end := endWithSpec(t, c, test.death, test.log, test.spec)
+		c.Pods["orders"].Status.Phase = test.phase
+		for _, target := range []string{end.Name, "group/" + crashgroup.Name(end)} {
+			c.Expect(0, nil, "info", target)
+			head, _, _ := strings.Cut(c.Out.String(), "\n\n")
+			if want := "\n" + strings.Join(test.want, "\n"); !strings.HasSuffix(head, want) {
+				t.Errorf("%s: info %s begins with\n%s\nwant it to end with %s", name, target, head, want)
+			}
+		}
+	}
+}
+
+func TestCommandThatSavesAHeapDumpNeedsTheLogOfItsPod(t *testing.T) {
+	const command, hedge = "collect-volume=/tmp -n shop --kubeconfig=", "If a heap dump is there, first save it"
+	for pod, want := range map[string]string{"orders": command, "replaced": hedge} {
+		c := clustertest.New(t, Command)
+		logged := endWithSpec(t, c, fullJavaHeap, "Dumping heap to /tmp/a.hprof ...\nHeap dump file created",
+			"volumes: [{name: v, emptyDir: {}}], volumeMounts: [{name: v, mountPath: /tmp}]")
+		uid := logged.Spec.PodUID
+		if pod != "orders" {
+			logged.Spec.PodUID = pod
+		}
+		later := fullJavaHeap.Record(c.Crash("orders", time.Minute, clustertest.Limited))
+		later.Spec.PodUID = uid
+		later.Status.Log = v1alpha1.LogSkipped
+		c.Expect(0, []string{"similar crash"}, "info", later.Name, "--kubeconfig="+os.DevNull)
+		expectOnly(t, c, []string{command, hedge}, want)
 	}
 }
 
@@ -209,7 +287,7 @@ func TestFailedProbeNamesAFullHeapOnlyWithItsError(t *testing.T) {
 		c.Expect(0, []string{"liveness probe failed", refusal, "of the workload, from 3 hours ago, run kubectl coredump download " + older.Name}, "info", end.Name)
 		out := c.Out.String()
 		named := strings.Split(out, "\n")[1] == "full heap, 10 seconds before the kill: java.lang.OutOfMemoryError: Java heap space"
-		if named != logged || strings.Contains(out, "full heap") != logged || strings.Contains(out, "For a snapshot") == logged {
+		if named != logged || strings.Contains(out, "full heap") != logged || strings.Contains(out, "If the program hangs") == logged {
 			t.Errorf("the log has the error: %t; info must name the full heap in its second line only then, and else a snapshot:\n%s", logged, out)
 		}
 	}

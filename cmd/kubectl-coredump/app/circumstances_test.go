@@ -30,7 +30,6 @@ var exceptions = map[string]string{
 	"oom-kill/late*/group/advice":         "A group with several kills compares their runs before its advice.",
 
 	"tomcat/late-on-a-busy-node/*/full-heap": "Only the log of an earlier run is left, so the line says that it is from a similar crash.",
-	"tomcat/late-on-a-busy-node/*/advice":    "That log does not rule out a hang.",
 }
 
 // The parts of an answer that the test compares.

@@ -71,11 +71,11 @@ var deaths = map[string]death{
 		return "pay-0"
 	}, "out of memory", "raise the limit"},
 	"probe": {func(c *clustertest.Cluster) string {
-		record := withLog(c, time.Hour, "Liveness probe failed: no answer for "+password)
+		record := withLog(c, time.Hour, "Liveness probe failed: timed out for "+password)
 		record.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: 137, Reason: "Error", Ending: v1alpha1.EndingLivenessProbe}
 		crash.SetExit(record, nil)
 		return "pay-0"
-	}, "liveness probe failed", "For a snapshot before the kill"},
+	}, "liveness probe failed", "If the program hangs"},
 	"mode-none": {func(c *clustertest.Cluster) string {
 		record := clustertest.Death{Code: 139, Reason: "Error"}.Record(withLog(c, time.Hour, "reading the request"))
 		record.Status.Core.Reason = crash.ReasonModeNone

@@ -51,7 +51,7 @@ func TestOnlyAnErrorAboutTheHeapGetsAdviceAboutXmx(t *testing.T) {
 	for message, want := range map[string]string{
 		"Java heap space":            raiseHeap,
 		"GC overhead limit exceeded": raiseHeap,
-		"Metaspace":                  "Raise the limit of the runtime that the error names.",
+		"Metaspace":                  "If the error names a limit of the runtime, raise it.",
 	} {
 		q := newFullQueue(t, fullJavaHeap, "java.lang.OutOfMemoryError: "+message)
 		q.Expect(0, []string{want}, "info", "orders")

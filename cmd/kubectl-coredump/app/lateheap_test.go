@@ -27,7 +27,7 @@ func TestNewestRunOfALoopDecidesAboutAFullHeap(t *testing.T) {
 	const (
 		probe  = "Liveness probe failed: context deadline exceeded"
 		proven = "full heap, 10 seconds before the kill: java.lang.OutOfMemoryError: Java heap space\n"
-		hang   = "For a snapshot"
+		hang   = "If the program hangs"
 	)
 	for name, test := range map[string]struct {
 		lastEnd       time.Duration // 0 if the pod is deleted

@@ -97,7 +97,7 @@ func TestFileOfAnotherRunHidesOnlyTheAdviceForItself(t *testing.T) {
 		endOrders(c, clustertest.ExitCode, "Crash dump is being written to: erl_crash.dump...done")
 		c.File("orders", file, 2*time.Hour, nil)
 		c.Expect(0, []string{"To download " + file}, "info", "orders")
-		if strings.Contains(c.Out.String(), "To keep the file erl_crash.dump") != want {
+		if strings.Contains(c.Out.String(), "To keep the next file erl_crash.dump") != want {
 			t.Errorf("info prints\n%swant the advice to keep the report: %t", &c.Out, want)
 		}
 	}

@@ -5,6 +5,7 @@ package app
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,8 +15,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/test/required"
 )
@@ -60,11 +63,14 @@ func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
 		reason, spec string
 		want         []string
 	}{
-		"deleted pod":  {abort, "exited", "", []string{signal, user, file}},
-		"root":         {abort, "exited", "securityContext: {runAsUser: 0}", []string{signal, user, file}},
-		"user":         {abort, "exited", "securityContext: {runAsUser: 1000}", []string{signal, file}},
-		"restricted":   {abort, "exited", "securityContext: {runAsNonRoot: true, allowPrivilegeEscalation: false}", []string{signal, itself}},
-		"privileged":   {abort, "exited", "securityContext: {privileged: true}", []string{signal, user}},
+		"deleted pod": {abort, "exited", "", []string{signal, user, file, itself}},
+		"root":        {abort, "exited", "securityContext: {runAsUser: 0}", []string{signal, user, file, itself}},
+		"user":        {abort, "exited", "securityContext: {runAsUser: 1000}", []string{signal, file, itself}},
+		"restricted":  {abort, "exited", "securityContext: {runAsNonRoot: true, allowPrivilegeEscalation: false}", []string{signal, itself}},
+		"privileged":  {abort, "exited", "securityContext: {privileged: true}", []string{signal, user, itself}},
+		"powerless":   {abort, "exited", "securityContext: {capabilities: {drop: [ALL]}, allowPrivilegeEscalation: false}", []string{signal, itself}},
+		"can change its user": {abort, "exited", "securityContext: {capabilities: {drop: [ALL], add: [SETUID]}, allowPrivilegeEscalation: false}",
+			[]string{signal, user, itself}},
 		"mode none":    {abort, crash.ReasonModeNone, "", []string{signal}},
 		"mode file":    {abort, crash.ReasonNotCapturing, "", []string{signal}},
 		"caught fault": {clustertest.Death{Code: 134, Signal: "SIGABRT"}, "exited", "", nil},
@@ -102,7 +108,7 @@ func TestFaultWithoutARecordOmitsTheReasonsThatTheSpecRulesOut(t *testing.T) {
 			c.Restarted(time.Minute).LastTerminationState.Terminated.ExitCode = 139
 			required.NoError(t, yaml.Unmarshal([]byte("{"+spec+"}"), &c.Pods["pay-0"].Spec))
 			c.Expect(4, []string{"This exit has no record. Possible reasons:"}, "info", "pay-0")
-			expectOnly(t, c, []string{user, escalation, setcap, itself}, want...)
+			expectOnly(t, c, []string{user, escalation, setcap, itself}, append(want, itself)...)
 		})
 	}
 }
@@ -143,5 +149,103 @@ func TestKillWithoutARecordOmitsALimitThatMayHaveChanged(t *testing.T) {
 		c.Pods["pay-0"].Generation = generation
 		c.Expect(4, []string{"out of memory"}, "info", "pay-0")
 		expectOnly(t, c, []string{limit, changed, "has no limit"}, want)
+	}
+}
+
+func TestRestrictionIsNamedOnlyBesideItsError(t *testing.T) {
+	const (
+		hardened = "securityContext: {readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}, resources: {limits: {cpu: 20m}}"
+		readOnly = "mkdir /var/lib/nginx: Read-only file system"
+		refused  = "chown: /data: Operation not permitted"
+		library  = "A program or library needs another version of a library than the container has."
+	)
+	for _, test := range []struct{ log, spec, want string }{
+		{readOnly, hardened, "The container has readOnlyRootFilesystem: true."},
+		{refused, hardened, "The container has dropped the capabilities [ALL]."},
+		{refused, "securityContext: {capabilities: {drop: [ALL], add: [KILL]}}", "The container has dropped the capabilities [ALL], and added [KILL]."},
+		{refused, "securityContext: {privileged: true, capabilities: {drop: [ALL]}}", ""},
+		{readOnly, "workingDir: /", ""},
+		{readOnly, "", ""},
+		{"connect: connection timed out", hardened, ""},
+		{"task: /lib64/libc.so.6: version `GLIBC_2.34' not found (required by task)", hardened, library},
+		{"curl: symbol lookup error: curl: undefined symbol: curl_url", "", library},
+	} {
+		c := clustertest.New(t, Command)
+		end := endWithSpec(t, c, clustertest.ExitCode, test.log, test.spec)
+		end.Spec.Process.Exit.ErrorClass = string(lastwords.ClassOf(test.log))
+		c.Logs[end.Name].Lines = []string{test.log}
+		c.Expect(0, []string{test.log}, "info", end.Name)
+		if got := regexp.MustCompile(`(?m)^(The container has|A program or).*`).FindString(c.Out.String()); got != test.want {
+			t.Errorf("after %q with {%s}, info says %q, want %q", test.log, test.spec, got, test.want)
+		}
+	}
+}
+
+func TestOutputOfAProbeDecidesAboutAHangAndTheCPULimit(t *testing.T) {
+	const hangs, limit = "\nIf the program hangs, ", "\nThe container has a CPU limit of 20m.\n"
+	for output, want := range map[string][]string{
+		"":                                  {hangs},
+		"command timed out":                 {hangs, limit},
+		"Client.Timeout exceeded":           {hangs, limit},
+		"context deadline exceeded":         {hangs, limit},
+		"connect: connection refused":       nil,
+		"FATAL: sorry, too many clients":    nil,
+		"HTTP probe failed with statuscode": nil,
+	} {
+		t.Run(output, func(t *testing.T) {
+			c := clustertest.New(t, Command)
+			end := endWithSpec(t, c, clustertest.Death{Code: 143, Reason: "Error"}, "ready", "resources: {limits: {cpu: 20m}}")
+			end.Spec.Process.Exit.Ending = v1alpha1.EndingLivenessProbe
+			crash.SetExit(end, nil)
+			c.Logs[end.Name].Lines = []string{"Liveness probe failed: " + output}
+			c.Expect(0, []string{"probe failed: " + output}, "info", end.Name)
+			expectOnly(t, c, []string{hangs, limit}, want...)
+		})
+	}
+}
+
+func TestRefusedThreadOfJavaGetsNoAdviceAboutMemory(t *testing.T) {
+	const refusal = "java.lang.OutOfMemoryError: unable to create native thread"
+	q := newFullQueue(t, fullJavaHeap, "")
+	q.Logs[q.crash.Name].Lines = []string{refusal}
+	q.Dumps = nil
+	stamp := q.crash.Spec.Process.Time.Format(time.RFC3339) + " stdout "
+	q.Logs[q.crash.Name].Text = stamp + "[warning][os,thread] Failed to start thread - pthread_create failed (EAGAIN) for attributes\n" +
+		stamp + refusal + "\n"
+	q.Expect(0, nil, "info", q.crash.Name)
+	expectOnly(t, q.Cluster, []string{"podPidsLimit", "Next step", "heap dump"}, "podPidsLimit")
+}
+
+func TestFaultThatAScriptPassesOnOffersItsCore(t *testing.T) {
+	const none = "There is no core"
+	for name, test := range map[string]struct {
+		seconds      int
+		kept, denies bool
+	}{
+		"own core":                {seconds: 15, kept: true},
+		"core above the limit":    {seconds: 15},
+		"earlier core":            {seconds: 300, kept: true},
+		"earlier crash, not kept": {seconds: 300, denies: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newScriptRun(t)
+			r.end.ExitCode = 139
+			core := r.crash(test.seconds)
+			core.Spec.Process.PID = 7
+			debug := "run kubectl coredump debug " + core.Name
+			var want []string
+			if test.kept {
+				core.Status.Core = v1alpha1.CoreStatus{State: v1alpha1.CoreStored}
+				r.Dumps = append(r.Dumps, v1alpha1.CoreDump{ObjectMeta: core.ObjectMeta, Spec: core.Spec})
+				want = append(want, debug)
+			}
+			if test.denies {
+				want = append(want, none)
+			}
+			exit := clustertest.Death{Code: 139, Reason: "Error"}.Record(r.crash(0))
+			exit.Spec.Process.Exit.StartTime = &r.end.StartedAt
+			r.Expect(0, []string{"exit code 139"}, "info", exit.Name)
+			expectOnly(t, r.Cluster, []string{none, debug}, want...)
+		})
 	}
 }

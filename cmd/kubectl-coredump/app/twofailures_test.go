@@ -24,12 +24,12 @@ import (
 
 const (
 	probeTitle  = "liveness probe failed"
-	probeOutput = "Liveness probe failed: no answer for " + password
+	probeOutput = "Liveness probe failed: timed out for " + password
 	afterProbe  = probeTitle + ", then "
 	noSetting   = "FATAL: DATABASE_URL is not set"
 	stopPanic   = "panic: no queue\n\ngoroutine 1 [running]:\nmain.stop()\n\t/src/main.go:17 +0x1d"
 	graceAdvice = "terminationGracePeriodSeconds"
-	hangAdvice  = "For a snapshot"
+	hangAdvice  = "If the program hangs"
 )
 
 // twoFailures describes a run of two minutes.

@@ -98,7 +98,7 @@ func (c *check) result() *Result {
 		r.Message += "; " + words.Count(r.Ignored, "container") + " ended with only an exit code or without a record, which does not count"
 	}
 	if r.DuringStop = c.errorsDuringStops(c.from(started)); r.DuringStop > 0 && !r.Has(New) {
-		r.Message += "; " + words.Count(r.DuringStop, "container") + " had an uncaught error while the pod was being stopped, which does not count"
+		r.Message += "; " + words.Count(r.DuringStop, "container") + " ended with an uncaught error while the pod was being stopped, which does not count"
 	}
 	return r
 }

@@ -87,7 +87,7 @@ func TestErrorDuringAStopIsOnlyMentioned(t *testing.T) {
 	stopping := clustertest.KeyError
 	stopping.DuringStop = true
 	expect(t, map[string]expectation{
-		"scaled down": {old().dies(stopping, 9*day, "v2", minute), 0, "1 container had an uncaught error while the pod was being stopped"},
+		"scaled down": {old().dies(stopping, 9*day, "v2", minute), 0, "1 container ended with an uncaught error while the pod was being stopped"},
 		"the same error in a running pod": {
 			old().dies(stopping, 9*day, "v1", 3*day).dies(clustertest.KeyError, 9*day, "v2", minute), 8, "crashes with KeyError in render",
 		},

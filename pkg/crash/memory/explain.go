@@ -97,7 +97,7 @@ func explainFullHeap(c *v1alpha1.PodCrash) (e *Explanation) {
 		return nil
 	case Of(p.Exit) != nil && strings.Contains(s.Code, "OutOfMemory"):
 		e = measured(Of(p.Exit), p.Exit.MemoryLimit, "its exit")
-		e.Next = "Raise the limit of the runtime that the error names."
+		e.Next = "If the error names a limit of the runtime, raise it."
 	case crash.KindOf(p.SignalName, s) == v1alpha1.ErrorHeapFull:
 		e = &Explanation{}
 		if m := p.Memory; m != nil && len(m.Samples) > 0 {

@@ -159,7 +159,7 @@ func (k *kill) details() string {
 		return share(Used(k.last), k.limit) + " after steady growth" + unlessEmpty(", while %s ran", k.running())
 	case k.sawSpike():
 		return k.rise() + unlessEmpty(", while %s ran", k.running())
-	case !k.explains(Used(k.last)):
+	case k.shape == spike, !k.explains(Used(k.last)): // the sample would suggest free memory
 		return ""
 	}
 	return fmt.Sprintf("%s, %s before the kill", share(Used(k.last), k.limit), Ago(k.last))

@@ -26,8 +26,9 @@ func (k *kill) next() (advice string, limitedHeap stacktrace.Language) {
 	case k.limit == 0:
 		return "Set a memory request that covers what the container needs, and a limit.", ""
 	case cause == inShared:
-		return "Remove the files in /dev/shm and in emptyDir volumes with the medium Memory, or replace the pod, " +
-			"because they survive restarts of the container. If the program needs them, move them to a disk, or " + raised + ".", ""
+		return "Files in /dev/shm and in emptyDir volumes with the medium Memory survive restarts of the container. " +
+			"Save those that you need, for example with kubectl cp. Then remove the files, or replace the pod. " +
+			"If the program needs them, move them to a disk, or " + raised + ".", ""
 	case cause == inOtherContainer:
 		return fmt.Sprintf("Check why container %s grows, because it has probably caused this kill. "+
 			"If it needs that much, %s. If not, give it its own memory limit and a small request.", k.pod.Container, raised), ""
@@ -55,7 +56,7 @@ func (k *kill) next() (advice string, limitedHeap stacktrace.Language) {
 	case cause == outsideHeap:
 		return "Check buffers, threads, native libraries and other processes. If they need that much, " + raised + ".", ""
 	case cause == atStart:
-		return "To let the program start, " + raised + ".", ""
+		return "If the program needs more memory to start, " + raised + ".", ""
 	case k.shape == spike && k.running() != "":
 		return "Check whether " + k.running() + " can use less memory at once, or " + raised + ".", ""
 	case k.shape == spike:

@@ -67,7 +67,7 @@ func ExitTitle(c *v1alpha1.PodCrash, w lastwords.Words, probe v1alpha1.Ending) s
 		remarks = join(", ", remarks, "logged")
 	}
 	if e.DuringStop {
-		remarks = join(", ", remarks, WhileStopping)
+		remarks = join(", ", remarks, "the run ended "+WhileStopping) // its error can be older
 	}
 	title := s.Code
 	if s.ErrorKind == v1alpha1.ErrorExit {

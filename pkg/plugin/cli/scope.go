@@ -3,10 +3,7 @@
 
 package cli
 
-import (
-	"regexp"
-	"strings"
-)
+import "example.io/coredump/pkg/util/safetext"
 
 // Scope returns the flags that a printed command needs to reach a namespace of the same cluster,
 // such as "-n shop --context=prod".
@@ -25,13 +22,5 @@ func (a *App) ClusterFlags() string {
 	return flag("kubeconfig", c.KubeConfig) + flag("context", c.Context) + flag("cluster", c.ClusterName) + flag("user", c.AuthInfoName)
 }
 
-// plainWord matches the words that have no meaning to a shell.
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// quote returns s as one word for a POSIX shell.
-func quote(s string) string {
-	if plainWord.MatchString(s) {
-		return s
-	}
-	return "'" + strings.ReplaceAll(Line(s), "'", `'\''`) + "'"
-}
+// quote returns s as one word for a POSIX shell, and safe for a terminal.
+func quote(s string) string { return safetext.ShellWord(Line(s)) }

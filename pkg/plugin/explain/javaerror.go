@@ -23,11 +23,14 @@ const (
 )
 
 // adviseJavaHeap replaces the general next step if the log shows that the heap of Java was full.
+// It removes that step if the kernel has refused a thread, which Java reports with the same error.
 // It also sets Memory.FullJavaHeap.
 func (e *Explanation) adviseJavaHeap() {
 	if e.diedOfJavaHeap() {
 		e.Memory = cmp.Or(e.Memory, &memory.Explanation{})
 		e.Memory.Next = javaHeapAdvice
+	} else if e.Memory != nil && errorOf(e.crash) == memory.JavaError && e.restrictionAdvice() != "" {
+		e.Memory.Next = ""
 	}
 	if e.Memory != nil {
 		e.Memory.FullJavaHeap = e.diedOfJavaHeap() || crash.Reason(e.crash) == cause.FullJavaHeap

@@ -6,6 +6,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,6 +39,39 @@ func (e *Explanation) restrictionAdvice() string {
 	return refusalAdvice[e.Log.Words.Refusal(e.Log.Text, exit.Code)]
 }
 
+// notPermitted matches the text of EPERM.
+var notPermitted = regexp.MustCompile(`(?i)operation not permitted`)
+
+// noteRestrictions adds a line with the restrictions of the container that can cause its error.
+// Nothing proves that they have, so the line has no step.
+func (e *Explanation) noteRestrictions(pod *Pod) {
+	exit := cmp.Or(e.crash.Spec.Process.Exit, &v1alpha1.ContainerExit{})
+	cannotWrite := cmp.Or(lastwords.Class(exit.ErrorClass), e.Log.Words.Class) == "ReadOnlyFileSystem"
+	refused := slices.ContainsFunc(e.Log.Why(), notPermitted.MatchString)
+	slow := exit.Ending.ByProbe() && timedOut.MatchString(e.probeOutput)
+	if !cannotWrite && !refused && !slow {
+		return
+	}
+	c := newSetup(pod.Get(), e.crash.Spec.ContainerName, nil).container
+	security := cmp.Or(c.SecurityContext, &corev1.SecurityContext{})
+	var found []string
+	if cannotWrite && *cmp.Or(security.ReadOnlyRootFilesystem, new(false)) {
+		found = append(found, "readOnlyRootFilesystem: true")
+	}
+	if has := security.Capabilities; refused && has != nil && len(has.Drop) > 0 && !*cmp.Or(security.Privileged, new(false)) {
+		found = append(found, fmt.Sprintf("dropped the capabilities %v", has.Drop))
+		if len(has.Add) > 0 {
+			found = append(found, fmt.Sprintf("added %v", has.Add))
+		}
+	}
+	if limit := c.Resources.Limits.Cpu(); slow && !limit.IsZero() {
+		found = append(found, "a CPU limit of "+limit.String())
+	}
+	if found != nil {
+		e.Notes = append(e.Notes, "The container has "+join(", and ", found...)+".")
+	}
+}
+
 // SignalNote returns a sentence with the signal for which an exit code stands, or "".
 func SignalNote(code int32) string {
 	if signal := corefile.SignalName(int(crash.ExitSignal(code).Signal)); signal != "" {
@@ -65,13 +99,13 @@ func faultNote(c *v1alpha1.PodCrash) string {
 func (e *Explanation) lacksCoreOfFault() bool {
 	reason := e.crash.Status.Core.Reason
 	captures := reason != crash.ReasonModeNone && reason != crash.ReasonNotCapturing
-	return isRecordedFault(e.crash) && captures && e.pair.Core == nil
+	return isRecordedFault(e.crash) && captures && e.pair.Core == nil && !e.hasCore
 }
 
 // NoDumpCauses says why the process of a container may not be dumpable, as far as the spec shows
 // it. See PR_SET_DUMPABLE in prctl(2).
 type NoDumpCauses struct {
-	// CanDropRoot is true unless the spec requires a user other than root.
+	// CanDropRoot is true unless the spec requires another user, or removes the right to change it.
 	CanDropRoot bool
 	// CapabilityRemedy is the step that disables file capabilities, such as "set X". It is empty if
 	// the spec already disables them.
@@ -88,20 +122,23 @@ func (s *setup) noDumpCauses() NoDumpCauses {
 	own := cmp.Or(s.container.SecurityContext, &corev1.SecurityContext{})
 	pod := cmp.Or(s.pod.Spec.SecurityContext, &corev1.PodSecurityContext{})
 	user := *cmp.Or(own.RunAsUser, pod.RunAsUser, new(int64))
-	open := NoDumpCauses{CanDropRoot: user == 0 && !*cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))}
+	isRoot := user == 0 && !*cmp.Or(own.RunAsNonRoot, pod.RunAsNonRoot, new(bool))
+	capabilities := cmp.Or(own.Capabilities, &corev1.Capabilities{})
+	canEscalate := *cmp.Or(own.AllowPrivilegeEscalation, new(true))
+	powerless := slices.Contains(capabilities.Drop, "ALL") && len(capabilities.Add) == 0 && !canEscalate
+	open := NoDumpCauses{CanDropRoot: isRoot && !powerless}
 	// With these, the API refuses allowPrivilegeEscalation: false. It checks only this spelling.
-	added := cmp.Or(own.Capabilities, &corev1.Capabilities{}).Add
-	mustEscalate := *cmp.Or(own.Privileged, new(false)) || slices.Contains(added, "CAP_SYS_ADMIN")
+	mustEscalate := *cmp.Or(own.Privileged, new(false)) || slices.Contains(capabilities.Add, "CAP_SYS_ADMIN")
 	switch {
 	case mustEscalate:
 		open.CapabilityRemedy = "remove them in the image with setcap -r FILE"
-	case *cmp.Or(own.AllowPrivilegeEscalation, new(true)):
+	case canEscalate:
 		open.CapabilityRemedy = "set allowPrivilegeEscalation: false"
 	}
 	return open
 }
 
-// noDumpCause contains the words for one cause. clause follows "because" if a record has no core.
+// noDumpCause contains the words for one cause. clause is part of a list if a record has no core.
 // sentence replaces it if there is no record. The step is the same for both.
 type noDumpCause struct{ clause, sentence, step string }
 
@@ -112,24 +149,21 @@ func (c NoDumpCauses) list() (all []noDumpCause) {
 			clause: "the process changed its user",
 			sentence: "The process dropped root and did not call prctl(PR_SET_DUMPABLE, 1), " +
 				"so its crashes have no record, or only administrators see them.",
-			step: "Start it as its final user with runAsUser, and remove the user from its configuration.",
+			step: "If it changes its user, start it as the final one with runAsUser, and remove the user from its configuration.",
 		})
 	}
 	if c.CapabilityRemedy != "" {
 		all = append(all, noDumpCause{
 			clause:   "the program has file capabilities",
 			sentence: "The program has file capabilities, so the kernel protects its memory.",
-			step:     "If it works without file capabilities, " + c.CapabilityRemedy + ".",
+			step:     "If it has file capabilities and works without them, " + c.CapabilityRemedy + ".",
 		})
 	}
-	if all == nil {
-		all = append(all, noDumpCause{
-			clause:   "the program has turned its dumps off",
-			sentence: "The program has turned its dumps off.",
-			step:     "Check its calls of prctl(PR_SET_DUMPABLE).",
-		})
-	}
-	return all
+	return append(all, noDumpCause{
+		clause:   "the program has turned its dumps off",
+		sentence: "The program has turned its dumps off.",
+		step:     "Check its calls of prctl(PR_SET_DUMPABLE).",
+	})
 }
 
 // Reasons says why a crash can have no record, with a step for each reason. There is at least one,
@@ -148,6 +182,5 @@ func (s *setup) dumpableAdvice() string {
 		causes = append(causes, cause.clause)
 		steps = append(steps, cause.step)
 	}
-	steps = append(steps, "The program may also have chosen this exit code itself.")
-	return "There is no core, probably because " + join(", or ", causes...) + ". " + join(" ", steps...)
+	return "There is no core. Possible reasons: " + join(", ", causes...) + ", or it has chosen this exit code itself. " + join(" ", steps...)
 }

@@ -44,8 +44,9 @@ func TestFullHeapOfASimilarKillIsAdviceButNotTheCause(t *testing.T) {
 	}
 }
 
-func FuzzHeapAdviceHasAtMostTwoLines(f *testing.F) {
+func FuzzHeapAdviceHasAtMostThreeLines(f *testing.F) {
 	f.Add("Dumping heap to /tmp/a.hprof", "-XX:HeapDumpPath=/tmp\n", "/tmp")
+	f.Add("Dumping heap to /tmp/a b/c ...\nHeap dump file created", "", "/tmp")
 	f.Add("1 ms: Mark-Compact 5.6 (7.1) -> 4.3 (8.2) MB", "--max-old-space-size=99999999999", "")
 	f.Fuzz(func(t *testing.T, log, argument, mount string) {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{
@@ -53,9 +54,9 @@ func FuzzHeapAdviceHasAtMostTwoLines(f *testing.F) {
 			Volumes:    []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}},
 		}}
 		for _, r := range []*Runtime{java, node, dotNet} {
-			advice := r.heapAdvice(newSetup(pod, "app", []byte(log)))
-			if text := strings.Join(advice, ""); len(advice) == 0 || len(advice) > 2 || len(text) > 2000 || strings.Contains(text, "\n") {
-				t.Errorf("the advice is %q, want one or two short lines", advice)
+			advice := (&Explanation{crash: &v1alpha1.PodCrash{}}).heapAdvice(r, newSetup(pod, "app", []byte(log)), "")
+			if text := strings.Join(advice, ""); len(advice) == 0 || len(advice) > 3 || len(text) > 2000 || strings.Contains(text, "\n") {
+				t.Errorf("the advice is %q, want one to three short lines", advice)
 			}
 		}
 	})

@@ -109,7 +109,7 @@ func (s *setup) inEmptyDir(dir string) bool {
 
 // noDirectory matches how a JVM reports that the directory of its heap dump is missing. The second
 // error is for a path that ends with a slash.
-var noDirectory = regexp.MustCompile(`Unable to create \S+: (No such file or|Is a) directory`)
+var noDirectory = regexp.MustCompile(`Unable to create .+: (No such file or|Is a) directory`)
 
 // exists reports whether a directory of the container is known to exist. No runtime creates it, and
 // Java writes a file with its name instead.

@@ -27,6 +27,8 @@ type Reader struct {
 	Private bool
 	// AdvisesDump adds to the explanation of a run how to get the dump that it lacks.
 	AdvisesDump bool
+	// ClusterFlags is explain.Pod.ClusterFlags.
+	ClusterFlags string
 }
 
 // Crash explains a crash or a snapshot.

@@ -32,5 +32,6 @@ func (r Reader) Pod(ctx context.Context, c *v1alpha1.PodCrash) *explain.Pod {
 			events, _ := r.PodEvents(ctx, c.Namespace, c.Spec.PodUID)
 			return events
 		},
+		ClusterFlags: r.ClusterFlags,
 	}
 }

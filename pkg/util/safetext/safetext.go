@@ -73,6 +73,17 @@ func Quote(s string, limit int) string {
 	return strconv.QuoteToASCII(s)
 }
 
+// plainWord matches the words that have no meaning to a shell.
+var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// ShellWord returns s as one word for a POSIX shell. It escapes nothing for a terminal.
+func ShellWord(s string) string {
+	if plainWord.MatchString(s) {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
+
 // isVisible reports whether a terminal shows a character as itself. That excludes controls, marks
 // that change the direction, spaces other than ASCII's, and characters without a shape.
 func isVisible(r rune) bool {
