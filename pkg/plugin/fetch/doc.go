@@ -5,7 +5,7 @@
 //
 // File downloads to a directory, Stream to a writer. A Reader reads parts of a core without
 // verifying them. Copy downloads other files, which the caller verifies. An Object describes the
-// server, and a Dump the expected content.
+// server, and a Dump the expected content. Create and Directory save other files atomically.
 //
 // File and Stream request several pieces of the object in parallel, each with If-Match and the
 // strong entity tag of the first response. They decompress the pieces in order, and compute the

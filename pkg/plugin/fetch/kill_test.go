@@ -22,7 +22,7 @@ import (
 const childEnv = "COREDUMP_FETCH_TEST_CHILD"
 
 func TestMain(m *testing.M) {
-	functions := map[string]func() error{"fetch": childFetch, "full disk": childFullDisk}
+	functions := map[string]func() error{"fetch": childFetch, "full disk": childFullDisk, "directory": childDirectory}
 	function, ok := functions[os.Getenv(childEnv)]
 	if !ok {
 		os.Exit(m.Run())
