@@ -50,13 +50,13 @@ func beginGo(line string) parser {
 		return &goTrace{relay: true, done: true}
 	}
 	if message, ok := strings.CutPrefix(line, "panic: "); ok {
-		return &goTrace{err: goError("Go panic", message)}
+		return &goTrace{err: goError(GoPanic, message)}
 	}
 	if line == "fatal error: fault" { // SIGSEGV or SIGBUS at an address that is not near nil
 		return &goTrace{err: GoFault}
 	}
 	if message, ok := strings.CutPrefix(line, "fatal error: "); ok {
-		return &goTrace{err: goError("fatal error of Go", message)}
+		return &goTrace{err: goError(GoFatal, message)}
 	}
 	m := goSignal.find(line)
 	switch {
