@@ -14,7 +14,7 @@ gcc         gcc             test    required by the race detector
 gcc         libc6-dev       test    required by the race detector
 gdb         gdb             test    opens downloaded cores
 gdb-multiarch gdb-multiarch test   opens served cores of arm64
-lldb        lldb            test    opens served cores
+lldb        lldb            test    opens served cores; its adapter opens downloads as an editor does
 g++         g++             test    builds programs for stack traces
 rustc       rustc-web       test    builds programs for stack traces; newer than the package rustc
 musl-gcc    musl-tools      test    builds programs for stack traces
@@ -53,6 +53,7 @@ zstd        zstd            bench   compared in cpu_vs_zstd
 coredumpctl systemd-coredump bench  compared in hold_systemd_vs_pipe
 systemd-socket-activate systemd bench starts systemd-coredump
 ip          iproute2        node    configures the network namespace
+gcc         libpython3-dev  node    builds an extension of Python that crashes
 openssl     openssl         node    artifacts/make-certs.sh
 visualvm    visualvm        node    reads a downloaded heap dump
 tomcat      libtomcat10-java node fills its heap in a pod
@@ -104,6 +105,7 @@ have() {
   case $2 in
   libc6-dev) [ -e /usr/include/stdlib.h ] ;;
   python3-zstandard) /usr/bin/python3 -c 'import zstandard' 2>/dev/null ;;
+  libpython3-dev) compgen -G '/usr/include/python3*/Python.h' >/dev/null ;;
   libseccomp-dev) [ -e /usr/include/seccomp.h ] ;;
   awscli | rclone | pigz) [ -x "/usr/bin/$1" ] ;;
   systemd-coredump) [ -x _output/systemd-coredump/lib/systemd/systemd-coredump ] ;;

@@ -25,6 +25,7 @@
 //	required     skips tests in a quick run, or if their programs are not installed
 //	checkout     clones the work tree, for tests of make targets
 //	browser      opens the pages of kubectl coredump ui
+//	editor       opens cores as VS Code does with artifacts/examples/launch.json
 //	ports        reserves ports for servers
 //	pty          opens a terminal
 //	transcript   finds the commands in documents

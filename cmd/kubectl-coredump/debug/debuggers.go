@@ -5,6 +5,8 @@ package debug
 
 import (
 	"slices"
+
+	"example.io/coredump/cmd/kubectl-coredump/download"
 )
 
 // loadPrinters is a command of gdb that loads the printers for the types of libstdc++, which GCC
@@ -55,24 +57,12 @@ func commandLine(debugger, root, executable, core string, args []string) []strin
 	return slices.Concat(options, args, files)
 }
 
-// searchOptions returns additional options for a root directory that contains the files of the
-// process without their directories, like ProgramFiles.links. delve needs only the executable.
-func searchOptions(debugger, dir string) []string {
-	switch debugger {
-	case "gdb":
-		return []string{"-iex", "set solib-search-path " + dir, "-iex", "set debug-file-directory " + dir + ":/usr/lib/debug"}
-	case "lldb":
-		return []string{"-O", "settings set target.exec-search-paths " + dir, "-O", "settings append target.debug-file-search-paths " + dir}
-	}
-	return nil
-}
-
 // remoteCommandLine returns the command line of gdb or lldb for a process that is served on a
 // socket. libraries is a directory with the files of the process, and executable can be empty. The
 // timeout allows an interruption of the network.
 func remoteCommandLine(debugger, libraries, socket, executable string, args []string) []string {
 	options, _ := debuggers[debugger](libraries, "", "")
-	options = append(options, searchOptions(debugger, libraries)...)
+	options = append(options, download.SearchOptions(debugger, libraries)...)
 	if debugger == "lldb" {
 		options = append(options, "-O", "settings set plugin.process.gdb-remote.packet-timeout 3600",
 			"-O", "settings set interpreter.prompt-on-quit false",

@@ -31,6 +31,7 @@ func TestDebugLocally(t *testing.T) {
 	for debugger, want := range map[string][]string{
 		"gdb":   {"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set pagination off", "-iex", loadPrinters, "-batch", "-ex", "bt", executable, core},
 		"lldb":  {"lldb", "--no-lldbinit", "-batch", "-ex", "bt", "--core", core, executable},
+		"dlv":   {"dlv", "core", "--allow-non-terminal-interactive", "-batch", "-ex", "bt", executable, core},
 		"delve": {"dlv", "core", "--allow-non-terminal-interactive", "-batch", "-ex", "bt", executable, core},
 	} {
 		var ran cli.Program

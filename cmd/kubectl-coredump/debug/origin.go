@@ -48,14 +48,14 @@ func canRunCommands(args []string) bool {
 	return false
 }
 
-// findOrigin prints the thread and the frame that info names, and returns them if the debugger
-// opens there. It returns the zero value for a script, which expects the frame that the debugger
-// selects.
+// findOrigin prints the thread and the frame that info names, and sets o.named. It returns them if
+// the debugger opens there. It returns the zero value for a script, which expects the frame that
+// the debugger selects.
 func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.CoreDump) crash.Origin {
 	c := dump.PodCrash().DeepCopy()
-	paths := o.symbolPaths
-	if o.executable != "" {
-		paths = append([]string{o.executable}, paths...)
+	paths := o.sources.SymbolPaths
+	if o.sources.Executable != "" {
+		paths = append([]string{o.sources.Executable}, paths...)
 	}
 	// In a stripped program, only the names show which functions report the error. openLocally
 	// reports the files that are missing.
@@ -64,6 +64,7 @@ func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.Co
 		resolver.Crash(ctx, c)
 	}
 	origin := crash.OriginOf(c.Status.Summary)
+	o.named = origin
 	isScript := canRunCommands(o.debuggerArgs)
 	if len(origin.Frames) > 0 {
 		thread := fmt.Sprintf("the thread with ID %d", origin.Thread)

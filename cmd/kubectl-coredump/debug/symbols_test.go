@@ -4,12 +4,15 @@
 package debug
 
 import (
+	"context"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"example.io/coredump/cmd/kubectl-coredump/download"
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
@@ -56,4 +59,46 @@ func TestDebugFindsTheLibraryOfMuslBehindItsLink(t *testing.T) {
 	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
 	open(c, []string{"strlen ("}, "--", "-batch", "-ex", "bt")
 	open(c, []string{"strlen ("}, "--dir="+c.Dir, "--", "-batch", "-ex", "bt")
+}
+
+func TestDebuggersLoadNoOtherFileForAMissingLibrary(t *testing.T) {
+	required.Programs(t, "lldb")
+	t.Setenv("DEBUGINFOD_URLS", "")
+	_, library, core := stacktest.CrashInLibrary(t)
+	other := stacktest.Compile(t, "other.c", `void false_function(void) { asm(".skip 4096, 0x90"); }`, "-g", "-fPIC", "-shared")
+	required.NoError(t, os.Rename(other, library))
+	c := clustertest.New(t, Command)
+	c.Exec = cli.New().Exec
+	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
+	for _, args := range []string{"--debugger=lldb -- --batch -o bt", "--debugger=lldb --dir=" + c.Dir + " -- --batch -o bt", "-- -batch -ex bt"} {
+		open(c, []string{"no file for " + library, "#0"}, strings.Fields(args)...)
+		if strings.Contains(c.Out.String(), "false_function") {
+			t.Errorf("debug %s shows a function of another build:\n%s", args, &c.Out)
+		}
+	}
+}
+
+func TestDebugSaysThatSymbolPathAddsLines(t *testing.T) {
+	t.Setenv("DEBUGINFOD_URLS", "")
+	program, library, core := stacktest.CrashInLibrary(t)
+	stacktest.Run(t, "objcopy", "--only-keep-debug", library, library+".debug")
+	stacktest.Run(t, "strip", library) // it still exports its names
+	c := clustertest.New(t, Command)
+	c.Exec = func(context.Context, cli.Program) error { return nil }
+	d := c.Dump("checkout", time.Hour, clustertest.Read(t, core))
+	for _, test := range []struct {
+		module, args string
+		want         bool
+	}{
+		{library, "", true},
+		{library, "--dir=" + c.Dir + " -- -batch", true},
+		{library, "--symbol-path=" + library + ".debug", false},
+		{program, "", false},
+	} {
+		d.Status.Summary = &v1alpha1.CrashSummary{TID: 1, Frames: []v1alpha1.CrashFrame{{Function: "checkout_total", Address: "0x1000", Module: test.module}}}
+		open(c, []string{"The function that info names"}, strings.Fields(test.args)...)
+		if got := strings.Contains(c.Err.String(), "has no debug information. For lines and variables, add --symbol-path"); got != test.want {
+			t.Errorf("debug %s for a crash in %s printed:\n%s\nwant the hint: %t", test.args, test.module, &c.Err, test.want)
+		}
+	}
 }

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/plugin/fetch"
 	"example.io/coredump/pkg/stacktrace"
@@ -19,44 +18,48 @@ import (
 )
 
 // toMinimalFile writes the parts of a core that stack traces need to a file in a directory, and
-// returns its path. It never replaces a file.
-func (d *Downloader) toMinimalFile(ctx context.Context, dump *v1alpha1.CoreDump, dir string) (path string, err error) {
-	name, _, err := fileName(dump)
+// returns its path. It never replaces a file. If the programs are copied, it keeps the file of an
+// earlier run, so that a further run can add missing programs.
+func (p *ProgramFiles) toMinimalFile(ctx context.Context, dir string) (string, error) {
+	name, _, err := fileName(p.Dump)
 	if err != nil {
 		return "", err
 	}
-	r, err := d.OpenRemote(ctx, dump, &fetch.Meter{})
+	name += ".minimal.core"
+	path := filepath.Join(dir, name)
+	if info, err := os.Lstat(path); err == nil {
+		if p.copied && info.Mode().IsRegular() {
+			return path, nil
+		}
+		return "", fmt.Errorf("create %s: file exists", path)
+	}
+	r, err := p.OpenRemote(ctx, p.Dump, &fetch.Meter{})
 	if errors.Is(err, ErrNeedsFile) {
 		return "", fmt.Errorf("--minimal is not possible: %w", err)
 	}
 	if err != nil {
 		return "", err
 	}
-	files, err := d.NewProgramFiles(dump)
-	if err != nil {
-		return "", err
-	}
-	defer files.Close()
-	pages, err := minimalcore.Select(r, dump.Status.Size, func(core *corefile.Core) []stacktrace.File {
-		return files.Collect(ctx, core.CrashInfo())
+	pages, err := minimalcore.Select(r, p.Dump.Status.Size, func(core *corefile.Core) []stacktrace.File {
+		return p.Collect(ctx, core.CrashInfo())
 	})
 	if err != nil {
-		return "", d.Explain(ctx, fmt.Errorf("select the memory for stack traces: %w", err), "", false)
+		return "", p.Explain(ctx, fmt.Errorf("select the memory for stack traces: %w", err), "", false)
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", err
-	}
-	path = filepath.Join(dir, name+".minimal.core")
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	root, err := openDirectory(dir)
 	if err != nil {
 		return "", err
 	}
-	err = minimalcore.Write(f, r, dump.Status.Size, pages)
-	info, statErr := f.Stat()
-	if err = errors.Join(err, statErr, f.Close()); err != nil {
-		return "", errors.Join(d.Explain(ctx, err, "", false), os.Remove(path))
+	defer root.Close()
+	err = fetch.Create(root, name, func(f *os.File) error { return minimalcore.Write(f, r, p.Dump.Status.Size, pages) })
+	if err != nil {
+		return "", p.Explain(ctx, err, dir, false)
 	}
-	fmt.Fprintf(d.App.ErrOut, "%s: %s of %s\nwarning: the stacks in this file can contain secrets, such as passwords\n",
-		dump.Name, bytesize.Format(info.Size()), bytesize.Format(dump.Status.Size))
+	info, err := root.Stat(name)
+	if err != nil {
+		return "", err
+	}
+	fmt.Fprintf(p.App.ErrOut, "%s: %s of %s\nwarning: the stacks in this file can contain secrets, such as passwords\n",
+		p.Dump.Name, bytesize.Format(info.Size()), bytesize.Format(p.Dump.Status.Size))
 	return path, nil
 }

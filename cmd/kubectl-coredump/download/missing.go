@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -71,7 +72,7 @@ func (p *ProgramFiles) Warn(out io.Writer) {
 	var text strings.Builder
 	for _, reason := range reasons {
 		fmt.Fprintf(&text, "warning: no file for %s. The debugger does not know the functions in it.\n%s\n",
-			listFiles(files[reason]), withAdvice(reason, files[reason][0]))
+			listFiles(modulesOf(files[reason])), withAdvice(reason, files[reason]))
 	}
 	if files[notStored] != nil || files[notHashed] != nil {
 		text.WriteString(howToStore)
@@ -82,6 +83,22 @@ func (p *ProgramFiles) Warn(out io.Writer) {
 	if text.String() != p.warned {
 		p.warned = text.String()
 		fmt.Fprint(out, p.warned)
+	}
+}
+
+// SuggestSymbols prints how to get lines and variables, if the file with the first function of an
+// origin was found without debug information.
+func (p *ProgramFiles) SuggestSymbols(origin crash.Origin) {
+	for _, m := range p.withoutLines {
+		if len(origin.Frames) == 0 || origin.Frames[0].Module != safetext.Tail(m.Path, frames.MaxPath) {
+			continue
+		}
+		advice := ". For lines and variables, add --symbol-path=FILE|DIR with its debug file or its unstripped build."
+		if m.BuildID == "" {
+			advice = ", and no build ID by which --symbol-path could add lines and variables."
+		}
+		fmt.Fprintln(p.App.ErrOut, cli.Line(m.Path)+" has no debug information"+advice)
+		return
 	}
 }
 
@@ -142,10 +159,14 @@ func (p *ProgramFiles) whyMissing(m missingFile) string {
 	return "The file is on a volume, was removed from the store or could not be uploaded" + orTooMany
 }
 
-// withAdvice completes the sentence of a reason. first is the first file with that reason.
-func withAdvice(reason string, first missingFile) string {
+// canArrive reports whether a result of whyMissing is for a file that the node can still upload.
+func canArrive(reason string) bool { return reason == notUploaded || reason == notUploadedOrOmitted }
+
+// withAdvice completes the sentence of a reason for the files that it applies to.
+func withAdvice(reason string, files []missingFile) string {
+	first := files[0]
 	var steps []string
-	if reason == notUploaded || reason == notUploadedOrOmitted {
+	if canArrive(reason) {
 		steps = append(steps, "try again in a minute")
 	}
 	if reason == failed {
@@ -153,7 +174,8 @@ func withAdvice(reason string, first missingFile) string {
 	}
 	if first.executable {
 		steps = append(steps, "specify the program with --executable=FILE")
-	} else {
+	}
+	if slices.ContainsFunc(files, func(m missingFile) bool { return !m.executable }) {
 		steps = append(steps, "specify the files of the container with --sysroot=DIRECTORY")
 	}
 	if first.BuildID != "" {
@@ -162,8 +184,15 @@ func withAdvice(reason string, first missingFile) string {
 	return reason + ": " + strings.Join(steps, ", ") + ", or use debug --debugger-image=IMAGE."
 }
 
+func modulesOf(files []missingFile) (modules []module) {
+	for _, f := range files {
+		modules = append(modules, f.module)
+	}
+	return modules
+}
+
 // listFiles returns the paths and build IDs of the first files, and the number of the others.
-func listFiles(files []missingFile) string {
+func listFiles(files []module) string {
 	const shown = 5
 	var names []string
 	for _, m := range files[:min(shown, len(files))] {

@@ -6,7 +6,6 @@ package download
 import (
 	"cmp"
 	"context"
-	"debug/elf"
 	"os"
 	"path/filepath"
 
@@ -22,10 +21,6 @@ import (
 // parallelSearches is the number of files that are searched at the same time. The API server limits
 // the concurrent downloads of a user.
 const parallelSearches = 4
-
-// muslLoaders contains the names by which programs load musl. Its Makefile installs them as links
-// to libc.so (LDSO_PATHNAME). A core names the file, but a debugger searches for the link.
-var muslLoaders = map[elf.Machine]string{elf.EM_X86_64: "ld-musl-x86_64.so.1", elf.EM_AARCH64: "ld-musl-aarch64.so.1"}
 
 // ProgramFiles finds the executable and the libraries of a crashed process: on this machine, on
 // debuginfod servers, and on the API server.
@@ -49,6 +44,12 @@ type ProgramFiles struct {
 	// searchAgain is true if Collect has found an Executable without a build ID. The next call
 	// must not reuse it, because another dump can come from another program.
 	searchAgain bool
+	// copied is true if the files are saved for others. Those of Sysroot are then checked too.
+	copied bool
+	// These are results of the last Collect.
+	layout       layout
+	withoutLines []corefile.Module // found, but without debug information
+	unchecked    []module          // found in Sysroot, without a build ID or a digest
 }
 
 // NewProgramFiles creates the temporary directory for the files of a dump. The caller closes the
@@ -72,7 +73,44 @@ func (p *ProgramFiles) AddSymbolPaths(paths []string) error { return p.finder.Ad
 
 // Collect replaces the links by those for the modules of a process, and returns the opened files.
 // Dump can change between calls, which then download only the files that differ.
-func (p *ProgramFiles) Collect(ctx context.Context, info corefile.CrashInfo) (found []stacktrace.File) {
+func (p *ProgramFiles) Collect(ctx context.Context, info corefile.CrashInfo) []stacktrace.File {
+	return p.collect(ctx, info, nil)
+}
+
+// CollectFor is like Collect for the modules of a core. It also links each library under the name
+// by which the process has loaded it: in conda-forge, libcblas.so.3 is a link to OpenBLAS.
+func (p *ProgramFiles) CollectFor(ctx context.Context, core *corefile.Core) []stacktrace.File {
+	return p.collect(ctx, core.CrashInfo(), core.Libraries())
+}
+
+// CollectForFile is like CollectFor for a downloaded core. It reports whether that can be read.
+func (p *ProgramFiles) CollectForFile(ctx context.Context, path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return false
+	}
+	core, err := corefile.Open(f, info.Size())
+	if err == nil {
+		p.CollectFor(ctx, core)
+	}
+	return err == nil
+}
+
+// CollectExecutable is like Collect for only the executable, which the record of the dump names.
+func (p *ProgramFiles) CollectExecutable(ctx context.Context) {
+	m := corefile.Module{Path: p.Dump.Spec.Process.Executable}
+	if s := p.Dump.Status.Summary; s != nil {
+		m.BuildID = s.BuildID
+	}
+	p.Collect(ctx, corefile.CrashInfo{Executable: m.Path, Modules: []corefile.Module{m}})
+}
+
+func (p *ProgramFiles) collect(ctx context.Context, info corefile.CrashInfo, loaded map[string]string) (opened []stacktrace.File) {
 	if p.searchAgain {
 		p.Executable = ""
 	}
@@ -93,13 +131,19 @@ func (p *ProgramFiles) Collect(ctx context.Context, info corefile.CrashInfo) (fo
 	stop()
 	p.cache.trim()
 	p.Missing = nil
-	_ = os.RemoveAll(p.Links)
-	_ = os.Mkdir(p.Links, 0o700)
+	p.unchecked = nil
+	var found []foundFile
 	for i, m := range modules {
+		if m.id() != "" && !m.executable { // a process can name one file in many ways
+			paths[i] = cmp.Or(p.known[m.id()], paths[i])
+		}
 		file, err := os.Open(paths[i])
 		if err != nil {
 			p.Missing = append(p.Missing, missingFile{m, cmp.Or(errs[i], err)})
 			continue
+		}
+		if m.id() == "" && paths[i] != p.Executable {
+			p.unchecked = append(p.unchecked, m)
 		}
 		if m.executable && p.Executable == "" {
 			p.Executable = paths[i]
@@ -107,79 +151,12 @@ func (p *ProgramFiles) Collect(ctx context.Context, info corefile.CrashInfo) (fo
 		}
 		p.known[m.id()] = paths[i]
 		p.Opened = append(p.Opened, file)
-		found = append(found, stacktrace.File{Address: m.Start, Content: file})
-		p.link(ctx, m.Module, file)
+		opened = append(opened, stacktrace.File{Address: m.Start, Content: file})
+		found = append(found, foundFile{m, paths[i]})
 	}
-	for _, m := range p.Missing { // a debugger would use another file with the same name
-		_ = os.Remove(below(p.Links, filepath.Base(m.Path)))
-	}
-	return found
-}
-
-// CollectFor is like Collect for the modules of a core. It also links each library under the name
-// by which the process has loaded it: in conda-forge, libcblas.so.3 is a link to OpenBLAS.
-func (p *ProgramFiles) CollectFor(ctx context.Context, core *corefile.Core) []stacktrace.File {
-	found := p.Collect(ctx, core.CrashInfo())
-	for name, path := range core.Libraries() {
-		if target, err := os.Readlink(below(p.Links, path)); err == nil {
-			p.linkPath(target, name)
-		}
-	}
-	return found
-}
-
-// below returns a path of the process in a directory. The result cannot leave the directory.
-func below(dir, path string) string { return filepath.Join(dir, filepath.Join("/", path)) }
-
-// linkPath links a file under a path of the process, unless that has a link.
-func (p *ProgramFiles) linkPath(target, path string) {
-	path = below(p.Links, path)
-	_ = os.MkdirAll(filepath.Dir(path), 0o700)
-	_ = os.Symlink(target, path)
-}
-
-// link links a file under the names by which debuggers search for it: its path, its name, and the
-// name that the linker wrote to the programs (DT_SONAME). It also links separate debug
-// information.
-func (p *ProgramFiles) link(ctx context.Context, m corefile.Module, file *os.File) {
-	target, err := filepath.Abs(file.Name())
-	if err != nil {
-		return
-	}
-	p.linkPath(target, m.Path)
-	_ = os.Symlink(target, filepath.Join(p.Links, filepath.Base(m.Path)))
-	f, err := elf.NewFile(file)
-	if err != nil {
-		return
-	}
-	if names, err := f.DynString(elf.DT_SONAME); err == nil && len(names) > 0 {
-		_ = os.Symlink(target, filepath.Join(p.Links, filepath.Base(names[0])))
-	}
-	if name := muslLoaders[f.Machine]; name != "" && filepath.Base(m.Path) == "libc.so" {
-		_ = os.Symlink(target, filepath.Join(p.Links, name))
-	}
-	if len(m.BuildID) < 3 || f.Section(".debug_info") != nil {
-		return
-	}
-	if shared := debuginfod.SharedID(p.linkDebugInfo(ctx, m.BuildID)); shared != "" {
-		p.linkDebugInfo(ctx, shared)
-	}
-}
-
-// linkDebugInfo links the debug information of a build ID from the symbol paths or a server, and
-// returns its path, or "" if there is none.
-func (p *ProgramFiles) linkDebugInfo(ctx context.Context, buildID string) string {
-	_, path := p.finder.AddedFiles(buildID)
-	if path == "" && len(p.finder.Servers) > 0 {
-		path, _ = p.finder.Path(ctx, buildID, "debuginfo")
-	}
-	if path == "" {
-		return ""
-	}
-	dir := filepath.Join(p.Links, ".build-id", buildID[:2])
-	_ = os.MkdirAll(dir, 0o700)
-	_ = os.Symlink(path, filepath.Join(dir, buildID[2:]+".debug"))
-	return path
+	p.layout = p.arrange(ctx, info, found, loaded)
+	p.layout.link(p.Links)
+	return opened
 }
 
 // Close closes the opened files and removes the temporary directory.

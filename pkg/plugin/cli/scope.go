@@ -7,7 +7,7 @@ import "example.io/coredump/pkg/util/safetext"
 
 // Scope returns the flags that a printed command needs to reach a namespace of the same cluster,
 // such as "-n shop --context=prod".
-func (a *App) Scope(namespace string) string { return "-n " + quote(namespace) + a.ClusterFlags() }
+func (a *App) Scope(namespace string) string { return "-n " + Quote(namespace) + a.ClusterFlags() }
 
 // ClusterFlags returns the flags of the command line that select entries of a kubeconfig, each
 // after a space. It omits credentials, because users paste printed commands into tickets.
@@ -16,11 +16,11 @@ func (a *App) ClusterFlags() string {
 		if *value == "" {
 			return ""
 		}
-		return " --" + name + "=" + quote(*value)
+		return " --" + name + "=" + Quote(*value)
 	}
 	c := a.Config
 	return flag("kubeconfig", c.KubeConfig) + flag("context", c.Context) + flag("cluster", c.ClusterName) + flag("user", c.AuthInfoName)
 }
 
-// quote returns s as one word for a POSIX shell, and safe for a terminal.
-func quote(s string) string { return safetext.ShellWord(Line(s)) }
+// Quote returns s as one word for a POSIX shell, and safe for a terminal.
+func Quote(s string) string { return safetext.ShellWord(Line(s)) }

@@ -1,0 +1,182 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package download
+
+import (
+	"context"
+	"debug/elf"
+	"encoding/binary"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/plugin/debuginfod"
+)
+
+// debugDirectory is the directory of a layout with separate debug information, as in the gdb
+// manual under "Separate Debug Files".
+const debugDirectory = "/usr/lib/debug"
+
+// muslLoaders contains the names by which programs load musl. Its Makefile installs them as links
+// to libc.so (LDSO_PATHNAME). A core names the file, but a debugger searches for the link.
+var muslLoaders = map[elf.Machine]string{elf.EM_X86_64: "ld-musl-x86_64.so.1", elf.EM_AARCH64: "ld-musl-aarch64.so.1"}
+
+// layout lists the names under which debuggers search for the files of a process, below a root
+// directory. If two names conflict, the first one wins.
+type layout []placement
+
+// placement is a name in a layout. The process controls it, so use it only with below.
+type placement struct {
+	name   string
+	source string // the path of the file on this machine
+}
+
+// below returns a path of the process in a directory. The result cannot leave the directory.
+func below(dir, path string) string { return filepath.Join(dir, filepath.Join("/", path)) }
+
+// SearchOptions returns the options with which a debugger finds the libraries and the debug
+// information in a root directory such as ProgramFiles.Links. delve needs only the executable.
+func SearchOptions(debugger, root string) []string {
+	debug := below(root, debugDirectory)
+	switch debugger {
+	case "gdb":
+		return []string{"-iex", "set solib-search-path " + root, "-iex", "set debug-file-directory " + debug + ":" + debugDirectory}
+	case "lldb":
+		return []string{"-O", "settings set target.exec-search-paths " + root, "-O", "settings append target.debug-file-search-paths " + debug}
+	}
+	return nil
+}
+
+// foundFile is the file of a module on this machine.
+type foundFile struct {
+	module
+	source string
+}
+
+// arrange returns the layout of the found and the missing files. Each has its path, and its names
+// in loaded, which is the result of Core.Libraries. The root directory also has each file without
+// its directory, for libraries that were loaded by a relative path.
+func (p *ProgramFiles) arrange(ctx context.Context, info corefile.CrashInfo, found []foundFile, loaded map[string]string) layout {
+	var debugInfo, paths, aliases, baseNames layout
+	p.withoutLines = nil
+	for _, f := range found {
+		paths = append(paths, placement{f.Path, f.source})
+		for _, name := range baseNamesOf(f) {
+			baseNames = append(baseNames, placement{name, f.source})
+		}
+		debugInfo = append(debugInfo, p.findDebugInfo(ctx, f)...)
+	}
+	stub := filepath.Join(p.Dir, "missing")
+	if os.WriteFile(stub, emptyLibrary(info.Machine), 0o600) == nil {
+		for _, m := range p.Missing {
+			paths = append(paths, placement{m.Path, stub})
+			baseNames = slices.Insert(baseNames, 0, placement{filepath.Base(m.Path), stub}) // another file can have that name
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(loaded)) {
+		if i := slices.IndexFunc(paths, func(f placement) bool { return f.name == loaded[name] }); i >= 0 {
+			aliases = append(aliases, placement{name, paths[i].source})
+		}
+	}
+	return slices.Concat(debugInfo, paths, aliases, baseNames)
+}
+
+// emptyLibrary returns an ELF file that has only a header, to take the place of a missing file.
+// Without it, or with a file of 0 bytes, lldb 14 and 16 load the file of this machine that has the
+// same path, and print its functions.
+func emptyLibrary(machine elf.Machine) []byte {
+	h := elf.Header64{Type: uint16(elf.ET_DYN), Machine: uint16(machine), Version: uint32(elf.EV_CURRENT)}
+	h.Ehsize = uint16(binary.Size(h))
+	copy(h.Ident[:], append([]byte(elf.ELFMAG), byte(elf.ELFCLASS64), byte(elf.ELFDATA2LSB), byte(elf.EV_CURRENT)))
+	header, _ := binary.Append(nil, binary.LittleEndian, h) // never fails
+	return header
+}
+
+// baseNamesOf returns the name of a file, and those that the linker wrote to programs (DT_SONAME).
+func baseNamesOf(file foundFile) []string {
+	names := []string{filepath.Base(file.Path)}
+	f, err := elf.Open(file.source)
+	if err != nil {
+		return names
+	}
+	defer f.Close()
+	if linked, err := f.DynString(elf.DT_SONAME); err == nil && len(linked) > 0 {
+		names = append(names, filepath.Base(linked[0]))
+	}
+	if name := muslLoaders[f.Machine]; name != "" && names[0] == "libc.so" {
+		names = append(names, name)
+	}
+	return names
+}
+
+// findDebugInfo returns the separate debug information of a file, with the part that dwz -m has
+// moved to another file. It adds the file to withoutLines if there is none.
+func (p *ProgramFiles) findDebugInfo(ctx context.Context, f foundFile) (files layout) {
+	add := func(buildID string) (source string) {
+		if len(buildID) < 3 {
+			return ""
+		}
+		name := filepath.Join(".build-id", buildID[:2], buildID[2:]+".debug")
+		if source = p.debugFile(ctx, buildID, name); source != "" {
+			files = append(files, placement{filepath.Join(debugDirectory, name), source})
+		}
+		return source
+	}
+	debugInfo := f.source
+	if !hasLines(debugInfo) {
+		debugInfo = add(f.BuildID)
+	}
+	if !hasLines(debugInfo) {
+		p.withoutLines = append(p.withoutLines, f.Module)
+	}
+	add(debuginfod.SharedID(debugInfo))
+	return files
+}
+
+// debugFile returns the path of the debug information of a build ID, or "". It searches the symbol
+// paths, the debug directories, in which the file has the given name, and the servers.
+func (p *ProgramFiles) debugFile(ctx context.Context, buildID, name string) string {
+	if _, path := p.finder.AddedFiles(buildID); path != "" {
+		return path
+	}
+	for _, dir := range p.finder.Directories {
+		if path := filepath.Join(dir, name); BuildID(path) == buildID {
+			return path
+		}
+	}
+	if len(p.finder.Servers) == 0 {
+		return ""
+	}
+	path, _ := p.finder.Path(ctx, buildID, "debuginfo")
+	return path
+}
+
+// hasLines reports whether a file has debug information. Older linkers call it .zdebug_info.
+func hasLines(path string) bool {
+	f, err := elf.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return f.Section(".debug_info") != nil || f.Section(".zdebug_info") != nil
+}
+
+// link replaces a directory by one with a symbolic link for each name.
+func (l layout) link(dir string) {
+	_ = os.RemoveAll(dir)
+	_ = os.Mkdir(dir, 0o700)
+	root, err := os.OpenRoot(dir) // it does not follow the links
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	for _, f := range l {
+		name := below(".", f.name)
+		if source, err := filepath.Abs(f.source); err == nil && root.MkdirAll(filepath.Dir(name), 0o700) == nil {
+			_ = root.Symlink(source, name)
+		}
+	}
+}
