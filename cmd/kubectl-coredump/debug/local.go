@@ -8,9 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -48,17 +46,6 @@ func (o *options) runOnTerminal(ctx context.Context, files *download.ProgramFile
 	return files.App.RunDebugger(ctx, cli.Program{Args: args, Interactive: true})
 }
 
-// programOfDebugger returns gdb-multiarch instead of gdb if the dump has another architecture than
-// this machine. Debian's gdb does not support others.
-func programOfDebugger(dump *v1alpha1.CoreDump, program string) string {
-	if s := dump.Status.Summary; program == "gdb" && s != nil && s.Architecture != runtime.GOARCH {
-		if _, err := exec.LookPath("gdb-multiarch"); err == nil {
-			return "gdb-multiarch"
-		}
-	}
-	return program
-}
-
 // openFile downloads the core and opens it in a debugger on this machine.
 func openFile(ctx context.Context, files *download.ProgramFiles, o *options) error {
 	if o.debugger == "delve" { // it cannot start without the executable, and needs no other files
@@ -89,6 +76,6 @@ func openFile(ctx context.Context, files *download.ProgramFiles, o *options) err
 		args = append(download.SearchOptions(o.debugger, root), args...)
 	}
 	args = commandLine(o.debugger, root, files.Executable, core, args)
-	args[0] = programOfDebugger(files.Dump, args[0])
+	args[0] = download.DebuggerProgram(files.Dump, args[0])
 	return o.runOnTerminal(ctx, files, args)
 }

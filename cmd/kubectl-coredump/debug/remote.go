@@ -54,7 +54,7 @@ func OpenRemotely(ctx context.Context, files *download.ProgramFiles, debugger st
 	if err != nil {
 		return files.Explain(ctx, err, "", false)
 	}
-	program := programOfDebugger(files.Dump, debugger)
+	program := download.DebuggerProgram(files.Dump, debugger)
 	path, err := exec.LookPath(program)
 	if err != nil { // before the download of the files
 		return cli.NotInstalled(debugger)

@@ -37,19 +37,6 @@ type placement struct {
 // below returns a path of the process in a directory. The result cannot leave the directory.
 func below(dir, path string) string { return filepath.Join(dir, filepath.Join("/", path)) }
 
-// SearchOptions returns the options with which a debugger finds the libraries and the debug
-// information in a root directory such as ProgramFiles.Links. delve needs only the executable.
-func SearchOptions(debugger, root string) []string {
-	debug := below(root, debugDirectory)
-	switch debugger {
-	case "gdb":
-		return []string{"-iex", "set solib-search-path " + root, "-iex", "set debug-file-directory " + debug + ":" + debugDirectory}
-	case "lldb":
-		return []string{"-O", "settings set target.exec-search-paths " + root, "-O", "settings append target.debug-file-search-paths " + debug}
-	}
-	return nil
-}
-
 // foundFile is the file of a module on this machine.
 type foundFile struct {
 	module

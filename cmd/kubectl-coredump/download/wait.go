@@ -87,7 +87,7 @@ func (p *ProgramFiles) waitForUploads(ctx context.Context, limit time.Duration) 
 	fmt.Fprintf(p.App.ErrOut, "waiting for %s of the process\n", words.Count(len(pending), "file"))
 	limited, cancel := cli.WithTimeout(ctx, limit)
 	defer cancel()
-	_ = p.App.Poll(limited, p.App.PollInterval, func(context.Context) (bool, error) { // Warn reports what is missing
+	_ = p.App.Poll(limited, p.App.PollInterval, func(context.Context) (bool, error) { // Warn names missing files
 		for ; len(pending) > 0; pending = pending[1:] {
 			path, err := p.fromCluster(ctx, pending[0].module, &fetch.Meter{})
 			if err != nil {

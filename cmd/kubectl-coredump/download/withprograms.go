@@ -31,9 +31,9 @@ const (
 	sysrootName    = "sysroot"
 )
 
-// saveBeside collects the files of a downloaded core, and copies them to a directory beside it. It
-// prints what is missing, and how to open the result. wait limits the wait for uploads.
-func (p *ProgramFiles) saveBeside(ctx context.Context, core string, wait time.Duration) error {
+// savePrograms collects the files of a downloaded core, and copies them to its own directory. It
+// prints the missing files, and how to open the result. wait limits the wait for uploads.
+func (p *ProgramFiles) savePrograms(ctx context.Context, core string, wait time.Duration) error {
 	core, err := filepath.Abs(core)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (p *ProgramFiles) printPaths(core string) {
 		executable = filepath.Join(core+filesSuffix, executableName)
 		files = []string{executable, core}
 	}
-	command := slices.Concat([]string{"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set sysroot " + sysroot},
+	command := slices.Concat([]string{DebuggerProgram(p.Dump, "gdb"), "-nx", "-iex", "set auto-load off", "-iex", "set sysroot " + sysroot},
 		SearchOptions("gdb", sysroot), files)
 	for i, word := range command {
 		command[i] = cli.Quote(word)
@@ -98,7 +98,7 @@ func (p *ProgramFiles) printPaths(core string) {
 // independent of its source. Further names are hard links, if the file system has them.
 type copier struct {
 	copies map[string]string // the first name of each source
-	// spare limits the bytes for further names, because a process can give a large file thousands.
+	// spare limits the bytes for further names, because a large file can have thousands.
 	spare int64
 	// refused has the errors of the names that the file system does not accept.
 	refused []error
@@ -122,7 +122,7 @@ func (c *copier) copyAll(ctx context.Context, root *os.Root, p *ProgramFiles) er
 	return nil
 }
 
-// copy gives the content of a source a name, unless that is taken or refused.
+// copy creates a name for the content of a source, unless the name exists or is refused.
 func (c *copier) copy(root *os.Root, name, source string) error {
 	first, isFurther := c.copies[source]
 	err := root.MkdirAll(filepath.Dir(name), 0o700)

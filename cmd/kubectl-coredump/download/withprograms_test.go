@@ -135,7 +135,7 @@ func TestPathsOfTheProcessStayInTheResult(t *testing.T) {
 	dumpOf(c, time.Hour, server,
 		mapped{"/../../../escaped", "../../../escaped-name", "a"},
 		mapped{"/" + up + outside + "/escaped", up + outside + "/escaped-name", "b"},
-		mapped{"/../executable", "/..", "c"},
+		mapped{"/../executable", "/../sibling", "c"},
 		mapped{"/app/server/below-a-file", "/", "d"},
 		mapped{"/lib/$(touch hostile)';\x1b[2J\n-ex hostile", "", "e"},
 		mapped{"/lib/hostile\x1b[2J" + strings.Repeat("x", 300), "", "f"},

@@ -40,11 +40,11 @@ func Create(dir *os.Root, name string, write func(*os.File) error) error {
 }
 
 // Directory creates a directory in dir that only the owner can access, lets fill write its files,
-// and then gives it a name. It replaces a directory with that name, but returns ErrExists for any
+// and then renames it to name. It replaces a directory with that name, but returns ErrExists for any
 // other file, and ErrBusy if another process builds the directory.
 //
 // After a kill, the name is missing or has the complete old or new directory. The next call removes
-// what is left in <name>.part and <name>.lock.
+// the remaining <name>.part and <name>.lock.
 func Directory(dir *os.Root, name string, fill func(*os.Root) error) error {
 	lock, err := openLocked(dir, name+lockSuffix)
 	if err != nil {
@@ -56,7 +56,7 @@ func Directory(dir *os.Root, name string, fill func(*os.Root) error) error {
 	return localError(errors.Join(err, dir.RemoveAll(work), dir.Remove(name+lockSuffix)))
 }
 
-// build fills a new directory below work, and gives it a name. It moves the old one below work.
+// build fills a new directory below work, moves the old one there, and renames the new one.
 func build(dir *os.Root, work, name string, fill func(*os.Root) error) error {
 	if info, err := dir.Lstat(name); err == nil && !info.IsDir() {
 		return fmt.Errorf("%w: %s", ErrExists, name)
