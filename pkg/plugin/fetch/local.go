@@ -40,8 +40,8 @@ func Create(dir *os.Root, name string, write func(*os.File) error) error {
 }
 
 // Directory creates a directory in dir that only the owner can access, lets fill write its files,
-// and then renames it to name. It replaces a directory with that name, but returns ErrExists for any
-// other file, and ErrBusy if another process builds the directory.
+// and then renames it to name. It replaces a directory with that name, but returns ErrExists for
+// any other file, and ErrBusy if another process builds the directory.
 //
 // After a kill, the name is missing or has the complete old or new directory. The next call removes
 // the remaining <name>.part and <name>.lock.
