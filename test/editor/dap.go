@@ -43,8 +43,11 @@ type arguments = map[string]any
 // lldbAdapter returns the name of lldb's adapter. Before LLVM 18, it is lldb-vscode. Debian appends
 // the version.
 func lldbAdapter() string {
-	if _, err := exec.LookPath("lldb-dap"); err != nil {
-		if found, _ := filepath.Glob("/usr/bin/lldb-[dv][as][pc]*"); len(found) > 0 {
+	if _, err := exec.LookPath("lldb-dap"); err == nil {
+		return "lldb-dap"
+	}
+	for _, pattern := range []string{"/usr/bin/lldb-dap-*", "/usr/bin/lldb-vscode*"} {
+		if found, _ := filepath.Glob(pattern); len(found) > 0 {
 			return found[0]
 		}
 	}
