@@ -6,6 +6,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -121,4 +122,13 @@ func storedCores(ctx context.Context, store *cluster.Store, pod string) (cores [
 		}
 	}
 	return cores, err
+}
+
+// sayNextStep prints the end of both demos.
+func sayNextStep() {
+	say("To install it in your cluster, follow docs/install.md.\n" +
+		"# If your pods write their cores to a hostPath, follow the recipe in docs/nodes.md#file-mode.")
+	if os.Getenv("DEMO_EXIT") == "" {
+		fmt.Println("\nThe demo runs until you press Ctrl-C.")
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 
 	"example.io/coredump/test/cluster"
 )
@@ -24,18 +25,7 @@ var statusStep = step{
 }
 
 var crashSteps = []step{{
-	sentence: "Several services of a shop are down. One command says why, and which one fails because of another.",
-	command:  "kubectl coredump info -n shop",
-	shows:    "These fail to reach it",
-}, {
-	sentence: "With a name, info explains one crash. This program has logged an error, and info quotes that line.",
-	command:  "kubectl coredump info deployment/payments -n shop",
-	shows:    "log: FATAL open /etc/shop/bank.yaml",
-}, {
-	sentence: "The crashes are counted in groups, which outlive the pods.",
-	command:  "kubectl coredump list --group -n shop",
-}, {
-	sentence: "info shows where the segmentation fault happened, and what the program logged before it.",
+	sentence: "The plugin explains crashes. info shows where that fault happened, and what the program logged before it.",
 	command:  "kubectl coredump info deployment/cart -n shop",
 	shows:    "coupon SUMMER",
 }, {
@@ -43,6 +33,17 @@ var crashSteps = []step{{
 	command:  "kubectl coredump debug deployment/cart -n shop -- -batch -ex 'print *order' 2>&1 | tail -4",
 	shows:    "id = 1042",
 	needs:    "gdb",
+}, {
+	sentence: "Other services of the shop are down too. One command says why, and which one fails because of another.",
+	command:  "kubectl coredump info -n shop",
+	shows:    "These fail to reach it",
+}, {
+	sentence: "This program has exited without a core. It has logged an error, and info quotes that line.",
+	command:  "kubectl coredump info deployment/payments -n shop",
+	shows:    "log: FATAL open /etc/shop/bank.yaml",
+}, {
+	sentence: "The crashes are counted in groups, which outlive the pods.",
+	command:  "kubectl coredump list --group -n shop",
 }}
 
 var rolloutSteps = []step{{
@@ -54,7 +55,7 @@ var rolloutSteps = []step{{
 	exitCode: 8,
 }}
 
-// tour deploys the shop, and explains its crashes.
+// tour deploys the shop, follows a core to its tenant, and then explains the crashes.
 func tour(ctx context.Context, d *cluster.Deployment) error {
 	ctx, cancel := context.WithTimeout(ctx, stageTime)
 	defer cancel()
@@ -71,19 +72,23 @@ func tour(ctx context.Context, d *cluster.Deployment) error {
 	if err != nil {
 		return err
 	}
-	if err := asAdministrator.show(ctx, statusStep); err != nil {
-		return err
-	}
-	if err := developerShell.show(ctx, crashSteps...); err != nil {
+	err = developerShell.show(ctx, step{
+		sentence: "A pod of the shop keeps crashing with a segmentation fault.",
+		command:  "kubectl get pod " + cart + " -n shop",
+	})
+	if err != nil {
 		return err
 	}
 	if err := showLifecycle(ctx, system, developerShell, cart, coresOfCart); err != nil {
 		return err
 	}
-	return developerShell.show(ctx, rolloutSteps...)
+	if err := developerShell.show(ctx, slices.Concat(crashSteps, rolloutSteps)...); err != nil {
+		return err
+	}
+	return asAdministrator.show(ctx, statusStep)
 }
 
-const nextSteps = `
+const tryIt = `
 # Try it in another terminal:
 export ` + userEnv + `
 kubectl coredump info deployment/search -n shop
@@ -91,8 +96,6 @@ kubectl coredump logs deployment/payments -n shop
 
 # See all crashes in your browser:
 %s
-
-The demo runs until you press Ctrl-C.
 `
 
 var pageAddress = regexp.MustCompile(`http://\S+`)
@@ -112,7 +115,8 @@ func servePage(ctx context.Context) error {
 		last = lines.Text()
 		if address == "" && pageAddress.MatchString(last) {
 			address = pageAddress.FindString(last)
-			fmt.Printf(nextSteps, address)
+			fmt.Printf(tryIt, address)
+			sayNextStep()
 		}
 	}
 	_ = cmd.Wait()

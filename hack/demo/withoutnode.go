@@ -45,6 +45,7 @@ func runWithoutNode(ctx context.Context) error {
 		return err
 	}
 	if os.Getenv("DEMO_EXIT") != "" {
+		sayNextStep()
 		return nil
 	}
 	config, err := d.cluster.Kubeconfig(developer)
@@ -53,7 +54,7 @@ func runWithoutNode(ctx context.Context) error {
 	}
 	say("Try it in another terminal:\nexport PATH=%q KUBECONFIG=%q\ncd %q\n%s --all\n",
 		programDirs(d.system)+":$PATH", config, d.mkdir(developer), infoCommand)
-	fmt.Println("The demo runs until you press Ctrl-C.")
+	sayNextStep()
 	<-ctx.Done()
 	return nil
 }

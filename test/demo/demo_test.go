@@ -133,7 +133,10 @@ func checkLifecycle(t *testing.T, out, pod string) {
 	const gc = "$ gc --max-per-container=1"
 	download := "$ kubectl get --raw /apis/coredump.example.io/v1alpha1/namespaces/shop/coredumpendpoints/" + pod
 	inOrder(t, out, "\nshop/"+pod, download, "| tar", "\napp/core-", download, "(Forbidden)", `User "mallory"`,
-		gc, `rule="max-per-container"`)
+		gc, `rule="max-per-container"`, "$ kubectl coredump info", "docs/install.md", "docs/nodes.md#file-mode")
+	if explanation := strings.Index(out, "$ kubectl coredump"); explanation < strings.Index(out, gc) {
+		t.Error("the demo runs the plugin before gc, want the way of a core first")
+	}
 	key := regexp.MustCompile(`(?m)^shop/` + pod + `[^/]*/app/\S+\.core\.zst$`)
 	before, after, _ := strings.Cut(out, gc)
 	stored := key.FindAllString(before, -1)
