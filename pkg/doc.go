@@ -1,8 +1,16 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pkg contains the code of all programs. Other projects may import only apis and generated;
-// all other packages can change.
+// Package pkg contains the code of all programs. Only apis and generated are meant for other
+// projects. The exported names of all packages keep their signatures after a release, so export
+// little.
+//
+// To follow a dump from the node to its removal, read only these packages:
+//
+//	node/dumpdir -> node/publish/upload -> storage -> registry/download -> retention
+//
+// The analysis of crashes enters that path in decide.Handler.OfferFile, and in the method describe
+// of upload.Core. Package storage itself does not import crash; only some packages below it do.
 //
 // Each program has one folder. These folders do not import each other; like the programs, they
 // share the bucket. They use the layers below them, and each layer those below it:

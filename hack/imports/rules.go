@@ -96,6 +96,11 @@ var rules = slices.Concat(driverRules(), folderRules(), []rule{
 		because:   "these packages work with any store, which they receive from cmd or reach through the API",
 	},
 	{
+		packages:  []string{"pkg/storage"},
+		forbidden: []string{"./pkg/crash/...", "./pkg/stacktrace/...", "./pkg/corefile/..."},
+		because:   "the way of a dump must be readable without the analysis of crashes; see pkg/doc.go",
+	},
+	{
 		packages:  []string{"cmd/nodehandler/...", "cmd/gc/...", "cmd/kubectl-coredump/...", "pkg/storage/..."},
 		forbidden: []string{"k8s.io/apiserver/..."},
 		because:   "the API server library is large, and these programs do not serve an API",

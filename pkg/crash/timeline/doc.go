@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package timeline knows which versions of a workload ran when, and what that proves about a bug.
-// Lists, pages, gate and notify all answer from it.
+// Lists, pages, gate and notify all answer from it. The manual calls this only "versions". What it
+// calls a timeline, the course of one run, is in pkg/plugin/explain.
 //
 // A Timeline joins the versions that crashed, which the crash groups contain, with the versions
 // that the cluster knows, if the caller has a Workload. It names each version, and decides

@@ -24,6 +24,8 @@ func NewDeleter() Deleter { return Deleter{semaphore.NewWeighted(maxDeletes)} }
 
 // DeleteEach is Deleter.Delete with a limit for this call alone. It exists only for programs that
 // use the packages of release 0.7.0.
+//
+// Deprecated: Use Deleter.Delete.
 func DeleteEach(names []string, remove func(name string) error) (failed []string, first error) {
 	return NewDeleter().Delete(context.Background(), names, remove)
 }
