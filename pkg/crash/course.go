@@ -24,7 +24,7 @@ type Course struct {
 	Cores []Cores
 }
 
-// UnknownCode is End.Code of a Course of which only the stop and the cores are known.
+// UnknownCode is End.Code of a Course of which only the kill and the cores are known.
 const UnknownCode = -1
 
 // Cores describes the crashes of one group in a run.

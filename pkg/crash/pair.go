@@ -24,7 +24,7 @@ type Pair struct {
 	// Earlier is true if the records show both failures only for an earlier run. Nodes delay the
 	// repeats of each group separately.
 	Earlier bool
-	// End describes the run. If that is a repeat of Exit, its start and its stop are estimates.
+	// End describes the run. If that is a repeat of Exit, its start and its kill are estimates.
 	End End
 }
 

@@ -9,7 +9,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
-// Stop is the moment in which the kubelet has begun to stop a run after a failed probe. Like the
+// Stop is the moment in which the kubelet has begun to kill a run after a failed probe. Like the
 // times of Events and records, it is rounded down to a second. Its methods report only what the
 // times prove, so they all return false if Time is unknown.
 type Stop struct {
@@ -17,13 +17,13 @@ type Stop struct {
 	Probe v1alpha1.Ending
 	// Time is zero if it is unknown.
 	Time time.Time
-	// Threshold is the number of failed attempts before the stop, or 0 if it is unknown.
+	// Threshold is the number of failed attempts before the kill, or 0 if it is unknown.
 	Threshold int32
 	// Window is v1alpha1.FailedProbe.WindowSeconds.
 	Window time.Duration
 }
 
-// StopOf returns the stop of a run with a probe, which can be nil, and the time of its end.
+// StopOf returns the kill of a run with a probe, which can be nil, and the time of its end.
 func StopOf(p *v1alpha1.FailedProbe, end time.Time) Stop {
 	if p == nil {
 		return Stop{}
@@ -35,8 +35,8 @@ func StopOf(p *v1alpha1.FailedProbe, end time.Time) Stop {
 	return s
 }
 
-// Precedes reports whether something at a time cannot have caused the stop. In the second of the
-// stop, that needs several failed attempts, because those are at least a second apart.
+// Precedes reports whether something at a time cannot have caused the kill. In the second of the
+// kill, that needs several failed attempts, because those are at least a second apart.
 func (s Stop) Precedes(t time.Time) bool {
 	first := s.Time.Add(time.Second)
 	if s.Threshold > 1 {

@@ -101,7 +101,7 @@ func (r randomRun) log(n int) string {
 		write("INFO handled order " + strings.Repeat("x", second%20))
 		if second == r.errorLine && second > 0 {
 			write(redisError)
-			if r.equalTimes && r.errorLine < r.stop { // a timeline has only one error after the stop
+			if r.equalTimes && r.errorLine < r.stop { // a timeline has only one error after the kill
 				write(cacheError)
 			}
 		}
@@ -303,7 +303,7 @@ func (r randomRun) falseOrder(title, text string, hasExit bool) string {
 	}
 	if followsStop := r.stop > 0 && r.core > r.stop; followsStop && !r.hidesKill(hasExit) {
 		if slices.Equal(failuresIn(title), []string{childTitle}) || strings.Contains(text, "killed the container after") {
-			return "a core that follows the stop is blamed for the kill"
+			return "a core that follows the kill is blamed for the kill"
 		}
 	}
 	seconds = map[string]int{childTitle: r.core, "panic": r.trace, redisError: r.errorLine, "kubelet": r.stop, "exit code": 120}

@@ -52,7 +52,7 @@ func TestTimelineHasTheErrorBehindAProbeBesideAHarmlessCore(t *testing.T) {
 		"  1:40  log: "+redisError+"\n  1:59  kubelet: "+probeOutput+"\n  2:00  exit code 0\n")
 	l.expectNone("Stack of", "debug ", "other crash group", "also crashed 1")
 	l.Run("info")
-	l.expectLines(cart+": "+probeTitle, "log, 19 seconds before the stop: "+redisError, "also crashed, 108 seconds before the exit")
+	l.expectLines(cart+": "+probeTitle, "log, 19 seconds before the kill: "+redisError, "also crashed, 108 seconds before the exit")
 	for _, name := range []string{cart, core} {
 		l.Expect(0, []string{redisError}, "logs", name)
 	}
@@ -95,8 +95,8 @@ func TestCoreAfterTheStopHasTheTitleAfterItsProbe(t *testing.T) {
 		"child":                          {randomRun{core: 100, stop: 90, code: 137, probe: usualProbe}, afterProbe},
 		"fatal exit code":                {randomRun{core: 120, stop: 119, code: 139, probe: usualProbe}, afterProbe},
 		"fatal exit code, late":          {randomRun{core: 120, stop: 119, code: 139, probe: usualProbe, last: 9}, afterProbe},
-		"second of the stop":             {randomRun{core: 120, stop: 120, code: 139, probe: usualProbe}, afterProbe},
-		"second of the stop, late":       {randomRun{core: 120, stop: 120, probe: usualProbe, last: 9}, afterProbe},
+		"second of the kill":             {randomRun{core: 120, stop: 120, code: 139, probe: usualProbe}, afterProbe},
+		"second of the kill, late":       {randomRun{core: 120, stop: 120, probe: usualProbe, last: 9}, afterProbe},
 		"second of the only failure":     {randomRun{core: 120, stop: 120, code: 139, probe: once}, ""},
 		"dump that began before the end": {randomRun{core: 118, stop: 119, code: 137, probe: usualProbe}, ""},
 	} {
@@ -265,7 +265,7 @@ func TestLabelsOfOneRunAgree(t *testing.T) {
 	l, _ := r.play(t)
 	text := l.ask(page, cart).text
 	if !strings.Contains(text, "The run, from") || !strings.Contains(text, "in another run: ") || strings.Contains(text, "(earlier run)") {
-		t.Errorf("the page is\n%s\nwant the stop of its run, with the message of another run", text)
+		t.Errorf("the page is\n%s\nwant the kill of its run, with the message of another run", text)
 	}
 
 	l = newDoubleLoop(t, twoFailures{code: 143, killed: true, log: redisError})

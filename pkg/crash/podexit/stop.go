@@ -64,7 +64,7 @@ func (e *Evidence) failedProbe(v Verdict) *v1alpha1.FailedProbe {
 	return p
 }
 
-// stopTime returns the second in which the kubelet began to stop the run after a failed probe, or
+// stopTime returns the second in which the kubelet began to kill the run after a failed probe, or
 // zero. Without an Event, a run that ends like the previous one has been stopped as long before.
 func (e *Evidence) stopTime(v Verdict) time.Time {
 	previous := &e.Others.Previous

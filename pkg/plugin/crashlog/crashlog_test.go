@@ -53,28 +53,28 @@ func TestExcerptOfAKillHasTheLinesBeforeTheStop(t *testing.T) {
 		log, want string
 		stop      int64
 	}{
-		"error before the stop": {
+		"error before the kill": {
 			"10 ERROR old|70 ERROR no redis|80 INFO waiting|" + shutdown,
-			"log, 20 seconds before the stop: ERROR no redis|end of the log: INFO waiting", 10,
+			"log, 20 seconds before the kill: ERROR no redis|end of the log: INFO waiting", 10,
 		},
-		"error in the last line": {"60 INFO a|70 ERROR no redis|" + shutdown, "log, 20 seconds before the stop: ERROR no redis", 10},
+		"error in the last line": {"60 INFO a|70 ERROR no redis|" + shutdown, "log, 20 seconds before the kill: ERROR no redis", 10},
 		"structured error in the last line": {
-			`70 {"level":"error","msg":"no redis"}|` + shutdown, "log, 20 seconds before the stop: no redis", 10,
+			`70 {"level":"error","msg":"no redis"}|` + shutdown, "log, 20 seconds before the kill: no redis", 10,
 		},
 		"no error": {"60 INFO a|70 INFO b|" + shutdown, "end of the log: INFO b", 10},
-		"uncaught error after the stop": {
+		"uncaught error after the kill": {
 			"70 ERROR no redis|80 INFO b|95 " + java + "|95 \tat Main.main(Main.java:3)",
-			"log, 20 seconds before the stop: ERROR no redis|end of the log: INFO b|log, 5 seconds before the exit: " + java, 10,
+			"log, 20 seconds before the kill: ERROR no redis|end of the log: INFO b|log, 5 seconds before the exit: " + java, 10,
 		},
 		"the probe has passed since": {
 			"58 ERROR old|60 INFO a|70 INFO b|71 \tat Main.run(Main.java:3)|" + shutdown,
-			"log, 32 seconds before the stop: ERROR old|end of the log: INFO b", 10,
+			"log, 32 seconds before the kill: ERROR old|end of the log: INFO b", 10,
 		},
 		"uncaught error": {
-			"60 " + java + "|60 \tat Main.main(Main.java:3)|" + shutdown, "log, 30 seconds before the stop: " + java, 10,
+			"60 " + java + "|60 \tat Main.main(Main.java:3)|" + shutdown, "log, 30 seconds before the kill: " + java, 10,
 		},
 		"uncaught error, and the probe has passed since": {
-			"2 " + java + "|2 \tat Main.main(Main.java:3)|70 INFO b", "log, 88 seconds before the stop: " + java +
+			"2 " + java + "|2 \tat Main.main(Main.java:3)|70 INFO b", "log, 88 seconds before the kill: " + java +
 				"|end of the log: INFO b", 10,
 		},
 		"unknown stop": {"10 ERROR old|80 INFO waiting", "log, 90 seconds before the exit: ERROR old|end of the log: INFO waiting", -1},

@@ -21,7 +21,7 @@ const lastBeforeKill = 2
 // InRun returns the log of an exit with the run that has written it.
 //
 // A program that is killed often logs its shutdown last. An excerpt therefore has the last error
-// before the stop, and then the last line before the stop, which often says what the program was
+// before the kill, and then the last line before the kill, which often says what the program was
 // waiting for. Either can be the cause. It also has an uncaught error that does not explain the
 // exit code.
 func (l Log) InRun(podUID string, run crash.End) Log {
@@ -98,9 +98,9 @@ func (l Log) Errors() []lastwords.Error {
 // empty log.
 func (l Log) IsKubelet(line string) bool { return l.ByKubelet && slices.Contains(l.Words.Lines, line) }
 
-// quote returns an error with its age at the stop, or else at the end of the run.
+// quote returns an error with its age at the kill, or else at the end of the run.
 func (l Log) quote(e lastwords.Error) Line {
-	moment := "stop"
+	moment := "kill"
 	age := l.Run.Stop.Time.Sub(e.Time.Truncate(time.Second))
 	if l.Run.Stop.Time.IsZero() || age < 0 {
 		moment = "exit"

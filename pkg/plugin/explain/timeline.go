@@ -38,7 +38,7 @@ type Timeline struct {
 type LineKind string
 
 // The kinds of lines, in their order within one second. Lines of the log keep their own order, and
-// those that follow the stop come after it.
+// those that follow the kill come after it.
 const (
 	ErrorLine LineKind = "error"
 	TraceLine LineKind = "trace"
@@ -168,7 +168,7 @@ func whichRun(course *crash.Course, c *v1alpha1.PodCrash, similar, newest bool) 
 }
 
 // inOrder returns the lines by their seconds. Within a second, a line keeps its place unless it is
-// known to follow the stop.
+// known to follow the kill.
 func inOrder(all []moment, course *crash.Course) (lines []TimelineLine) {
 	phase := func(m moment) int {
 		switch {
@@ -261,7 +261,7 @@ func recordedTrace(course *crash.Course, inLog bool) []moment {
 }
 
 // stopMoments returns the line of the kubelet, if it has killed the run. log is that of the exit.
-// The stop belongs to the run even if the message does not.
+// The kill belongs to the run even if the message does not.
 func stopMoments(evidence *Evidence, log crashlog.Log, ownLog bool) []moment {
 	course := evidence.Course
 	if !course.Killed() {
@@ -308,7 +308,7 @@ func withLastWords(errors []lastwords.Error, log crashlog.Log) []lastwords.Error
 }
 
 // errorMoments returns at most n lines: the uncaught error, and the different errors that were
-// logged last. Only one of those begins after the stop, because such errors are consequences. Lines
+// logged last. Only one of those begins after the kill, because such errors are consequences. Lines
 // with equal times keep their order: CRI-O dates all lines of one write alike.
 func errorMoments(stop crash.Stop, errors []lastwords.Error, n int) (all []moment) {
 	type repeats struct {

@@ -25,7 +25,7 @@ import (
 	"example.io/coredump/pkg/util/words"
 )
 
-// usualGrace is the time after its stop in which a run is assumed to continue, if only the Events
+// usualGrace is the time after its kill in which a run is assumed to continue, if only the Events
 // show that run.
 const usualGrace = corev1.DefaultTerminationGracePeriodSeconds * time.Second
 
@@ -230,7 +230,7 @@ func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1
 	to.ProbeBefore = end.ProbeBefore(first)
 }
 
-// earliestStop returns the first second in which the kubelet can have begun to stop the run that
+// earliestStop returns the first second in which the kubelet can have begun to kill the run that
 // had a crash at a time. That follows each start that the pod or its Events show before the crash.
 func (r Reader) earliestStop(ctx context.Context, c *v1alpha1.PodCrash, crashed time.Time) time.Time {
 	var starts []time.Time
@@ -269,7 +269,7 @@ func roleIn(runs []podstate.Run) *podexit.Role {
 }
 
 // addStop adds what only the Events show about a failed probe: its output if the log lacks it, and
-// the stop if the record lacks it. A title needs an Event that names the probe, which a container
+// the kill if the record lacks it. A title needs an Event that names the probe, which a container
 // without restarts never gets. The timeline needs only a recent failure, and then a kill.
 func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.PodCrash) {
 	course := to.Course
@@ -281,7 +281,7 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 		return
 	}
 	run := &podexit.Run{Started: course.Started, Finished: course.Finished}
-	if course.Code == crash.UnknownCode { // the last failure precedes the stop
+	if course.Code == crash.UnknownCode { // the last failure precedes the kill
 		run.Started = course.Stop.Time.Add(-usualGrace)
 	}
 	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard)

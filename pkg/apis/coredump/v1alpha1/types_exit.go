@@ -91,7 +91,7 @@ type PodMemory struct {
 	GrowthSeconds int64 `json:"growthSeconds,omitempty"`
 }
 
-// FailedProbe describes the probe after which the kubelet has stopped a run. The stop is the time
+// FailedProbe describes the probe after which the kubelet has killed a run. The kill is the time
 // of the Event Killing. With repeats, all fields describe the first run.
 type FailedProbe struct {
 	// type is LivenessProbe or StartupProbe.
@@ -99,15 +99,15 @@ type FailedProbe struct {
 	// failureThreshold is that of the probe, or 0 if it is unknown.
 	// +optional
 	FailureThreshold int32 `json:"failureThreshold,omitempty"`
-	// stopSeconds is the time from the stop to the end of the run. It is absent if it is unknown.
+	// stopSeconds is the time from the kill to the end of the run. It is absent if it is unknown.
 	// Late in a crash loop, it comes from an earlier run that has ended in the same way.
 	// +optional
 	StopSeconds *int64 `json:"stopSeconds,omitempty"`
 	// failingSeconds is the longest possible time from the start of the first failed attempt to
-	// the stop.
+	// the kill.
 	// +optional
 	FailingSeconds int64 `json:"failingSeconds,omitempty"`
-	// windowSeconds is the time before the stop in which the last successful attempt began. It is 0
+	// windowSeconds is the time before the kill in which the last successful attempt began. It is 0
 	// if the times do not prove that the run had such an attempt.
 	// +optional
 	WindowSeconds int64 `json:"windowSeconds,omitempty"`
