@@ -126,7 +126,7 @@ const examples = `  # Remove dumps that are older than 30 days
 type App struct {
 	Out, Err   io.Writer
 	OpenBucket func(ctx context.Context, url string) (storage.Bucket, error)
-	// Client returns a client for the API server. If kubeconfig is empty, it uses the service
+	// Client returns a client for kube-apiserver. If kubeconfig is empty, it uses the service
 	// account of the pod.
 	Client func(kubeconfig string) (kubernetes.Interface, error)
 	// Now returns the local time. gc compares it with the time of the store.

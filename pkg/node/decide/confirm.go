@@ -22,7 +22,7 @@ var errOptedOut = errors.New(spool.ReasonOptedOut.Text())
 // settingsTimeout limits the wait for the settings of a pod before its running process is read.
 const settingsTimeout = time.Second
 
-// minWaitingOfPod is the number of entries of each pod that can wait for the API server even beyond
+// minWaitingOfPod is the number of entries of each pod that can wait for kube-apiserver even beyond
 // maxWithoutCore.
 const minWaitingOfPod = 32
 
@@ -31,7 +31,7 @@ const minWaitingOfPod = 32
 type Confirm func(ctx context.Context, c identity.Container, since time.Time) (identity.Container, error)
 
 // checkOptOut confirms the pod's settings first if it seems to have opted out, so that its log is
-// not read. A scan always does so, because it repeats all steps while the API server is down.
+// not read. A scan always does so, because it repeats all steps while kube-apiserver is down.
 func (h *Handler) checkOptOut(ctx context.Context, j *job) error {
 	switch {
 	case !h.opts.Admitter.CaptureEnabled(j.pod.AdmissionPod()):
@@ -80,7 +80,7 @@ func (h *Handler) updateSettings(ctx context.Context, j *job) (err error) {
 	return nil
 }
 
-// dropExcess removes an entry without a core if too many wait for the API server, so that crash
+// dropExcess removes an entry without a core if too many wait for kube-apiserver, so that crash
 // loops leave space for other pods. It returns cause if the entry stays, and else fs.ErrNotExist.
 func (h *Handler) dropExcess(ctx context.Context, j *job, cause error) error {
 	if !h.isExcess(ctx, j) {

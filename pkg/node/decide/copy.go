@@ -67,7 +67,7 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 	if o == nil || o.Suppressed != "" {
 		return // there is no dump, or it is incomplete
 	}
-	// The volume of the pod cannot wait for an unavailable API server.
+	// The volume of the pod cannot wait for an unavailable kube-apiserver.
 	if c, _ := h.confirmedContainer(s); !h.opts.Admitter.CaptureEnabled(c.AdmissionPod()) {
 		return
 	}

@@ -66,7 +66,7 @@ func TestWaitingExitIsRemovedAfterAnOptOut(t *testing.T) {
 		f.recordExits(t, r, "KeyError")
 		r.end("shop", "app", 1, "Error")
 		if got := f.watch(t, time.Minute); got != nil || f.waitingFiles(t) == "" {
-			t.Errorf("without the API server, the exits are %q, want one only on the disk", got)
+			t.Errorf("without kube-apiserver, the exits are %q, want one only on the disk", got)
 		}
 		f.identity.labels = map[string]string{"coredump.example.io/capture": "disabled"}
 		f.recordExits(t, r, "KeyError")

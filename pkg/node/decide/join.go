@@ -39,7 +39,7 @@ const (
 	// exitWait is the time for which a new core file waits for an exit.
 	exitWait = crash.ExitAfterDump
 	// verdictWait is the longest time for which a core file waits for the verdict about an exit,
-	// which needs the API server.
+	// which needs kube-apiserver.
 	verdictWait = time.Minute
 	// collectWait is the longest time for which an exit with a verdict waits for a core from an
 	// emptyDir, because a pod can keep such a file open.

@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	// scanBudget limits the time that a scan spends on steps. While the API server is unavailable,
+	// scanBudget limits the time that a scan spends on steps. While kube-apiserver is unavailable,
 	// thousands of entries may wait, and must not delay new ones.
 	scanBudget = 5 * time.Second
 	// maxWithoutCore limits the entries without a core that wait for the identity or the settings
 	// of their pod. The others are reported as unidentified, or removed (dropExcess). Otherwise a
-	// crash loop could fill the spool while the API server is unavailable.
+	// crash loop could fill the spool while kube-apiserver is unavailable.
 	maxWithoutCore = 256
 	// quickRetries is the number of attempts for an entry that do not wait for Options.Interval.
 	// The status of a pod is usually late by seconds only.

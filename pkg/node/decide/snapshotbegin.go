@@ -20,7 +20,7 @@ import (
 // node handler needs some seconds to install corepipe.
 const beginTimeout = 30 * time.Second
 
-// errUnconfirmed is the reason for no snapshot while the API server is unavailable.
+// errUnconfirmed is the reason for no snapshot while kube-apiserver is unavailable.
 var errUnconfirmed = errors.New("the node cannot check whether the namespace has opted out, because kube-apiserver does not respond")
 
 // begin begins the snapshot, unless it must wait. It returns an error if there will be none.

@@ -25,7 +25,7 @@ func (f *fixture) saveIdentity(t *testing.T, entry string) {
 func TestUnidentifiedEntriesDoNotDelayANewDump(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.identity.wait = make(chan struct{}) // the API server does not respond
+		f.identity.wait = make(chan struct{}) // kube-apiserver does not respond
 		for range 20 {
 			f.entry(t, time.Minute, spool.Outcome{})
 		}

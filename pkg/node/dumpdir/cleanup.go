@@ -24,7 +24,7 @@ import (
 const (
 	// cleanupInterval is the pause between two searches for the directories of deleted pods.
 	cleanupInterval = 10 * time.Minute
-	// cleanupRate is the number of pods per second about which the API server is asked. It leaves
+	// cleanupRate is the number of pods per second about which kube-apiserver is asked. It leaves
 	// half of the requests of the node handler to crashes.
 	cleanupRate = 10
 	// minIdle is the time for which a directory must be unchanged before its removal.

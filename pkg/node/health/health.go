@@ -31,8 +31,8 @@ type uploads interface {
 // Health implements the probes:
 //
 //   - Started: the directory has been scanned once, or another node handler still uses it.
-//   - Live: the loops and the workers make progress. A restart does not help if the store or the
-//     API server is unavailable, so they have no effect.
+//   - Live: the loops and the workers make progress. A restart does not help if the store or
+//     kube-apiserver is unavailable, so they have no effect.
 //   - Ready: started, the pods of the node are known, no component has failed, the store has
 //     passed its last check and accepted the last upload, and the program is not about to stop. The
 //     node handler receives no traffic. Readiness informs users and stops a faulty rollout. A

@@ -11,10 +11,10 @@ import (
 
 // Confirm returns an Unconfirmed container with the settings that its namespace and its pod had at
 // the given time or later. Those of deleted objects are the last ones that are known. Other
-// containers are returned unchanged. If the API server does not respond, Confirm returns c and
+// containers are returned unchanged. If kube-apiserver does not respond, Confirm returns c and
 // ErrUnavailable.
 //
-// k may be nil. The saved settings then apply, because there is no API server.
+// k may be nil. The saved settings then apply, because there is no kube-apiserver.
 func (k *Kubernetes) Confirm(ctx context.Context, c Container, since time.Time) (Container, error) {
 	if k == nil || !c.Unconfirmed {
 		return c, nil

@@ -16,7 +16,7 @@ import (
 
 // Identify completes the record of a core file. The record contains the names of namespace, pod and
 // container, which the pod claims, and the time of the crash. Fields stay empty without Kubernetes,
-// and if the namespace or the pod does not exist. Identify returns an error if the API server does
+// and if the namespace or the pod does not exist. Identify returns an error if kube-apiserver does
 // not respond and the node does not know the pod, because the record would lack the fields that
 // decide who can read the dump. The caller retries later.
 func (s *Sources) Identify(ctx context.Context, d *v1alpha1.CoreDump) error {
@@ -80,8 +80,8 @@ func (k *Kubernetes) addContainer(ctx context.Context, c *Container, p *pod) {
 }
 
 // Annotations returns the values of an annotation with AnnotationPrefix in the present and recently
-// deleted pods of this node that have a name. known is false if there is no such pod, and the API
-// server has not listed the pods yet.
+// deleted pods of this node that have a name. known is false if there is no such pod, and
+// kube-apiserver has not listed the pods yet.
 func (s *Sources) Annotations(namespace, name, key string) (values []string, known bool) {
 	if s.Kubernetes == nil {
 		return nil, true

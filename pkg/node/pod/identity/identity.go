@@ -9,7 +9,7 @@
 //   - Sources looks up the container, for Resolver, at the container runtime (CRI) and in the
 //     Kubernetes API (Kubernetes). It also identifies core files, which other programs have
 //     written, by the names in their paths. These names are claims of the pod.
-//   - Kubernetes.Confirm updates the settings of a Container if the API server was too slow.
+//   - Kubernetes.Confirm updates the settings of a Container if kube-apiserver was too slow.
 //
 // One of the runtime and the API is enough, because each can be unavailable, but they must not
 // contradict each other. Labels and names alone are no proof. Likewise, runs are one workload only

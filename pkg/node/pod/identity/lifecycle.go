@@ -92,8 +92,8 @@ func (l Lifecycle) JobExpired(ctx context.Context, r Run) (bool, error) {
 	return string(job.UID) == p.Owner.UID && expired(&job, p.TerminatingSince), nil
 }
 
-// expired reports whether a Job has failed at its deadline, or had reached it at a time of the API
-// server. The controller deletes the pods before it updates the Job.
+// expired reports whether a Job has failed at its deadline, or had reached it at a time of
+// kube-apiserver. The controller deletes the pods before it updates the Job.
 func expired(job *batchv1.Job, deleted time.Time) bool {
 	for _, c := range job.Status.Conditions {
 		if c.Status == corev1.ConditionTrue {

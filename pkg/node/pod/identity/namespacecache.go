@@ -19,7 +19,7 @@ const (
 	// namespaceTTL is how long a response stays in the cache. It is short, because a new namespace
 	// of the same name has another UID.
 	namespaceTTL = 10 * time.Second
-	// outageInterval applies while the API server fails. It is the pause between the requests for a
+	// outageInterval applies while kube-apiserver fails. It is the pause between the requests for a
 	// namespace, and limits the wait for each, because many crashes can wait for it in sequence.
 	outageInterval = time.Second
 	// maxNamespaces limits the number of namespaces in the cache.
@@ -31,7 +31,7 @@ const (
 type namespaceCache struct {
 	*lru.Cache // the last *namespaceRequest by name
 	client     corev1client.NamespacesGetter
-	// received is called for each namespace that the API server returns.
+	// received is called for each namespace that kube-apiserver returns.
 	received func(namespace)
 
 	mu sync.Mutex

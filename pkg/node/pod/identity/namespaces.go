@@ -37,7 +37,7 @@ func (ns namespace) optsOut() bool {
 }
 
 // clusterUID returns the UID of the namespace kube-system, which identifies the cluster. It caches
-// the first successful response of the API server. It returns "" if the namespace does not exist.
+// the first successful response of kube-apiserver. It returns "" if the namespace does not exist.
 func (k *Kubernetes) clusterUID(ctx context.Context) (string, error) {
 	if uid, ok := k.cluster.Load().(string); ok {
 		return uid, nil
@@ -96,7 +96,7 @@ func (c *Container) setNamespace(ns namespace) {
 }
 
 // prefetch requests the namespaces and owners of new pods until ctx ends, so that crashes do not
-// have to wait for the API server.
+// have to wait for kube-apiserver.
 func (k *Kubernetes) prefetch(ctx context.Context) {
 	for {
 		select {

@@ -24,7 +24,7 @@ func TestMissingNamespaceIsUnavailable(t *testing.T) {
 	}
 }
 
-// The namespace of a known pod is available while the API server is not.
+// The namespace of a known pod is available while kube-apiserver is not.
 func TestNamespaceOfKnownPodIsCached(t *testing.T) {
 	c := newCluster(t, teamNamespace(), livePod(uid1, ctr1))
 	eventually(t, "the namespace is known", func() bool { p := c.cache.byUID(uid1); return p != nil && p.NS != nil })

@@ -31,7 +31,7 @@ const (
 type podCache struct {
 	mu   sync.Mutex
 	pods map[string]*pod // by UID
-	// synced is true if the API server has reported all pods of this node.
+	// synced is true if kube-apiserver has reported all pods of this node.
 	synced bool
 	// changed is true if there are changes that have not been saved to the file.
 	changed bool
@@ -61,7 +61,7 @@ func toPod(obj any) *pod {
 	return obj.(*pod)
 }
 
-// Add adds a pod that the API server has reported.
+// Add adds a pod that kube-apiserver has reported.
 func (c *podCache) Add(obj any) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

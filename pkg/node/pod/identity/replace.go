@@ -48,11 +48,11 @@ func (d definition) differs(other definition) bool {
 	return differ(d.Image, other.Image) || differ(d.Resources, other.Resources)
 }
 
-// follow adds what only the previous version of the pod shows. It needs no clock, because the API
-// server orders the changes of the spec and the status.
+// follow adds what only the previous version of the pod shows. It needs no clock, because
+// kube-apiserver orders the changes of the spec and the status.
 func (p *pod) follow(previous *pod) {
 	p.Principal = cmp.Or(previous.Principal, p.principalAfter(previous))
-	// The API server can move that time when it shortens the grace period.
+	// kube-apiserver can move that time when it shortens the grace period.
 	p.TerminatingSince = cmp.Or(previous.TerminatingSince, p.TerminatingSince)
 	p.Containers = slices.Clone(p.Containers) // p can be a shallow copy of previous
 	for i := range p.Containers {

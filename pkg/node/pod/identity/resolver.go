@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	// ErrUnavailable is returned if a later attempt may succeed: the API server, the runtime or the
+	// ErrUnavailable is returned if a later attempt may succeed: kube-apiserver, the runtime or the
 	// watch of pods is unavailable or behind.
 	ErrUnavailable = errors.New("pod cannot be identified yet")
 	// ErrUnidentified is returned if the pod cannot be identified, now or later. The dump of such a
@@ -27,7 +27,7 @@ var (
 )
 
 // IdentifyTimeout is how long a dump waits for its identity, counted from the crash and from the
-// start of this program, because the API server may be unavailable and the pod status may be late.
+// start of this program, because kube-apiserver may be unavailable and the pod status may be late.
 const IdentifyTimeout = time.Hour
 
 const (

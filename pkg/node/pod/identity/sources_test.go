@@ -234,7 +234,7 @@ func TestK4_StaticPodIsFoundByItsMirrorPod(t *testing.T) {
 	if w, err := lookup(t, c.sources(nil), hash, ctr1); err != nil || w.PodUID != uid1 || w.Container != "app" {
 		t.Errorf("without the runtime: %+v, %v", w, err)
 	}
-	// Without an API server, the kubelet creates no mirror pod.
+	// Without a kube-apiserver, the kubelet creates no mirror pod.
 	if w, err := lookup(t, newCluster(t, teamNamespace()).sources(cri), hash, ctr1); err != nil || w.PodUID != hash {
 		t.Errorf("without a mirror pod: %+v, %v", w, err)
 	}

@@ -27,7 +27,7 @@ func (p *pod) stopsAt(id string, crash time.Time) bool {
 }
 
 // terminatingAt reports whether the pod was being deleted at the time of a crash. During the crash,
-// that does not depend on the clock of the API server. The time of a crash is in whole seconds.
+// that does not depend on the clock of kube-apiserver. The time of a crash is in whole seconds.
 func (p *pod) terminatingAt(crash time.Time) bool {
 	return !p.TerminatingSince.IsZero() && (!p.TerminatingSince.After(crash) || time.Since(crash).Abs() < 2*time.Second)
 }

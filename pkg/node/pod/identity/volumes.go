@@ -22,7 +22,7 @@ type VolumeRequest struct {
 }
 
 // VolumeRequests returns the requests of the pods of this node that are not deleted. listed is
-// false while the API server has not listed the pods, so that requests can be missing.
+// false while kube-apiserver has not listed the pods, so that requests can be missing.
 func (s *Sources) VolumeRequests() (requests []VolumeRequest, listed bool) {
 	if s.Kubernetes == nil {
 		return nil, true
@@ -50,7 +50,7 @@ func (s *Sources) VolumeRun(ctx context.Context, r *VolumeRequest, at time.Time)
 
 // VolumeWriter returns the container to which a file of a valid request belongs, with its settings
 // at the file's time or later. run is a result of VolumeRun for that time. VolumeWriter returns
-// ErrUnavailable if the API server does not respond.
+// ErrUnavailable if kube-apiserver does not respond.
 func (s *Sources) VolumeWriter(ctx context.Context, r *VolumeRequest, run RunStart, at time.Time) (Container, error) {
 	c := r.Pod
 	c.Container = r.Writers[0]

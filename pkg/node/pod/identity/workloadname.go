@@ -22,7 +22,7 @@ var detailTimeout = 300 * time.Millisecond
 const (
 	// maxOwners limits the owners in the cache.
 	maxOwners = 4096
-	// onlyMetadata is the media type with which the API server omits the spec and the status.
+	// onlyMetadata is the media type with which kube-apiserver omits the spec and the status.
 	onlyMetadata = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 )
 

@@ -37,7 +37,7 @@ const (
 
 // Options configure a Gatherer.
 type Options struct {
-	// API is the client for core/v1 of the API server. It may be nil.
+	// API is the client for core/v1 of kube-apiserver. It may be nil.
 	API rest.Interface
 	// Runtime may be nil.
 	Runtime Runtime

@@ -67,7 +67,7 @@ func (f fakeRuntime) Status(context.Context, string) (*runtimeapi.ContainerStatu
 	return f.status, f.err
 }
 
-// api returns a client for an API server with the given pods.
+// api returns a client for a kube-apiserver with the given pods.
 func api(t *testing.T, pods ...*corev1.Pod) rest.Interface {
 	t.Helper()
 	codec := scheme.Codecs.LegacyCodec(corev1.SchemeGroupVersion)

@@ -24,7 +24,7 @@ const reportedCalls = 3
 // maxCalls is the maximum length of the functions in an Event, in bytes.
 const maxCalls = 400
 
-// maxNote is the maximum length of the note of an Event, in bytes. The API server accepts 1024
+// maxNote is the maximum length of the note of an Event, in bytes. kube-apiserver accepts 1024
 // (NoteLengthLimit in pkg/apis/core/validation/events.go of Kubernetes).
 const maxNote = 1000
 

@@ -102,7 +102,7 @@ func NewRecorder(ctx context.Context, client typedeventsv1.EventsV1Interface) (e
 	return b.NewRecorder(scheme.Scheme, reportingController), nil
 }
 
-// countingSink counts the requests to the API server.
+// countingSink counts the requests to kube-apiserver.
 type countingSink struct{ events.EventSinkImpl }
 
 func (s *countingSink) Create(ctx context.Context, e *eventsv1.Event) (*eventsv1.Event, error) {

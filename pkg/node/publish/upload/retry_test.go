@@ -60,7 +60,7 @@ func TestDumpIsStoredOnceAfterFailures(t *testing.T) {
 		"the pod cannot be identified": {func(d *fakeDump, _ *storagetest.Faulty) {
 			d.identify = func(context.Context, *v1alpha1.CoreDump) error {
 				if d.opens.Load() < 4 {
-					return errors.New("the API server is unavailable")
+					return errors.New("kube-apiserver is unavailable")
 				}
 				return nil
 			}
