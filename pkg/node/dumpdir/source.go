@@ -36,11 +36,11 @@ type Options struct {
 	MaxScanInterval time.Duration
 	Pods            Pods
 	// Reporter can be nil.
-	Reporter Reporter
+	Reporter quarantineReporter
 }
 
-// Reporter reports to the administrators of the node. It is implemented by reporting.Reporter.
-type Reporter interface {
+// quarantineReporter reports to the administrators of the node, like reporting.Reporter.
+type quarantineReporter interface {
 	// FileQuarantined is called for each file that was moved to the directory quarantine, with an
 	// upload.QuarantineReason. It must not block.
 	FileQuarantined(quarantine, reason string)
