@@ -2092,7 +2092,7 @@ func schema_pkg_apis_coredump_v1alpha1_FailedProbe(ref common.ReferenceCallback)
 	return common.OpenAPIDefinition{
 		Schema: spec.Schema{
 			SchemaProps: spec.SchemaProps{
-				Description: "FailedProbe describes the probe after which the kubelet has stopped a run. The stop is the time of the Event Killing. With repeats, all fields describe the first run.",
+				Description: "FailedProbe describes the probe after which the kubelet has killed a run. The kill is the time of the Event Killing. With repeats, all fields describe the first run.",
 				Type:        []string{"object"},
 				Properties: map[string]spec.Schema{
 					"type": {
@@ -2112,21 +2112,21 @@ func schema_pkg_apis_coredump_v1alpha1_FailedProbe(ref common.ReferenceCallback)
 					},
 					"stopSeconds": {
 						SchemaProps: spec.SchemaProps{
-							Description: "stopSeconds is the time from the stop to the end of the run. It is absent if it is unknown. Late in a crash loop, it comes from an earlier run that has ended in the same way.",
+							Description: "stopSeconds is the time from the kill to the end of the run. It is absent if it is unknown. Late in a crash loop, it comes from an earlier run that has ended in the same way.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
 					},
 					"failingSeconds": {
 						SchemaProps: spec.SchemaProps{
-							Description: "failingSeconds is the longest possible time from the start of the first failed attempt to the stop.",
+							Description: "failingSeconds is the longest possible time from the start of the first failed attempt to the kill.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
 					},
 					"windowSeconds": {
 						SchemaProps: spec.SchemaProps{
-							Description: "windowSeconds is the time before the stop in which the last successful attempt began. It is 0 if the times do not prove that the run had such an attempt.",
+							Description: "windowSeconds is the time before the kill in which the last successful attempt began. It is 0 if the times do not prove that the run had such an attempt.",
 							Type:        []string{"integer"},
 							Format:      "int64",
 						},
