@@ -122,8 +122,13 @@ func (t ticket) end(name string) {
 		t.block("Stack", lines...)
 	}
 	t.block("End of the log", t.Log.Short().End...)
-	t.block("Memory", t.Memory.Lines()...)
+	memory := t.Memory.Lines()
 	next := slices.Clone(t.Advice)
+	if len(next) > 0 && t.Memory != nil && t.Memory.Next != "" { // Advice can say what to save first
+		memory = memory[:len(memory)-1]
+		next = append(next, t.Memory.Next)
+	}
+	t.block("Memory", memory...)
 	if sentence := t.Next.Sentence("-n " + t.namespace); sentence != "" {
 		next = append(next, sentence)
 	}
