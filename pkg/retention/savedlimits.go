@@ -16,7 +16,7 @@ import (
 )
 
 // SavedLimits is the copy of Policy.Namespaces in the bucket, by which gc notices that they were
-// lost. It is not a part of State, because the key of that depends on the API server.
+// lost. It is not a part of State, whose key depends on the cluster.
 type SavedLimits struct {
 	Bucket storage.Bucket
 	// ClusterName separates clusters that share the bucket. It can be any text.

@@ -41,7 +41,7 @@ func Command(a *cli.App) *cobra.Command {
 			"On a Xeon with 2.0 GHz, that was usually too short for 1 GiB. The core is then not exact: its memory is from different moments. " +
 			"With --exact, the process stops as long as necessary, " + exactPause + ". Its probes and clients can time out meanwhile. " +
 			"The limit is 30s plus 5s for each GiB.\n\n" +
-			"A core is exact only up to a smaller size on a slow or busy node, " +
+			"Even a smaller core can be inexact on a slow or busy node, " +
 			"with thousands of threads or mappings, " +
 			"and for memory that is shared with a parent process. Each 100 GiB of unused but accessible memory takes as long as 3 GiB in use. " +
 			"If other processes change shared memory during the stop, only the private memory is exact, even with --exact.\n\n" +

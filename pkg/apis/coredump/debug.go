@@ -3,5 +3,5 @@
 
 package coredump
 
-// DebugAnnotation of a pod of the command debug names its dump. It is not a setting.
+// DebugAnnotation names the dump that a pod of kubectl coredump debug opens. It is not a setting.
 const DebugAnnotation = GroupName + "/coredump"

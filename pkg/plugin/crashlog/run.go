@@ -73,8 +73,8 @@ func (l Log) Continue(later []byte) []byte {
 // Quotes returns the errors that InRun has found for an excerpt.
 func (l Log) Quotes() []Line { return present(l.uncaught, l.lastError) }
 
-// quotes reports whether Quotes has a line of the log. It shortens a structured one.
-func (l Log) quotes(line Line) bool {
+// isQuoted reports whether Quotes has a line of the log. It shortens a structured one.
+func (l Log) isQuoted(line Line) bool {
 	m := logline.Read(logline.Line{Content: []byte(line.Text)})
 	return slices.ContainsFunc(l.Quotes(), func(q Line) bool { return q.Text == line.Text || m.IsQuotedAs(q.Text) })
 }

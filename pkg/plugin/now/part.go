@@ -87,8 +87,8 @@ func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 	}
 }
 
-// maxOwnQuote limits the bytes of a quote from the log of coredump's programs. It suffices for a key
-// and a store's message of 1,000 bytes, because AWS names the reason of a denial at the end.
+// maxOwnQuote limits the bytes of a quote from the log of coredump's programs. It suffices for a
+// key and a store's message of 1,000 bytes, because AWS names the reason of a denial at the end.
 const maxOwnQuote = 2000
 
 // klogHeader matches the level, time, thread and source that begin a line of klog.

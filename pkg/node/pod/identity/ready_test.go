@@ -47,8 +47,8 @@ func newTrackedCluster(t *testing.T, failure error) *trackedCluster {
 	return c
 }
 
-// unreadyAfter calls step every ten seconds. It returns the time after which the node is unready, or
-// 0 if it stays ready for an hour.
+// unreadyAfter calls step every ten seconds. It returns the time after which the node is unready,
+// or 0 if it stays ready for an hour.
 func (c *trackedCluster) unreadyAfter(step func()) time.Duration {
 	for began := time.Now(); time.Since(began) < time.Hour; time.Sleep(10 * time.Second) {
 		if step(); c.Err() != nil {

@@ -21,7 +21,8 @@ func (s *memoryStore) failWith(err error) {
 	s.err = err
 }
 
-// A proxy can refuse a record for what a tenant has logged, and that is ErrUnavailable or ErrRefused.
+// A proxy can refuse a record for what a tenant has logged, and that is ErrUnavailable or
+// ErrRefused.
 func TestOnlyDenialsAndAFullStoreMakeTheNodeUnready(t *testing.T) {
 	for name, tc := range map[string]struct {
 		err     error
