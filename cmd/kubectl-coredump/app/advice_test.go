@@ -71,7 +71,7 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		javaOn     = "args: [-XX:+HeapDumpOnOutOfMemoryError, -XX:HeapDumpPath=/tmp], "
 		report     = "#  SIGSEGV (0xb) at pc=0x1, pid=1, tid=2\n# An error report file with more information is saved as:"
 		leave      = "set shareProcessNamespace: true in the pod, or start it with an init such as tini."
-		javaFirst  = "Java dumps no core as PID 1, so " + leave
+		javaFirst  = "Java dumps no core as PID 1. If it is PID 1, " + leave
 		goFirst    = "Go dumps no core as PID 1. If it is PID 1, " + leave
 		anyFirst   = "A program that catches its fault may dump no core as PID 1. If it is PID 1, " + leave
 		mysqlLog   = "2026-01-02T03:04:05Z UTC - mysqld got signal 11 ;"
@@ -146,7 +146,7 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		"quoted in Python":   {traced(1, stacktrace.Python, "KeyError"), "500: java.lang.OutOfMemoryError: Java heap space", plain, nil},
 		"logged as JSON": {clustertest.ExitCode, `{"error":"java.lang.OutOfMemoryError: Java heap space\n\tat A.b(A.java:1)"}`, plain,
 			[]string{"For a heap dump, run java with -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/dumps.", mount}},
-		"not yet collected": {fullJavaHeap, "", javaOn + collects("v"), []string{"No heap dump from /tmp was found so far. The node collects only finished files, and needs capture.collectVolumes=true."}},
+		"not yet collected": {fullJavaHeap, "", javaOn + collects("v"), []string{save, "No heap dump from /tmp was found so far. The node collects only finished files, and needs capture.collectVolumes=true."}},
 		"deleted pod": {fullJavaHeap, wrote("/tmp/a.hprof"), "",
 			[]string{"No heap dump was found so far. The node collects it only from the emptyDir in the pod annotation coredump.example.io/collect-volume."}},
 
@@ -158,7 +158,7 @@ func TestInfoRecommendsExactlyTheMissingSettings(t *testing.T) {
 		"missing directory": {fullJavaHeap, wrote("/tmp/dumps/") + "\nUnable to create /tmp/dumps/: Is a directory", tmp,
 			[]string{"The heap dump was not written. The log says: Unable to create /tmp/dumps/: Is a directory", "To keep the next heap dump, " + create + ", and " + annotate + "/tmp/dumps" + nodes}},
 		"directory with an extension": {fullJavaHeap, wrote("/tmp/a.dump/a.hprof"), collects("/tmp/a.dump"),
-			[]string{"No heap dump from /tmp/a.dump was found so far. The node collects only finished files, and needs capture.collectVolumes=true."}},
+			[]string{save, "No heap dump from /tmp/a.dump was found so far. The node collects only finished files, and needs capture.collectVolumes=true."}},
 
 		"Node.js": {abort, nodeFull, small,
 			[]string{warning + ". For that run, raise the memory limit to 1216Mi, and keep the heap at its size with --max-old-space-size=48." + nodeFlags, mount}},
@@ -269,6 +269,22 @@ func TestAdviceAboutTheCaptureModeComesFirst(t *testing.T) {
 	if got := adviceOf(c, end.Name); len(got) != 3 || !strings.Contains(got[0], "capture.mode=pipe") || !strings.Contains(got[1], "PID 1") {
 		t.Errorf("info advises %q, want three lines, with the mode before the settings", got)
 	}
+}
+
+func TestRefusedHeapDumpIsSavedBeforeThePodChanges(t *testing.T) {
+	const refusal = "java_pid1.hprof in the volume v is not collected"
+	c := clustertest.New(t, Command)
+	end := endWithSpec(t, c, fullJavaHeap, "", "volumes: [{name: v, emptyDir: {}}], volumeMounts: [{name: v, mountPath: /tmp}]")
+	addEvent(c, end, coredump.FileRefusedReason, refusal)
+	c.Expect(0, []string{"first save it with kubectl cp.\nNo heap dump of this crash was found.", refusal}, "info", end.Name)
+}
+
+func TestDumpOfAnEarlierPodDoesNotHideOneInAnEmptyDir(t *testing.T) {
+	const log = "Dumping heap to /tmp/a.hprof ...\nHeap dump file created [9 bytes in 0.1 secs]"
+	c := clustertest.New(t, Command)
+	end := endWithSpec(t, c, fullJavaHeap, log, "volumes: [{name: v, emptyDir: {}}], volumeMounts: [{name: v, mountPath: /tmp}]")
+	older := c.HeapDump("orders", 3*time.Hour, nil)
+	c.Expect(0, []string{"To keep it, run kubectl annotate pod orders", "download " + older.Name}, "info", end.Name)
 }
 
 func TestFailedProbeNamesAFullHeapOnlyWithItsError(t *testing.T) {

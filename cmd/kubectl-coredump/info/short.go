@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/memory"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
@@ -191,7 +192,10 @@ func (d describer) change(e *explain.Explanation) {
 	}
 	d.field("Change cause", e.ChangeCause)
 	d.field("Commit", c.CommitURL)
-	d.field("Undo", e.Undo)
+	if e.Undo != "" {
+		d.field("Before undo", crashgroup.BeforeUndo)
+		d.field("Undo", e.Undo)
+	}
 }
 
 // changeLines is like change, in short form and without the way back.

@@ -98,7 +98,10 @@ func (t ticket) end(name string) {
 		t.field("Changed", c.Summary)
 		fmt.Fprint(t, cli.Enclose("- Commit: <", c.CommitURL, ">\n"))
 	}
-	t.field("To roll back", t.Undo)
+	if t.Undo != "" {
+		fmt.Fprintf(t, "- %s\n", crashgroup.BeforeUndo)
+		t.field("To roll back", t.Undo)
+	}
 	t.field("Ended", t.SinceStart)
 	t.field("Hang", t.Hang)
 	t.field("Core", t.Core)

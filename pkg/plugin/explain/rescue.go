@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -43,6 +44,11 @@ func (s *setup) lastDump(r *Runtime) (file string, finished bool, failure string
 func (s *setup) keeps(dir string) bool {
 	phase := s.pod.Status.Phase
 	return s.inEmptyDir(dir) && s.pod.DeletionTimestamp == nil && phase != corev1.PodSucceeded && phase != corev1.PodFailed
+}
+
+// keepsAny reports whether the container mounts such an emptyDir.
+func (s *setup) keepsAny() bool {
+	return slices.ContainsFunc(s.container.VolumeMounts, func(m corev1.VolumeMount) bool { return s.keeps(m.MountPath) })
 }
 
 // saveFirst returns the line that precedes a change of a pod which can have a file in an emptyDir.

@@ -25,7 +25,7 @@ func openPrivate(dir *os.Root, name string) (*os.File, error) {
 		return nil, err
 	}
 	if !before.Mode().IsRegular() || !private(before) {
-		return nil, fmt.Errorf("%s is not a regular file that only you can access; remove it, or use another directory", name)
+		return nil, fmt.Errorf("%s is not a regular file that only you can access; rename it, or use another directory", name)
 	}
 	if f, err = dir.OpenFile(name, os.O_RDWR, 0); err != nil {
 		return nil, err
