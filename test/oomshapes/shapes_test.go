@@ -68,7 +68,7 @@ var cases = map[string][2]string{
 	"go-proto":              {`^out of memory: 122 of 128 MiB in main.remember, inside protobuf\n`, "GOMEMLIMIT"},
 	"tmpfs-first":           {`^out of memory: 122 of 128 MiB in tmpfs or shared memory\n.*replace the pod`, "variable"},
 	"tmpfs-restart":         {`^[^\n]* in tmpfs or shared memory\n.*limit of the pod.*replace the pod`, "killed within"},
-	"tmpfs-start":           {`^[^\n]* in tmpfs or shared memory\n.*limit of the pod.*replace the pod`, "needs more memory to start"},
+	"tmpfs-start":           {`^[^\n]* in tmpfs or shared memory\n.*limit of the pod.*replace the pod`, "needs that much memory"},
 }
 
 func TestRecordedKillsDoNotMislead(t *testing.T) {

@@ -44,7 +44,7 @@ func TestInfoOfAGroupComparesItsRuns(t *testing.T) {
 		g.Name = crashgroup.Name(crash)
 		crash.Status.Group = g.Name
 	}
-	want := []string{"based on 9 records", "killed within a second in the last 9 runs. If the program needs more memory to start, raise the limit of 512Mi"}
+	want := []string{"based on 9 records", "killed within a second in the last 9 runs. If the program needs that much memory, raise the limit of 512Mi"}
 	c.Expect(0, want, "info", "group/"+g.Name)
 	c.Expect(0, want, "info", "group/"+g.Name, "--facts")
 }

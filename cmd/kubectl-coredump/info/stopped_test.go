@@ -84,7 +84,7 @@ func TestRecordNamesTheProbeAfterTheEventsHaveExpired(t *testing.T) {
 		s := newScene(t)
 		p := s.killedInALoop(code)
 		s.Expect(4, []string{"statefulset/pay: exit code"}, "info", "sts/pay")
-		lacks(t, s.Cluster, "Use a Job")
+		lacks(t, s.Cluster, "use a Job")
 		record := s.Exit(p.Name, time.Minute, "shutting down")
 		record.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: code, Ending: v1alpha1.EndingLivenessProbe}
 		crash.SetExit(record, nil)

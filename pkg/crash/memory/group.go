@@ -53,7 +53,7 @@ func ExplainGroup(crashes []v1alpha1.PodCrash) *Explanation {
 	}
 	e.Sentences = append(e.Sentences, run...)
 	if runs, longest := shortRuns(kills); longest > 0 && shown.cause() == atStart {
-		e.Next = fmt.Sprintf("The container was %s in the last %s. If the program needs more memory to start, %s.",
+		e.Next = fmt.Sprintf("The container was %s in the last %s. If the program needs that much memory, %s.",
 			killedWithin(longest), runs, shown.raise())
 	}
 	if i := slices.IndexFunc(kills, shown.needsMore); i >= 0 {

@@ -43,7 +43,7 @@ func TestGroupIsExplainedByItsNewestRecords(t *testing.T) {
 		newer, older []v1alpha1.PodCrash
 		want, wrong  string
 	}{
-		"short runs":     {short, nil, "killed within a second in the last 9 runs. If the program needs more memory to start, raise the limit of 64Mi", "leak"},
+		"short runs":     {short, nil, "killed within a second in the last 9 runs. If the program needs that much memory, raise the limit of 64Mi", "leak"},
 		"lowered limit":  {short, named, "in the last 9 runs", "plot.figs"},
 		"raised limit":   {loading, short, "With a limit of 96Mi, 2 runs lasted about 46 seconds.\nWith a limit of 64Mi, 9 runs", "within"},
 		"number":         {loading, short, "based on 11 records", "leveled"},

@@ -56,7 +56,7 @@ func (k *kill) next() (advice string, limitedHeap stacktrace.Language) {
 	case cause == outsideHeap:
 		return "Check buffers, threads, native libraries and other processes. If they need that much, " + raised + ".", ""
 	case cause == atStart:
-		return "If the program needs more memory to start, " + raised + ".", ""
+		return "If the program needs that much memory, " + raised + ".", ""
 	case k.shape == spike && k.running() != "":
 		return "Check whether " + k.running() + " can use less memory at once, or " + raised + ".", ""
 	case k.shape == spike:

@@ -23,12 +23,12 @@ func TestKillAtTheLimitOfThePodBlamesOnlyTheContainerThatGrew(t *testing.T) {
 	}{
 		"leak of the sidecar": {flat, 31, 54, 50, []string{"container agent grew to 54 of 128 MiB", blame,
 			"near the pod's limit of 128Mi", "agent, used 54 MiB, and had grown by 50 MiB in the last 25 seconds"}, "spike"},
-		"start after a leak": {nil, 1, 60, 50, []string{blame, "left 68 MiB"}, "needs more memory to start"},
+		"start after a leak": {nil, 1, 60, 50, []string{blame, "left 68 MiB"}, "needs that much memory"},
 		"no growth":          {flat, 31, 54, 0, []string{"had not grown", "raise the pod's limit of 128Mi"}, "spike"},
 		"own leak":           {growing, 41, 36, 20, []string{"grew steadily", "had grown by 20 MiB"}, blame},
 		"own spike":          {flat, 31, 20, 15, []string{"suggests a spike", "left 108 MiB"}, blame},
 		"small sidecar":      {samples(5, 10, 116, 116, 116), 16, 11, 10, []string{blame}, "spike"},
-		"own start":          {nil, 3, 20, 16, []string{"needs more memory to start, raise the pod's limit"}, blame},
+		"own start":          {nil, 3, 20, 16, []string{"needs that much memory, raise the pod's limit"}, blame},
 	} {
 		c := &v1alpha1.PodCrash{}
 		c.Spec.Process.Exit = &v1alpha1.ContainerExit{

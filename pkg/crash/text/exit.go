@@ -109,7 +109,8 @@ func ExitAdvice(c *v1alpha1.PodCrash) string {
 		return ""
 	case e.Code == 0 && e.Ending == "":
 		return "The command of the container ends without an error, and Kubernetes restarts it. " +
-			"This workload needs a program that keeps running. Use a Job for a task that ends."
+			"This workload needs a program that keeps running in the foreground, and not as a daemon. " +
+			"If it is a task that ends, use a Job."
 	}
 	return classAdvice[e.ErrorClass]
 }

@@ -24,6 +24,7 @@ func TestExitAdviceNamesTheUsualCauses(t *testing.T) {
 		{failed("exec /start.sh: no such file or directory"), v1alpha1.ErrorExit, "CRLF"},
 		{failed("FileNotFoundError: a.json"), v1alpha1.ErrorUncaught, ""},
 		{&v1alpha1.ContainerExit{}, v1alpha1.ErrorExit, "Kubernetes restarts it"},
+		{&v1alpha1.ContainerExit{}, v1alpha1.ErrorExit, "not as a daemon. If it is a task that ends"},
 		{&v1alpha1.ContainerExit{Ending: v1alpha1.EndingLivenessProbe}, v1alpha1.ErrorExit, ""},
 		{nil, v1alpha1.ErrorAbort, ""},
 	} {
