@@ -124,7 +124,10 @@ func TestMinimalDownloadWithProgramsHasTheStacks(t *testing.T) {
 	s := crashShop(t)
 	withPrograms(s.Cluster, []string{".minimal.core.files/executable"}, "--minimal")
 	forbidCores(s.Cluster)
-	withPrograms(s.Cluster, nil, "--minimal", "--symbol-path="+s.workspace)
+	link := filepath.Join(t.TempDir(), "link")
+	required.NoError(t, errors.Join(os.Mkdir(s.workspace+"/src", 0o700), os.Symlink(s.workspace+"/src", link)))
+	t.Chdir(link)
+	withPrograms(s.Cluster, nil, "--minimal", "--symbol-path=../total.debug")
 	if out := runPrinted(s.Cluster, "-ex bt"); !strings.Contains(out, "total.cc:3") || !strings.Contains(out, " in main ") {
 		t.Errorf("the printed command shows no stack from main to total.cc:\n%s", out)
 	}

@@ -34,7 +34,7 @@ const (
 // savePrograms collects the files of a downloaded core, and copies them to its own directory. It
 // prints the missing files, and how to open the result. wait limits the wait for uploads.
 func (p *ProgramFiles) savePrograms(ctx context.Context, core string, wait time.Duration) error {
-	core, err := filepath.Abs(core)
+	core, err := filepath.Abs(resolveParent(core))
 	if err != nil {
 		return err
 	}

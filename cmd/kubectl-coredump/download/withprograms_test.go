@@ -199,6 +199,22 @@ func TestCoreOfModeFileSaysWhatToPass(t *testing.T) {
 	}
 }
 
+func TestPathsCanLeaveALinkedWorkingDirectory(t *testing.T) {
+	c := newCluster(t)
+	dumpOf(c, time.Hour, mapped{path: "/app/server"}, mapped{path: "/libshop.so"})
+	library := string(emptyLibrary(elf.EM_X86_64)) + "library"
+	project := t.TempDir()
+	link := filepath.Join(c.Dir, "link")
+	required.NoError(t, errors.Join(os.Mkdir(project+"/src", 0o700), os.Symlink(project+"/src", link),
+		os.WriteFile(project+"/server", []byte("program"), 0o600), os.WriteFile(project+"/libshop.so", []byte(library), 0o600)))
+	t.Chdir(link)
+	c.Dir = "../cores"
+	files := filesIn(t, withPrograms(c, nil, "--executable=../server", "--sysroot=..")+".files")
+	if files["executable"] != "program" || files["sysroot/libshop.so"] != library {
+		t.Errorf("saved %q, want the files of %s", files, project)
+	}
+}
+
 func TestEachCoreGetsItsOwnPrograms(t *testing.T) {
 	c := newCluster(t)
 	dumpOf(c, time.Hour, mapped{path: "/app/server", stored: "new"})
