@@ -85,12 +85,12 @@ func runPrinted(c *clustertest.Cluster, args string) string {
 
 func TestDownloadOpensInAnEditor(t *testing.T) {
 	s := crashShop(t)
-	s.Dir = filepath.Join(s.Dir, "my cores")
+	s.Dir = filepath.Join(s.Dir, `Bob's "cores" for $USER`)
 	core := withPrograms(s.Cluster, nil, "--symbol-path="+s.workspace)
 	if out := runPrinted(s.Cluster, "-ex bt"); !strings.Contains(out, "items=1042") || !strings.Contains(out, "total.cc:3") {
 		t.Errorf("the printed command shows no line or no variable:\n%s", out)
 	}
-	moved := filepath.Join(t.TempDir(), "of support")
+	moved := filepath.Join(t.TempDir(), "support's copy of 09:40") // gdb splits lists of directories at a colon
 	stacktest.Run(t, "sh", "-ec", `mkdir "$1"; tar -cC "$0" . | tar -xC "$1"; rm -r "$0" "$2/total.debug"`, s.Dir, moved, s.workspace)
 	core = filepath.Join(moved, filepath.Base(core))
 	e := editor.Editor{Repository: repository, Workspace: s.workspace}
