@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/editor"
@@ -130,6 +131,25 @@ func TestMinimalDownloadWithProgramsHasTheStacks(t *testing.T) {
 	withPrograms(s.Cluster, nil, "--minimal", "--symbol-path=../total.debug")
 	if out := runPrinted(s.Cluster, "-ex bt"); !strings.Contains(out, "total.cc:3") || !strings.Contains(out, " in main ") {
 		t.Errorf("the printed command shows no stack from main to total.cc:\n%s", out)
+	}
+}
+
+func TestDownloadNamesFilesThatDoNotFit(t *testing.T) {
+	program, library, core := stacktest.CrashInLibrary(t)
+	stacktest.Run(t, "strip", library)
+	c := newCluster(t)
+	c.Dump("checkout", time.Hour, clustertest.Read(t, core)).Status.Summary = &v1alpha1.CrashSummary{
+		BuildID: BuildID(program), TID: 1, Frames: []v1alpha1.CrashFrame{{Function: "checkout_total", Address: "0x1000", Module: library}},
+	}
+	script := filepath.Join(t.TempDir(), "start.sh")
+	required.NoError(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o700))
+	for flag, want := range map[string]string{
+		"--executable=" + program:  library + " has no debug information. For lines and variables, add --symbol-path",
+		"--executable=" + library:  "is not the executable that crashed",
+		"--executable=" + script:   "(build ID none instead of " + BuildID(program),
+		"--symbol-path=" + program: "--symbol-path has none for its build ID " + BuildID(library),
+	} {
+		withPrograms(c, []string{want}, flag)
 	}
 }
 

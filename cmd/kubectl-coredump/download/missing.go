@@ -96,6 +96,8 @@ func (p *ProgramFiles) SuggestSymbols(origin crash.Origin) {
 		advice := ". For lines and variables, add --symbol-path=FILE|DIR with its debug file or its unstripped build."
 		if m.BuildID == "" {
 			advice = ", and no build ID by which --symbol-path could add lines and variables."
+		} else if p.hasSymbolPaths {
+			advice = ", and --symbol-path has none for its build ID " + cli.Line(m.BuildID) + "."
 		}
 		fmt.Fprintln(p.App.ErrOut, cli.Line(m.Path)+" has no debug information"+advice)
 		return

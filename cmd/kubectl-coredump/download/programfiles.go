@@ -46,6 +46,8 @@ type ProgramFiles struct {
 	searchAgain bool
 	// copied is true if the files are saved for others. Those of Sysroot are then checked too.
 	copied bool
+	// hasSymbolPaths is true if AddSymbolPaths has added a path.
+	hasSymbolPaths bool
 	// These are results of the last Collect.
 	layout       layout
 	withoutLines []corefile.Module // found, but without debug information
@@ -69,7 +71,10 @@ func (d *Downloader) NewProgramFiles(dump *v1alpha1.CoreDump) (*ProgramFiles, er
 }
 
 // AddSymbolPaths adds files and directories in which Collect searches first.
-func (p *ProgramFiles) AddSymbolPaths(paths []string) error { return p.finder.AddPaths(paths) }
+func (p *ProgramFiles) AddSymbolPaths(paths []string) error {
+	p.hasSymbolPaths = p.hasSymbolPaths || len(paths) > 0
+	return p.finder.AddPaths(paths)
+}
 
 // Collect replaces the links by those for the modules of a process, and returns the opened files.
 // Dump can change between calls, which then download only the files that differ.

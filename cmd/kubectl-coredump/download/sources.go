@@ -4,6 +4,7 @@
 package download
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -82,11 +83,10 @@ func (s *Sources) checkExecutable(a *cli.App, crashed *v1alpha1.CrashSummary) (s
 		return "", cli.Usagef("--executable: %w", err)
 	} else if info.IsDir() {
 		fmt.Fprintf(a.ErrOut, "warning: --executable %s must be a file, not a directory\n", s.Executable)
-	}
-	if crashed != nil && crashed.BuildID != "" {
-		if id := BuildID(s.Executable); id != "" && id != crashed.BuildID {
+	} else if crashed != nil && crashed.BuildID != "" {
+		if id := BuildID(s.Executable); id != crashed.BuildID {
 			fmt.Fprintf(a.ErrOut, "warning: %s is not the executable that crashed, so function names may be wrong (build ID %s instead of %s)\n",
-				s.Executable, id, cli.Line(crashed.BuildID))
+				s.Executable, cmp.Or(id, "none"), cli.Line(crashed.BuildID))
 		}
 	}
 	return filepath.Abs(resolveParent(s.Executable))
