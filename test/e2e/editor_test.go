@@ -11,6 +11,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -101,6 +102,9 @@ func TestDownloadWithProgramsOpensInAnEditor(t *testing.T) {
 				t.Fatalf("download: %v, want all files:\n%s", err, &stderr)
 			}
 			core := strings.TrimSpace(string(stdout))
+			if name != "go" { // it has no libraries
+				expectOtherLibraries(t, core+".files/sysroot")
+			}
 			e := editor.Editor{Repository: f.repo, Workspace: workspace}
 			switch name {
 			case "go":
@@ -115,6 +119,27 @@ func TestDownloadWithProgramsOpensInAnEditor(t *testing.T) {
 				t.Run(entry, func(t *testing.T) { e.Expect(t, entry, core, c.place) })
 			}
 		})
+	}
+}
+
+// expectOtherLibraries checks that this machine has some paths of a sysroot, but none of its files.
+func expectOtherLibraries(t *testing.T, sysroot string) {
+	t.Helper()
+	compared := 0
+	required.NoError(t, fs.WalkDir(os.DirFS(sysroot), ".", func(name string, _ fs.DirEntry, err error) error {
+		own, ownErr := os.ReadFile("/" + name)
+		if err != nil || ownErr != nil {
+			return err
+		}
+		compared++
+		saved, err := os.ReadFile(filepath.Join(sysroot, name))
+		if bytes.Equal(saved, own) {
+			t.Errorf("download saved /%s of this machine, want the file of the image", name)
+		}
+		return err
+	}))
+	if compared == 0 {
+		t.Errorf("this machine has no path of %s, want other builds of its libraries", sysroot)
 	}
 }
 
