@@ -102,3 +102,7 @@ func TestDebugSaysThatSymbolPathAddsLines(t *testing.T) {
 		}
 	}
 }
+
+func TestHelpSaysHowDelveFindsSources(t *testing.T) {
+	clustertest.New(t, Command).Expect(0, []string{"config substitute-path", "dlv"}, "debug", "--help")
+}

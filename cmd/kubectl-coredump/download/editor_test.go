@@ -153,6 +153,28 @@ func TestDownloadNamesFilesThatDoNotFit(t *testing.T) {
 	}
 }
 
+func TestSavedDebugInformationHasTheBuildIDAndItsSharedPart(t *testing.T) {
+	required.Programs(t, "dwz", "objcopy")
+	program, library, core := stacktest.CrashInLibrary(t, "-include", "stdio.h", "-fno-eliminate-unused-debug-types") // types to share
+	c := newCluster(t)
+	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
+	symbols := t.TempDir()
+	byID := func(file string) string {
+		id := BuildID(file)
+		return filepath.Join(".build-id", id[:2], id[2:]+".debug")
+	}
+	// The name for the program has a file of another build.
+	stacktest.Run(t, "sh", "-ec", `cd "$0"; objcopy --only-keep-debug "$2" total.debug; cp total.debug copy
+		dwz -m shared.debug total.debug copy; rm copy; install -D total.debug "$3"; strip "$1" "$2"`,
+		symbols, program, library, byID(program))
+	saved := filepath.Join(withPrograms(c, nil, "--symbol-path="+symbols)+".files", "sysroot/usr/lib/debug")
+	for file, want := range map[string]bool{library: true, symbols + "/shared.debug": true, program: false} {
+		if got := isRegular(filepath.Join(saved, byID(file))); got != want {
+			t.Errorf("download saved debug information for %s: %t, want %t", file, got, want)
+		}
+	}
+}
+
 func TestLLDBLoadsNoOtherFileForAMissingLibrary(t *testing.T) {
 	s := crashShop(t)
 	for id, content := range s.Modules {
@@ -186,8 +208,8 @@ func TestDebuggersRunNoScriptOfTheProcess(t *testing.T) {
 	core := withPrograms(c, nil, "--symbol-path="+program+".debug")
 	const trustAll = "-iex 'set auto-load safe-path /'"
 	runPrinted(c, trustAll)
-	editor.Editor{Repository: repository, Workspace: workspace}.Expect(t, editor.GDB, core,
-		editor.Place{Function: "total", File: "server.c", Source: "*sum = ", Variable: "items", Value: "1042"})
+	e := editor.Editor{Repository: repository, Workspace: workspace, Wrapper: []string{"sh", "-c", `exec "$0" "$@" ` + trustAll}}
+	e.Expect(t, editor.GDB, core, editor.Place{Function: "total", File: "server.c", Source: "*sum = ", Variable: "items", Value: "1042"})
 	if isRegular(ran) {
 		t.Fatal("gdb ran the script of the program")
 	}

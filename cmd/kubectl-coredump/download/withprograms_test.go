@@ -215,6 +215,16 @@ func TestPathsCanLeaveALinkedWorkingDirectory(t *testing.T) {
 	}
 }
 
+func TestPrintedCommandFitsTheCoreAndReadsNoStartupFile(t *testing.T) {
+	c := newCluster(t)
+	dumpOf(c, time.Hour, server).Status.Summary = &v1alpha1.CrashSummary{Architecture: "s390x"}
+	bin := t.TempDir()
+	t.Setenv("PATH", bin)
+	withPrograms(c, []string{"run gdb -nx "})
+	required.NoError(t, os.WriteFile(filepath.Join(bin, "gdb-multiarch"), nil, 0o700))
+	withPrograms(c, []string{"run gdb-multiarch -nx "})
+}
+
 func TestEachCoreGetsItsOwnPrograms(t *testing.T) {
 	c := newCluster(t)
 	dumpOf(c, time.Hour, mapped{path: "/app/server", stored: "new"})
