@@ -19,22 +19,23 @@ import (
 
 // Sources are the places on this machine that the user has specified for the files of a process.
 type Sources struct {
-	Executable, Sysroot string
-	SymbolPaths         []string
+	Executable  string
+	SymbolPaths []string
+	sysroot     string
 }
 
 // AddFlags adds the flags that set s.
 func (s *Sources) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&s.Executable, "executable", "", "path of the crashed executable on your machine")
-	f.StringVar(&s.Sysroot, "sysroot", "", "directory on your machine with the files of the crashed container")
+	f.StringVar(&s.sysroot, "sysroot", "", "directory on your machine with the files of the crashed container")
 	f.StringSliceVar(&s.SymbolPaths, "symbol-path", nil, symbols.PathHelp)
 }
 
 // ProgramFiles is like Downloader.NewProgramFiles, for files that are also searched in s. It
 // returns a usage error for a missing path, and warns about a path that does not fit.
 func (s *Sources) ProgramFiles(d *Downloader, dump *v1alpha1.CoreDump) (*ProgramFiles, error) {
-	if s.Sysroot != "" {
-		if _, err := os.ReadDir(s.Sysroot); err != nil {
+	if s.sysroot != "" {
+		if _, err := os.ReadDir(s.sysroot); err != nil {
 			fmt.Fprintf(d.App.ErrOut, "warning: --sysroot must be a directory with the files of the container: %v\n", err)
 		}
 	}
@@ -53,7 +54,7 @@ func (s *Sources) ProgramFiles(d *Downloader, dump *v1alpha1.CoreDump) (*Program
 		}
 	}
 	files.Executable = executable
-	files.Sysroot = resolveParent(s.Sysroot)
+	files.Sysroot = resolveParent(s.sysroot)
 	return files, nil
 }
 
