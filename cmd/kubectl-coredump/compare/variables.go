@@ -21,6 +21,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/variables"
+	"example.io/coredump/pkg/util/userpath"
 )
 
 // readVariables reads the variables of crashes of the same program. gdb reads the cores from the
@@ -38,7 +39,7 @@ func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.Cor
 	}
 	files.Sysroot = o.sysroot
 	if o.executable != "" {
-		if files.Executable, err = filepath.Abs(o.executable); err != nil { // an absolute path does not begin with a dash
+		if files.Executable, err = userpath.Abs(o.executable); err != nil { // an absolute path does not begin with a dash
 			return nil, err
 		}
 	}

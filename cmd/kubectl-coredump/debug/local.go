@@ -8,11 +8,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/util/userpath"
 )
 
 const untrustedCore = "warning: a core can attack the debugger. For untrusted pods, use --debugger-image."
@@ -57,7 +57,7 @@ func openFile(ctx context.Context, files *download.ProgramFiles, o *options) err
 	}
 	core, err := files.ToFile(ctx, files.Dump, o.dir)
 	if err == nil {
-		core, err = filepath.Abs(core)
+		core, err = userpath.Abs(core)
 	}
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/plugin/debuginfod"
+	"example.io/coredump/pkg/util/userpath"
 )
 
 // debugDirectory is the directory of a layout with separate debug information, as in the gdb
@@ -162,7 +163,7 @@ func (l layout) link(dir string) {
 	defer root.Close()
 	for _, f := range l {
 		name := below(".", f.name)
-		if source, err := filepath.Abs(f.source); err == nil && root.MkdirAll(filepath.Dir(name), 0o700) == nil {
+		if source, err := userpath.Abs(f.source); err == nil && root.MkdirAll(filepath.Dir(name), 0o700) == nil {
 			_ = root.Symlink(source, name)
 		}
 	}

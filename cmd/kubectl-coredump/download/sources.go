@@ -7,14 +7,13 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-	"path/filepath"
-	"strings"
 
 	"github.com/spf13/pflag"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/util/userpath"
 )
 
 // Sources are the places on this machine that the user has specified for the files of a process.
@@ -47,32 +46,13 @@ func (s *Sources) ProgramFiles(d *Downloader, dump *v1alpha1.CoreDump) (*Program
 	if err != nil {
 		return nil, err
 	}
-	for _, path := range s.SymbolPaths {
-		if err := files.AddSymbolPaths([]string{resolveParent(path)}); err != nil {
-			files.Close()
-			return nil, cli.Usagef("--symbol-path: %v", err)
-		}
+	if err := files.AddSymbolPaths(s.SymbolPaths); err != nil {
+		files.Close()
+		return nil, cli.Usagef("--symbol-path: %v", err)
 	}
 	files.Executable = executable
-	files.Sysroot = resolveParent(s.sysroot)
+	files.Sysroot = s.sysroot
 	return files, nil
-}
-
-// resolveParent makes a path absolute if it begins with "..", and returns other paths unchanged.
-// After a shell has followed a link to the working directory, filepath.Abs would return the parent
-// of the link, but the kernel opens the parent of its target.
-func resolveParent(path string) string {
-	if first, _, _ := strings.Cut(filepath.Clean(path), string(filepath.Separator)); first != ".." {
-		return path
-	}
-	dir, err := os.Getwd()
-	if err == nil {
-		dir, err = filepath.EvalSymlinks(dir)
-	}
-	if err != nil {
-		return path
-	}
-	return filepath.Join(dir, path)
 }
 
 // checkExecutable returns the absolute path of Executable, which does not begin with a dash, or "".
@@ -90,5 +70,5 @@ func (s *Sources) checkExecutable(a *cli.App, crashed *v1alpha1.CrashSummary) (s
 				s.Executable, cmp.Or(id, "none"), cli.Line(crashed.BuildID))
 		}
 	}
-	return filepath.Abs(resolveParent(s.Executable))
+	return userpath.Abs(s.Executable)
 }

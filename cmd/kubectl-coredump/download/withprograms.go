@@ -20,6 +20,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/fetch"
 	"example.io/coredump/pkg/util/bytesize"
+	"example.io/coredump/pkg/util/userpath"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -34,7 +35,7 @@ const (
 // savePrograms collects the files of a downloaded core, and copies them to its own directory. It
 // prints the missing files, and how to open the result. wait limits the wait for uploads.
 func (p *ProgramFiles) savePrograms(ctx context.Context, core string, wait time.Duration) error {
-	core, err := filepath.Abs(resolveParent(core))
+	core, err := userpath.Abs(core)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"example.io/coredump/pkg/stacktrace/symbols"
+	"example.io/coredump/pkg/util/userpath"
 )
 
 // localFile is an ELF file in the paths of the user.
@@ -26,7 +27,7 @@ func (f *Finder) AddPaths(paths []string) error {
 	for _, path := range paths {
 		st, err := os.Stat(path)
 		if err == nil {
-			path, err = filepath.Abs(path) // a relative path could be an option of a debugger
+			path, err = userpath.Abs(path) // a relative path could be an option of a debugger
 		}
 		switch {
 		case err != nil:
