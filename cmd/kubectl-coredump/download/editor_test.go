@@ -155,7 +155,7 @@ func TestDownloadNamesFilesThatDoNotFit(t *testing.T) {
 
 func TestSavedDebugInformationHasTheBuildIDAndItsSharedPart(t *testing.T) {
 	required.Programs(t, "dwz", "objcopy")
-	program, library, core := stacktest.CrashInLibrary(t, "-include", "stdio.h", "-fno-eliminate-unused-debug-types") // types to share
+	program, library, core := stacktest.CrashInLibrary(t)
 	c := newCluster(t)
 	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
 	symbols := t.TempDir()

@@ -88,7 +88,8 @@ func (f *Finder) addToIndex(path string) {
 		s := content.Section(section)
 		return s != nil && s.Type != elf.SHT_NOBITS
 	}
-	file := localFile{path: path, hasCode: has(".text"), hasNames: has(".symtab"), hasLines: has(".debug_info")}
+	hasNames := has(".symtab") || has(".debug_str") // the shared file of dwz can have only strings
+	file := localFile{path: path, hasCode: has(".text"), hasNames: hasNames, hasLines: has(".debug_info")}
 	id := symbols.BuildID(content)
 	if file.hasLines {
 		f.index[id] = slices.Insert(f.index[id], 0, file)
