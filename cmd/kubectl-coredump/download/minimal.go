@@ -28,7 +28,7 @@ func (p *ProgramFiles) toMinimalFile(ctx context.Context, dir string) (string, e
 	name += ".minimal.core"
 	path := filepath.Join(dir, name)
 	if info, err := os.Lstat(path); err == nil {
-		if p.copied && info.Mode().IsRegular() {
+		if p.forSharing && info.Mode().IsRegular() {
 			return path, nil
 		}
 		return "", fmt.Errorf("create %s: file exists", path)

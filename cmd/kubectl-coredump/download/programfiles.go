@@ -44,8 +44,8 @@ type ProgramFiles struct {
 	// searchAgain is true if Collect has found an Executable without a build ID. The next call
 	// must not reuse it, because another dump can come from another program.
 	searchAgain bool
-	// copied is true if the files are saved for others. Those of Sysroot are then checked too.
-	copied bool
+	// forSharing is true if the files are saved for others. Those of Sysroot are then checked too.
+	forSharing bool
 	// hasSymbolPaths is true if AddSymbolPaths has added a path.
 	hasSymbolPaths bool
 	// These are results of the last Collect.

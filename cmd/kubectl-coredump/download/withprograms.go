@@ -53,7 +53,7 @@ func (p *ProgramFiles) savePrograms(ctx context.Context, core string, wait time.
 		return err
 	}
 	defer dir.Close()
-	c := &copier{copies: map[string]string{}, spare: maxModules}
+	c := &copier{copies: map[string]string{}, bytesLeft: maxModules}
 	err = fetch.Directory(dir, filepath.Base(core)+filesSuffix, func(root *os.Root) error { return c.copyAll(ctx, root, p) })
 	if err != nil {
 		return p.Explain(ctx, fmt.Errorf("save the programs: %w", err), dir.Name(), false)
@@ -61,7 +61,7 @@ func (p *ProgramFiles) savePrograms(ctx context.Context, core string, wait time.
 	p.Warn(p.App.ErrOut)
 	p.warnAboutUnchecked()
 	if len(c.refused) > 0 {
-		fmt.Fprintf(p.App.ErrOut, "warning: the sysroot lacks %s, such as this: %s\n", words.Count(len(c.refused), "name"), cli.Message(c.refused[0]))
+		fmt.Fprintf(p.App.ErrOut, "warning: %s could not be created in the sysroot, for example: %s\n", words.Count(len(c.refused), "file"), cli.Message(c.refused[0]))
 	}
 	p.SuggestSymbols(crash.OriginOf(p.Dump.Status.Summary))
 	p.printPaths(core)
@@ -99,8 +99,8 @@ func (p *ProgramFiles) printPaths(core string) {
 // independent of its source. Further names are hard links, if the file system has them.
 type copier struct {
 	copies map[string]string // the first name of each source
-	// spare limits the bytes for further names, because a large file can have thousands.
-	spare int64
+	// bytesLeft limits the bytes for further names, because a large file can have thousands.
+	bytesLeft int64
 	// refused has the errors of the names that the file system does not accept.
 	refused []error
 }
@@ -149,7 +149,7 @@ func (c *copier) copy(root *os.Root, name, source string) error {
 	}
 	if !isFurther {
 		c.copies[source] = name
-	} else if c.spare -= size; c.spare < 0 {
+	} else if c.bytesLeft -= size; c.bytesLeft < 0 {
 		return fmt.Errorf("further names of the files need more than %s; select a file system with hard links", bytesize.Phrase(maxModules))
 	}
 	return nil

@@ -140,7 +140,7 @@ func TestPathsOfTheProcessStayInTheResult(t *testing.T) {
 		mapped{"/lib/$(touch hostile)';\x1b[2J\n-ex hostile", "", "e"},
 		mapped{"/lib/hostile\x1b[2J" + strings.Repeat("x", 300), "", "f"},
 		mapped{"/../../../missing", "/..", ""})
-	core := withPrograms(c, []string{"warning: the sysroot lacks "})
+	core := withPrograms(c, []string{"could not be created in the sysroot"})
 	name := "cores/" + filepath.Base(core)
 	required.NoError(t, os.Chmod(outside, 0o700))
 	files := filesIn(t, outside)
