@@ -44,7 +44,9 @@ func (f *fixture) growths(t *testing.T) map[string]growth {
 		nearLimit = `out of memory: .*The container used 1\d\d of 160 MiB`
 		// A sample below 1 MiB is omitted.
 		fromNothing = `out of memory\n.*suggests a spike`
-		remember    = `out of memory: \d+ of 160 MiB in main.remember`
+		// After a spike, the title has a sample only if that shows the rise.
+		afterSpike = sampled + `|out of memory\n.*The container used \d+ of 160 MiB.*suggests a spike`
+		remember   = `out of memory: \d+ of 160 MiB in main.remember`
 	)
 	all := map[string]growth{
 		"c-leak":  {crashImage, "/grow leak", 160, nearLimit},
@@ -66,15 +68,15 @@ func (f *fixture) growths(t *testing.T) map[string]growth {
 	add("go-no-profile", "/gogrow no-profile", 160, nearLimit+`.*import _ "net/http/pprof"`)
 	add("go-spike", "/gogrow spike", 160, sampled+"|"+fromNothing)
 	add("node-leak", "node /grow.js leak", 160, nearLimit)
-	add("node-spike", "node /grow.js spike", 160, sampled)
+	add("node-spike", "node /grow.js spike", 160, afterSpike)
 	add("python-leak", growPython+"leak", 160, `out of memory: 1\d\d of 1\d\d MiB in __main__.kept \(list of 1\d\d x bytes\)`)
-	add("python-spike", growPython+"spike", 160, sampled)
+	add("python-spike", growPython+"spike", 160, afterSpike)
 	add("python-index", growPython+"index 50", 96, `out of memory: .*The container used \d+ of 96 MiB`)
 	add("python-small", growPython+"index 0", 64, `raise the limit of 64Mi`)
 	if java := javaDir + "/runtime/bin/java"; f.languages(t)[java[1:]] != "" {
 		java += " -XX:+UseG1GC -cp " + javaDir
 		add("java-leak", java+" -Xmx1g Grow leak", 160, sampled)
-		add("java-spike", java+" -Xmx1g Grow spike", 160, sampled)
+		add("java-spike", java+" -Xmx1g Grow spike", 160, afterSpike)
 		add("java-garbage", java+" -XX:InitialRAMPercentage=80 -XX:MinRAMPercentage=80 -XX:MaxRAMPercentage=80 "+
 			"-XX:MaxDirectMemorySize=200m -XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=60 Garbage", 256,
 			`heap of Java may grow to 20\d MiB, and with the rest of the memory that does not fit into 256 MiB.*Lower the heap`)
