@@ -120,11 +120,6 @@ func TestAdviceLeadsToADump(t *testing.T) {
 			image: adviceImage, command: java("-Xmx16m", dumpOn, "Shop"),
 			cause: "OutOfMemoryError", steps: []string{"run java with -XX:HeapDumpPath=/dumps", mount, annotate}, open: hasOrders,
 		},
-		"no-annotation": {
-			image: adviceImage, command: java("-Xmx16m", dumpOn, "-XX:HeapDumpPath=/dumps", "Shop"),
-			change: func(pod *corev1.PodSpec, _ *corev1.Container) { mountEmptyDir(pod, "/dumps") },
-			cause:  "OutOfMemoryError", steps: []string{annotate}, open: hasOrders,
-		},
 		"missing-directory": {
 			image: adviceImage, command: java("-Xmx16m", dumpOn, "-XX:HeapDumpPath=/dumps/heap/", "Shop"),
 			change: func(pod *corev1.PodSpec, _ *corev1.Container) { mountEmptyDir(pod, "/dumps") },
@@ -150,7 +145,7 @@ func TestAdviceLeadsToADump(t *testing.T) {
 }
 
 // TestAdviceSavesAHeapDumpInItsPod runs the command that info prints for a dump that nothing has
-// collected.
+// collected, and opens that dump.
 func TestAdviceSavesAHeapDumpInItsPod(t *testing.T) {
 	f := collectSideBySide(t)
 	f.load(t, adviceImage)
@@ -176,7 +171,14 @@ func TestAdviceSavesAHeapDumpInItsPod(t *testing.T) {
 	}
 	command := find(`template deletes it.\nTo keep it, run kubectl (annotate pod \S+ \S+ -n \S+)`)[1]
 	f.admin(t, strings.Fields(string(command))...)
-	find(`To download the .*heap dump`)
+	download := find(`To download the .*heap dump.*, run kubectl coredump (download .*)`)[1]
+	cmd := f.pluginCommand(t.Context(), user, strings.Fields(string(download))...)
+	cmd.Dir = t.TempDir()
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s failed with %v, want the heap dump", download, err)
+	}
+	checkObjects(t, filepath.Join(cmd.Dir, strings.TrimSpace(string(out))), "Shop$Order", 10_000)
 }
 
 // adviceSteps applies the steps that info can advise to a pod. Each function gets the value that
