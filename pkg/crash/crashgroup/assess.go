@@ -219,7 +219,7 @@ func AdviceOf(g *v1alpha1.CrashGroup) string {
 }
 
 // BeforeUndo precedes each advice to roll back, because the files of a pod end with it.
-const BeforeUndo = "A rollback replaces the pods, so first save the files that you need with kubectl cp."
+const BeforeUndo = "A rollback replaces the pods, so first save the files that you need. kubectl cp works only while a container runs."
 
 // UndoCommand returns the command line that returns to the version before the bug, or "" if there
 // is none. flags follows each call of kubectl.
