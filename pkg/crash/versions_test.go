@@ -111,19 +111,9 @@ func TestGroupSignatureNeverChanges(t *testing.T) {
 
 // Dumps of released versions belong to groups, too.
 func TestGroupSignatureOfReleasedVersionsNeverChanges(t *testing.T) {
-	want := map[string][]string{
-		"28eaaf1":  {"46c11f9bcaee96b1", "e72dcee3e5a7b6dd", "eeaf22f560896f2c", "fddf18d1979a9d49"},
-		"3dd5ff1":  {"2c943c97a8b0a441", "bf174c3c402a4c0f", "c576fd5011adf7e2", "eeaf22f560896f2c", "fddf18d1979a9d49"},
-		"21d51f4":  {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"5eb836a2": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"6252763b": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"c900035f": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"69d4ad1e": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"18891cf0": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"a16488f1": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"acaf7be7": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"a62ab79d": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
-		"9cca1d26": {"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"},
+	earlier := map[string][]string{
+		"28eaaf1": {"46c11f9bcaee96b1", "e72dcee3e5a7b6dd", "eeaf22f560896f2c", "fddf18d1979a9d49"},
+		"3dd5ff1": {"2c943c97a8b0a441", "bf174c3c402a4c0f", "c576fd5011adf7e2", "eeaf22f560896f2c", "fddf18d1979a9d49"},
 	}
 	for _, release := range released.Releases(t) {
 		var dumps v1alpha1.CoreDumpList
@@ -134,8 +124,12 @@ func TestGroupSignatureOfReleasedVersionsNeverChanges(t *testing.T) {
 		for _, d := range dumps.Items {
 			got = append(got, crash.GroupSignature(&v1alpha1.PodCrash{Spec: d.Spec, Status: v1alpha1.PodCrashStatus{Summary: d.Status.Summary}}))
 		}
-		if got = distinct(got); !slices.Equal(got, want[release]) {
-			t.Errorf("%s: %q, must be %q", release, got, want[release])
+		want, ok := earlier[release]
+		if !ok { // the crashes of TestStoredDataHasAllForms
+			want = []string{"75a3968a8e00fb2c", "bf174c3c402a4c0f", "c576fd5011adf7e2", "fddf18d1979a9d49"}
+		}
+		if got = distinct(got); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, must be %q", release, got, want)
 		}
 	}
 }

@@ -6,6 +6,7 @@
 package integration
 
 import (
+	"cmp"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -25,15 +26,12 @@ import (
 )
 
 func TestGateOfReleasePassesWhatItPassed(t *testing.T) {
-	for release, rule := range map[string]frames.Rule{
-		"5eb836a2": frames.Second, "6252763b": frames.Third, "c900035f": frames.Fourth, "69d4ad1e": frames.Fourth,
-		"18891cf0": frames.Fourth, "a16488f1": frames.Fourth, "acaf7be7": frames.Fourth, "a62ab79d": frames.Fourth,
-		"9cca1d26": frames.Fourth,
-	} {
-		t.Run(release, func(t *testing.T) {
-			checkGate(t, filepath.Join(released.Programs(t, release), "kubectl-coredump"), rule)
-		})
-	}
+	earlierRules := map[string]frames.Rule{"5eb836a2": frames.Second, "6252763b": frames.Third}
+	withoutExits := []string{"21d51f4"}
+	released.Each(t, released.Runnable(t), withoutExits, func(t *testing.T, release string) {
+		plugin := filepath.Join(released.Programs(t, release), "kubectl-coredump")
+		checkGate(t, plugin, cmp.Or(earlierRules[release], frames.Fourth))
+	})
 }
 
 // checkGate checks the exit codes of gate, and the text of lists, for each kind of exit. The nodes

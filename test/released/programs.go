@@ -33,6 +33,19 @@ func Runnable(t testing.TB) (names []string) {
 	return names
 }
 
+// Each runs test as a subtest for each of the releases, which come from Releases or Runnable. It
+// leaves out the old releases in except, and fails if none remains.
+func Each(t *testing.T, releases, except []string, test func(t *testing.T, release string)) {
+	t.Helper()
+	remaining := slices.DeleteFunc(slices.Clone(releases), func(name string) bool { return slices.Contains(except, name) })
+	if len(remaining) == 0 {
+		t.Fatalf("the exceptions %q leave none of the releases %q, want at least one", except, releases)
+	}
+	for _, release := range remaining {
+		t.Run(release, func(t *testing.T) { test(t, release) })
+	}
+}
+
 // Last returns the name of the last release, which is always runnable.
 func Last(t testing.TB) string {
 	t.Helper()

@@ -59,11 +59,8 @@ func TestDumpsOfReleasedNodeHandlersAreUploaded(t *testing.T) {
 // release has left the record of one crash, and an open collection of three more.
 func TestRepeatsOfReleasedNodeHandlersAreStored(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{
-		"21d51f4", "5eb836a2", "6252763b", "c900035f", "69d4ad1e", "18891cf0", "a16488f1", "acaf7be7", "a62ab79d", "9cca1d26",
-	} {
-		t.Run(release, func(t *testing.T) { checkRepeatsOfRelease(t, release) })
-	}
+	withoutRecords := []string{"28eaaf1", "3dd5ff1"}
+	released.Each(t, released.Releases(t), withoutRecords, checkRepeatsOfRelease)
 }
 
 func checkRepeatsOfRelease(t *testing.T, release string) {
