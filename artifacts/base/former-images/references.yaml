@@ -12,6 +12,7 @@ images:
 - {kind: FormerTag007, path: metadata/name}
 - {kind: FormerTag008, path: metadata/name}
 - {kind: FormerTag009, path: metadata/name}
+- {kind: FormerTag010, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -38,6 +39,8 @@ nameReference:
 - kind: FormerTag008
   fieldSpecs: *images
 - kind: FormerTag009
+  fieldSpecs: *images
+- kind: FormerTag010
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images
