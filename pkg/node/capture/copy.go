@@ -87,7 +87,7 @@ func (t *transfer) append(b []byte) error {
 		return &writeError{err}
 	}
 	t.behind.Advance(t.core.Size, t.core.Written)
-	if t.core.Written-t.written > min(spaceInterval, t.free) {
+	if due := t.core.Written-t.written > min(spaceInterval, t.free); due && !t.onlyHead {
 		if err := t.checkSpace(); err != nil {
 			return err
 		}

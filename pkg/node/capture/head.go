@@ -10,15 +10,6 @@ import (
 	"example.io/coredump/pkg/node/spool"
 )
 
-// coreName returns the name of the file for the core. A core that is dropped has another name, so
-// that no program takes it for a truncated one if this program is killed.
-func coreName(d Decision) string {
-	if d.Action == Drop {
-		return spool.HeadFile
-	}
-	return spool.CoreFile
-}
-
 // headWritten reports whether the headers and notes are in the entry.
 func (t *transfer) headWritten() bool { return t.headEnd > 0 && t.core.Size >= t.headEnd }
 
@@ -31,8 +22,17 @@ func (t *transfer) readHead(b []byte) error {
 		t.suppress(spool.ReasonNotCore)
 		return errLimit
 	}
-	if t.headEnd = t.head.HeadEnd(); t.headEnd > 0 {
-		t.checkSize(t.head.PromisedSize(), t.head.PromisedSize())
+	if t.headEnd = t.head.HeadEnd(); t.headEnd == 0 {
+		return nil
+	}
+	t.checkSize(t.head.PromisedSize(), t.head.PromisedSize())
+	switch {
+	case t.headEnd > maxHead && t.onlyHead:
+		return errLimit
+	case t.headEnd > maxHead, t.trace == nil:
+	case t.onlyHead, t.headEnd > t.free:
+		t.onlyHead = true
+		t.limit = t.headEnd
 	}
 	return nil
 }
@@ -60,6 +60,9 @@ func (t *transfer) truncate(reason spool.Reason) {
 // here, unless the node handler decides by the stack to keep it. The rest of the core can be read
 // from the memory.
 func (t *transfer) endHead() error {
+	if t.onlyHead {
+		_ = t.Entry.WriteFile(spool.NoSpaceFile, nil) // without it, the crash only gets an early record
+	}
 	if t.trace != nil {
 		t.startTrace()
 	}
@@ -67,6 +70,10 @@ func (t *transfer) endHead() error {
 		if err := t.awaitKeep(); err != nil {
 			return err
 		}
+	}
+	if t.onlyHead {
+		t.trace.wait() // corestack can read the stacks only in the process
+		return errLimit
 	}
 	if err := t.chooseLayout(); err != nil {
 		return err
@@ -82,8 +89,11 @@ func (t *transfer) awaitKeep() error {
 	if d.Action != Keep {
 		return errLimit
 	}
-	if err := t.Entry.KeepHead(); err != nil {
-		return &writeError{err}
+	if !t.onlyHead {
+		if err := t.Entry.KeepHead(); err != nil {
+			return &writeError{err}
+		}
+		t.name = spool.CoreFile
 	}
 	t.saveOtherFiles()
 	t.decision = d

@@ -51,6 +51,9 @@ func (t *transfer) end(ctx context.Context, err error) {
 		t.fail(err)
 		t.outcome.Truncated = spool.ReasonReadError
 	}
+	if t.onlyHead { // last, because the reason of a decision takes precedence
+		t.suppress(spool.ReasonNoSpace)
+	}
 }
 
 // promisedSize returns the size of the complete core according to its headers, or 0.

@@ -35,12 +35,15 @@ type coreFile interface {
 const (
 	// chunkSize is the number of bytes that are read from the stream before they are written.
 	chunkSize = 256 << 10
-	// MinSpace is the minimum free space in bytes. With less, dumps are suppressed
+	// MinSpace is the minimum free space in bytes. With less, the entry gets no core
 	// (spool.ReasonNoSpace).
 	MinSpace = 4 << 20
 	// maxHeaders is the size up to which a core is read to find its headers, regardless of its
 	// limit. It is enough for 65,534 mappings.
 	maxHeaders = 4 << 20
+	// maxHead is the size up to which the headers and notes are written for the stack traces,
+	// regardless of the free space. Each thread needs 3 to 12 KiB.
+	maxHead = 64 << 20
 	// spaceInterval is the number of bytes after which the free space is checked again, because
 	// other writers use it too.
 	spaceInterval = 64 << 20
@@ -59,7 +62,8 @@ var errStillHeld = errors.New("the kernel still holds the process, because it sk
 // longer; see process.Process.EndDump.
 //
 // If the dump is dropped, only the headers and notes are read, for the stack traces. The node
-// handler can then still decide to keep the dump.
+// handler can then still decide to keep the dump. They are also read without free space, and
+// removed after the release.
 //
 // It allocates one buffer of chunkSize, the head of the core for package corefile, and the buffers
 // of heldMemory.
@@ -91,6 +95,9 @@ type transfer struct {
 	head *corefile.Parser
 	// headEnd is the offset after the headers and notes, or 0 until it is known.
 	headEnd int64
+	// onlyHead is true if the spool has no space for a core. The headers and notes are then written
+	// anyway, for the stack traces.
+	onlyHead bool
 	// startTrace is called when the headers and notes are in the entry.
 	startTrace func()
 
@@ -102,6 +109,9 @@ type transfer struct {
 	// and otherwise 0.
 	rearrangedSize int64
 
+	// name is that of the file in the entry. Without a core, it is spool.HeadFile, so that no program
+	// takes the file for a truncated core if this program is killed.
+	name   string
 	create func() (coreFile, error)
 	file   coreFile
 	core   *sparse.Writer
@@ -122,12 +132,14 @@ func newTransfer(s *Session, d Decision) *transfer {
 	t := &transfer{
 		Session: s, decision: d,
 		head:     corefile.NewParser(),
-		create:   func() (coreFile, error) { return s.Entry.Create(coreName(d)) },
+		name:     spool.CoreFile,
 		deadline: s.holdDeadline(),
 		limit:    s.Config.MaxSizeFor(d),
 		reason:   spool.ReasonTooLarge,
 	}
+	t.create = func() (coreFile, error) { return s.Entry.Create(t.name) }
 	if d.Action == Drop {
+		t.name = spool.HeadFile
 		t.suppress(d.Reason)
 		if s.trace != nil {
 			t.deadline = s.trace.holdUntil
@@ -158,8 +170,13 @@ func (t *transfer) run(ctx context.Context) {
 		return
 	}
 	if t.free = free; t.free < MinSpace {
-		t.suppress(spool.ReasonNoSpace)
-		return
+		if t.trace == nil {
+			t.suppress(spool.ReasonNoSpace)
+			return
+		}
+		t.onlyHead = true
+		t.name = spool.HeadFile
+		t.limit = 0 // until the headers are read
 	}
 	if t.file, err = t.create(); err != nil {
 		t.fail(err)
@@ -168,7 +185,7 @@ func (t *transfer) run(ctx context.Context) {
 	}
 	t.core = &sparse.Writer{File: t.file}
 	t.startTrace = func() {
-		t.trace.start(ctx, copying, coreName(t.decision), func(r spool.Reason) { cancel(droppedError(r)) })
+		t.trace.start(ctx, copying, t.name, func(r spool.Reason) { cancel(droppedError(r)) })
 	}
 	err = t.copy()
 	t.behind.Stop()

@@ -33,9 +33,13 @@ func (h *Handler) Ended(crash *ipc.Request) {
 		} else {
 			s.decision.Done(*o)
 		}
-		if o != nil && o.Suppressed == "" {
+		switch {
+		case o == nil:
+		case o.Suppressed == "":
 			h.traceCore(s)
 			h.removeRepeat(s, o) // can change o
+		case o.Suppressed == spool.ReasonNoSpace && s.second.Reason != "":
+			h.removeRepeat(s, o) // the second decision was late, and no core is lost
 		}
 		hasCore := o != nil && o.Suppressed == ""
 		h.start(&s.collecting, func() { h.releaseFiles(s, hasCore) })

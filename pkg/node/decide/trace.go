@@ -49,18 +49,29 @@ func (h *Handler) Traced(ctx context.Context, c *ipc.Request) capture.Decision {
 		d = h.decideByStack(ctx, s)
 		s.second = d
 	}
-	if d.Action == capture.Keep {
-		if s.decision.Action == capture.Drop {
-			h.beginWork(ctx, s)
-		}
+	if d.Action == capture.Keep && s.decision.Action == capture.Drop {
+		h.beginWork(ctx, s)
+	}
+	getsCore := d.Action == capture.Keep && h.hasSpace(s)
+	if getsCore {
 		h.recordEarly(s)
 	} else if s.traced && h.opts.Exits != nil && s.identityErr == nil {
 		h.startSteps(s, repeated) // in the scan, a long log would delay the crashes of other pods
 	}
 	if s.traced {
-		h.start(&s.collecting, func() { h.releaseFiles(s, d.Action == capture.Keep) })
+		h.start(&s.collecting, func() { h.releaseFiles(s, getsCore) })
 	}
 	return d
+}
+
+// hasSpace reports whether the spool has space for a core of the crash, at least a truncated one.
+func (h *Handler) hasSpace(s *session) bool {
+	lacks := false
+	_ = h.withEntry(s.crash.Entry, func(e *spool.Entry) error { // the steps report the error
+		lacks = e.Has(spool.NoSpaceFile)
+		return nil
+	})
+	return !lacks
 }
 
 // decideByStack decides again about a dump when its crash location is known.
