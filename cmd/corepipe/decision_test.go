@@ -105,6 +105,7 @@ type fakeNodeHandler struct {
 	proceed          chan struct{}
 	stopped          <-chan struct{}
 	requests, ended  chan *ipc.Request
+	uploads          chan piped
 }
 
 func (n *fakeNodeHandler) Decide(ctx context.Context, c *ipc.Request) capture.Decision {
@@ -150,7 +151,7 @@ func (h *host) nodeHandler(d capture.Decision) (n *fakeNodeHandler, stop func())
 	l, err := ipc.Listen(h.spool)
 	must(h.t, err)
 	ctx, cancel := context.WithCancel(h.t.Context())
-	n = &fakeNodeHandler{d, d, make(chan struct{}), ctx.Done(), make(chan *ipc.Request, 9), make(chan *ipc.Request, 9)}
+	n = &fakeNodeHandler{d, d, make(chan struct{}), ctx.Done(), make(chan *ipc.Request, 9), make(chan *ipc.Request, 9), make(chan piped, 1)}
 	ended := make(chan error, 1)
 	server := &ipc.Server{Handler: n, AnswerTimeout: patience, OnError: func(err error) { h.t.Log(err) }}
 	go func() { ended <- server.Serve(ctx, l) }()

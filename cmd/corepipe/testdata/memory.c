@@ -12,7 +12,8 @@
 //   keys               all is filled; the crashing thread may read only the second half
 //
 // With HUGETLB in the environment, it first maps a file of hugetlbfs above that memory. The first
-// word of its second page is 42, and missing in the page tables. No other page exists.
+// word of its second page is 42, and missing in the page tables. No other page exists. THREADS is
+// a number of further threads.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <linux/io_uring.h>
@@ -125,6 +126,13 @@ int main(int argc, char **argv)
 	pthread_barrier_init(&started, 0, 2);
 	pthread_create(&thread, 0, waiter, &started);
 	pthread_barrier_wait(&started);
+	pthread_attr_t small;
+	pthread_attr_init(&small);
+	pthread_attr_setstacksize(&small, 128 << 10);
+	for (int n = getenv("THREADS") ? atoi(getenv("THREADS")) : 0; n > 0; n--) {
+		pthread_create(&thread, &small, waiter, &started);
+		pthread_barrier_wait(&started);
+	}
 	if (getenv("HUGETLB"))
 		map_huge_file();
 	fill(heap = malloc(other), other);

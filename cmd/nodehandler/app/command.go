@@ -60,7 +60,7 @@ devices and all other files are ignored. Only one node handler at a time can use
 In mode file, if all users can write to DIRECTORY, nodehandler copies its permissions to directories that root owns with
 0755: at its start to each empty <namespace>/<pod>/<container>, and at any time to <namespace> and
 <namespace>/<pod>/<container> if the namespace has a pod on this node. With COREDUMP_NODE_SETUP=true in its environment,
-it first gives DIRECTORY the mode 1777. It then also reports a core_pattern that does not begin with DIRECTORY.
+it first gives DIRECTORY the mode 1777. It then also reports a core_pattern outside DIRECTORY.
 
 Stack traces: while the kernel writes a core, the program corestack reads the stacks from the memory
 of the process. If the dump is dropped, the process is held for them for at most one second. If the
@@ -98,7 +98,7 @@ nodehandler exits with 0 after SIGTERM or SIGINT, and with 1 after an error.
 Memory: 40 MiB, plus the memory of each active worker. A worker needs 6 MiB for each of --compression-workers, and
 the memory of an upload (see docs/reference/store-url.md), plus 25%. With the defaults and S3, this is less than 80 MiB
 for one large core and 190 MiB for four. To limit memory, reduce --workers.
---store-modules needs the memory of one more worker.`
+--store-modules and --direct-upload each need the memory of one more worker.`
 
 const example = `  # Upload the core files in a directory to another directory.
   nodehandler --capture=file --store=file:///srv/dumps /var/coredump

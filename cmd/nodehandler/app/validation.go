@@ -56,6 +56,10 @@ func (o *options) validate(args []string) error {
 	if !o.answerFlag.Changed {
 		o.capture.AnswerTimeout = defaultAnswerTimeout(o.kernel.Mode, o.capture.Deadline)
 	}
+	if value := os.Getenv(directUploadVariable); value != "" && !o.directFlag.Changed {
+		checkOneOf(&p, directUploadVariable, value, "true", "false")
+		o.directUpload = value == "true"
+	}
 	o.checkRanges(&p)
 	checkOneOf(&p, "--capture", o.kernel.Mode, spool.ModePipe, spool.ModeSocket, setup.ModeFile, setup.ModeNone)
 	checkOneOf(&p, "--capture-default", o.texts.captureDefault, "enabled", "disabled")

@@ -38,6 +38,9 @@ type Decision struct {
 	// Traces is true if the node handler makes a second decision when the stack traces of the
 	// process are known. If it is false, the node handler finds them itself in the finished core.
 	Traces bool `json:"traces,omitempty"`
+	// Direct is true if the node handler accepts a direct upload of a kept core; see Uploader. It
+	// must be set in both decisions, unless the first one has dropped the dump.
+	Direct bool `json:"direct,omitempty"`
 	// Snapshot is a container of which corepipe takes a snapshot. corepipe accepts it only for a
 	// test crash, so that no crash of a pod can cause a snapshot.
 	Snapshot *Snapshot `json:"snapshot,omitempty"`

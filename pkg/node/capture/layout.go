@@ -73,7 +73,7 @@ func (t *transfer) openHeldMemory() error {
 	if err != nil || !ok {
 		return nil
 	}
-	head, err := t.Entry.OpenCore()
+	head, err := t.Entry.Open(t.name)
 	if err != nil {
 		release()
 		return nil

@@ -124,6 +124,21 @@ func (m *heldMemory) read(r *chunkReader, off int64, timeout <-chan time.Time) e
 	return nil
 }
 
+// restart changes the layout, and discards what has been read ahead in the previous one.
+func (m *heldMemory) restart(l *heldcore.Layout, timeout <-chan time.Time) error {
+	for i := range m.readers {
+		if r := &m.readers[i]; r.done != nil {
+			if err := r.done.wait(timeout); err != nil {
+				return err
+			}
+			r.offset = 0
+		}
+	}
+	m.layout = l
+	m.pieces = nil
+	return nil
+}
+
 // close releases the resources when no thread reads anymore. It does not wait for that.
 func (m *heldMemory) close() {
 	if m == nil {

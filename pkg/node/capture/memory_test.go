@@ -25,16 +25,23 @@ import (
 	"example.io/coredump/pkg/util/sparse"
 )
 
-// copyOwnMemory maps size bytes, which fill initializes. It returns a function that copies them as
-// the core of a process, of which the stream has only the headers and notes.
-func copyOwnMemory(t testing.TB, size int, fill func(memory []byte)) func() (*spool.Writer, spool.Outcome) {
+// mapOwnMemory maps size bytes, which fill initializes. It returns the headers and notes of a core
+// that has only this memory.
+func mapOwnMemory(t testing.TB, size int, fill func(memory []byte)) (head []byte) {
 	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS)
 	must(t, err)
 	t.Cleanup(func() { must(t, unix.Munmap(memory)) })
 	fill(memory)
-	head := corefiletest.Header(corefiletest.MinSize + int64(size))
+	head = corefiletest.Header(corefiletest.MinSize + int64(size))
 	const address = 64 + 56 + 16 // p_vaddr of the second program header; see elf(5)
 	binary.LittleEndian.PutUint64(head[address:], uint64(uintptr(unsafe.Pointer(&memory[0]))))
+	return head
+}
+
+// copyOwnMemory returns a function that copies the memory of mapOwnMemory as the core of a process,
+// of which the stream has only the headers and notes.
+func copyOwnMemory(t testing.TB, size int, fill func(memory []byte)) func() (*spool.Writer, spool.Outcome) {
+	head := mapOwnMemory(t, size, fill)
 	return func() (*spool.Writer, spool.Outcome) {
 		s, w := newSession(t)
 		s.Process = open(t, os.Getpid())

@@ -60,13 +60,19 @@ func (t *transfer) readMemory() (heldcore.Piece, error) {
 		t.outcome.Truncated = t.reason
 		return heldcore.Piece{}, errLimit
 	}
-	p, err := t.memory.next(t.core.Size, t.readTimeout())
-	// After its release, the process may have lost memory during the read.
-	if closed := t.setReadDeadline(); closed != nil {
-		return heldcore.Piece{}, closed
-	}
+	p, err := t.pieceAt(t.core.Size, t.readTimeout())
 	if errors.Is(err, corefile.ErrEnded) {
 		err = io.EOF // like the stream of such a process
+	}
+	return p, err
+}
+
+// pieceAt is like heldMemory.next, but fails if the process has been released. It may then have
+// lost memory during the read.
+func (t *transfer) pieceAt(off int64, timeout time.Duration) (heldcore.Piece, error) {
+	p, err := t.memory.next(off, timeout)
+	if closed := t.setReadDeadline(); closed != nil {
+		return heldcore.Piece{}, closed
 	}
 	return p, err
 }

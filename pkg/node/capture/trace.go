@@ -43,6 +43,8 @@ type trace struct {
 	// decided receives the second decision of the node handler. It is closed when the trace has
 	// ended. It is nil if the trace was not started.
 	decided chan Decision
+	// second is the decision that awaitUntil has received.
+	second Decision
 	// traced is closed when corestack has ended, and cancel ends it. They are set together with
 	// decided.
 	traced chan struct{}
@@ -120,17 +122,25 @@ func (t *trace) source() corestack.Source {
 // await returns the second decision of the node handler. It returns an empty one if there is none
 // before the process must be released.
 func (t *trace) await() Decision {
-	if t == nil || t.decided == nil {
+	if t == nil {
 		return Decision{}
 	}
-	hold := time.NewTimer(time.Until(t.holdUntil))
-	defer hold.Stop()
+	return t.awaitUntil(t.holdUntil)
+}
+
+// awaitUntil is like await with another time limit.
+func (t *trace) awaitUntil(limit time.Time) Decision {
+	if t.decided == nil {
+		return Decision{}
+	}
 	select {
-	case d := <-t.decided:
-		return d
-	case <-hold.C:
-		return Decision{}
+	case d, open := <-t.decided:
+		if open {
+			t.second = d
+		}
+	case <-time.After(time.Until(limit)):
 	}
+	return t.second
 }
 
 // wait blocks until corestack has ended. It kills corestack after traceGrace.

@@ -189,7 +189,6 @@ func (t *transfer) run(ctx context.Context) {
 	}
 	err = t.copy()
 	t.behind.Stop()
-	t.closeMemory()
 	if t.rearrangedSize > 0 {
 		t.trace.wait() // corestack has the headers of the kernel, so it cannot continue in the file
 	}
@@ -197,6 +196,8 @@ func (t *transfer) run(ctx context.Context) {
 		t.trace.await() // the rest of the memory is only in the process
 	}
 	t.end(copying, err)
+	t.offerDirect()
+	t.closeMemory()
 	t.release()
 	t.complete()
 }

@@ -6,8 +6,10 @@ package decide
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
+	"golang.org/x/sys/unix"
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/node/capture/podcopy"
@@ -28,6 +30,9 @@ var errNoRoot = errors.New("the process exited before its file system could be o
 
 // errIdentifiedLate is returned if the request for a copy was unknown while the process was held.
 var errIdentifiedLate = errors.New("the node identified the pod too late to open its file system")
+
+// errNoCore is returned if the node had no space for the core, from which the copy is made.
+var errNoCore = fmt.Errorf("the node has no core to copy: %w", unix.ENOSPC)
 
 // copyPattern returns the path of the copy that the pod of a container requests.
 func copyPattern(c identity.Container) (pattern string, requested bool) {
@@ -64,7 +69,7 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 		return
 	}
 	defer s.target.Close()
-	if o == nil || o.Suppressed != "" {
+	if o == nil || o.Suppressed != "" && o.Suppressed != spool.ReasonNoSpace {
 		return // there is no dump, or it is incomplete
 	}
 	// The volume of the pod cannot wait for an unavailable kube-apiserver.
@@ -73,6 +78,9 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 	}
 	path := s.target.Path()
 	err := h.withEntry(s.crash.Entry, func(e *spool.Entry) error {
+		if e.Has(spool.NoSpaceFile) || o.Suppressed != "" {
+			return errNoCore
+		}
 		core, err := e.OpenCore()
 		if err != nil {
 			return err

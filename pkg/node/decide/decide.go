@@ -22,8 +22,7 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	if crash.Test {
 		return h.opts.DecideTest(crash)
 	}
-	start := time.Now()
-	s := &session{crash: crash, signal: crash.Meta.Signal}
+	s := &session{crash: crash, started: time.Now(), signal: crash.Meta.Signal}
 	h.echoes.add(&crash.Meta, s.signal, time.Time{})
 	// ctx ends when corepipe stops waiting for the decision, but the work continues.
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -47,7 +46,8 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	keptUnknown := s.decision.Action == capture.Keep && pod.SettingsUnknown
 	s.decision.Provisional = keptUnknown || unmarked
 	s.decision.Traces = true
-	h.opts.Reporter.Decided(ctx, crash.Meta.Mode, s.container, s.decision, time.Since(start))
+	s.decision.Direct = h.acceptsDirect(s, s.decision.Action)
+	h.opts.Reporter.Decided(ctx, crash.Meta.Mode, s.container, s.decision, time.Since(s.started))
 	switch s.decision.Action {
 	case capture.Keep:
 		h.beginWork(ctx, s)

@@ -104,14 +104,16 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 		Reader: spool.NewCoreReader(core, st.Size()), core: core, opts: d.opts, entry: e, crash: c,
 		unsaved: d.unsaved.Load(), laterLog: r.laterLog,
 	}
-	opened = &upload.Opened{
-		Core: upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: st.Size(), Stacks: c.Trace, LogTrace: c.LogTrace},
-		File: f, Context: f.readContext,
-	}
+	opened = &upload.Opened{Core: describe(c, st.Size()), File: f, Context: f.readContext}
 	if d.opts.Holders.applies(c) {
 		opened.FindHeap = func(ctx context.Context) *v1alpha1.HeapProfile { return d.opts.Holders.find(ctx, f, st.Size()) }
 	}
 	return opened, nil
+}
+
+// describe describes the uncompressed core of a crash, which has size bytes.
+func describe(c *publish.Crash, size int64) upload.Core {
+	return upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: size, Stacks: c.Trace, LogTrace: c.LogTrace}
 }
 
 // file is the core of an entry, which does not change. It implements upload.File.

@@ -25,7 +25,9 @@ func (h *Handler) Ended(crash *ipc.Request) {
 	s.preparing.Wait() // prepareCopy uses the descriptors
 	h.work.Go(func() {
 		defer h.finish(s)
+		s.direct.wait()
 		o := h.outcome(s)
+		s.direct.report(s.ctx, crash.Entry, o)
 		if o == nil || !o.Answered {
 			// The dump was captured without the decision, or corepipe was killed. The dump is
 			// counted when its entry is found in the spool.
@@ -34,7 +36,7 @@ func (h *Handler) Ended(crash *ipc.Request) {
 			s.decision.Done(*o)
 		}
 		switch {
-		case o == nil:
+		case o == nil, o.Stored:
 		case o.Suppressed == "":
 			h.traceCore(s)
 			h.removeRepeat(s, o) // can change o

@@ -7,9 +7,12 @@
 // During a crash, corepipe or the socket calls Decide, Opened, Traced and Ended. They decide
 // whether the dump is kept, run the steps that are possible so far, and write the copy that a pod
 // can request. Afterwards, the scans of Run find the finished entry in the spool, and run the steps
-// that are missing. A container that fails without a core enters the same steps through Exited, if
-// podexit.Judge finds that its end is a crash. Core files enter through OfferFile or with the exit
-// of their container; see corefiles.go and join.go.
+// that are missing. If the spool has no space for a core, Upload stores it during the crash; see
+// direct.go.
+//
+// A container that fails without a core enters the same steps through Exited, if podexit.Judge
+// finds that its end is a crash. Core files enter through OfferFile or with the exit of their
+// container; see corefiles.go and join.go.
 package decide
 
 import (
@@ -70,8 +73,8 @@ type Recorder interface {
 	LogOf(c *publish.Crash) []byte
 }
 
-// Options configure a Handler. All fields except Exits, Files, Collecting, Memory, ExtendLog and
-// Holders are required.
+// Options configure a Handler. All fields except Exits, Files, Collecting, Memory, ExtendLog,
+// Holders and Stream are required.
 type Options struct {
 	Spool    *spool.Spool
 	Node     identity.Node
@@ -113,6 +116,8 @@ type Options struct {
 	Holders *HolderSearch
 	// Offer offers a dump for upload. It must not block. The next scan offers the dump again.
 	Offer func(upload.Dump) bool
+	// Stream is upload.Pool.Stream. If it is nil, there are no direct uploads.
+	Stream func(context.Context, upload.Dump) error
 	// StoreModules stores files in the background, and closes them. It must not block.
 	StoreModules func([]modules.File)
 	// DecideTest returns the decision about a test crash, which can contain a request to corepipe.
@@ -122,7 +127,8 @@ type Options struct {
 	Interval time.Duration
 }
 
-// Handler handles crashes. It implements ipc.Handler and is safe for concurrent use.
+// Handler handles crashes. It implements ipc.Handler and ipc.Uploader, and is safe for concurrent
+// use.
 type Handler struct {
 	*upload.Scans
 	opts Options
@@ -133,6 +139,9 @@ type Handler struct {
 	logTurns sync.Map
 	// extending allows one call of ExtendLog at a time, which limits their memory.
 	extending sync.Mutex
+	// streaming allows one direct upload at a time, which limits the memory, and leaves each upload
+	// enough CPU for its rate.
+	streaming sync.Mutex
 	started   time.Time
 	files     coreFiles
 

@@ -87,30 +87,37 @@ func (h *Handler) moduleOwner(s *session) (identity.Container, bool) {
 // the container active. If store is true, the executable and the libraries may be stored first.
 // That can take seconds.
 func (h *Handler) releaseFiles(s *session, store bool) {
+	if found := h.takeModules(s, store); found != nil {
+		h.opts.StoreModules(found)
+	}
+}
+
+// takeModules is like releaseFiles, but returns the files to store. The caller closes them.
+func (h *Handler) takeModules(s *session, store bool) (found []modules.File) {
 	h.mu.Lock()
 	files := s.files
 	s.files = nil
 	h.mu.Unlock()
 	if store && len(files) > 0 && !s.matched.at.IsZero() {
-		files = h.storeModules(s, files)
+		found, files = h.selectModules(s, files)
 	}
 	// Closing the last descriptor of a deleted file can take long. Other crashes must not wait.
 	corestack.CloseFiles(files)
+	return found
 }
 
-// storeModules passes the executable and the libraries to Options.StoreModules, which closes them,
-// if they may be stored. It returns the other files.
-func (h *Handler) storeModules(s *session, files []corestack.File) (others []corestack.File) {
+// selectModules returns the executable and the libraries if they may be stored, and the other
+// files.
+func (h *Handler) selectModules(s *session, files []corestack.File) (found []modules.File, others []corestack.File) {
 	owner, ok := h.moduleOwner(s)
 	if !ok {
-		return files
+		return nil, files
 	}
 	// The tracer can have more files than the session, and its output is not trusted.
 	withoutID := slices.DeleteFunc(s.matched.withoutID, func(f stacktrace.CodeFile) bool {
 		return f.Index < 0 || f.Index >= len(files)
 	})
 	sums := h.saveDigests(s, files, withoutID)
-	var found []modules.File
 	take := func(i int, id string, hashed bool) {
 		if id != "" && files[i].File != nil {
 			m := storage.Module{Namespace: owner.Namespace, NamespaceUID: owner.NamespaceUID, BuildID: id, Hashed: hashed}
@@ -127,8 +134,7 @@ func (h *Handler) storeModules(s *session, files []corestack.File) (others []cor
 		digests[withoutID[i].Start] = sum
 	}
 	s.matched.sort(found, digests)
-	h.opts.StoreModules(found)
-	return slices.DeleteFunc(files, func(f corestack.File) bool { return f.File == nil })
+	return found, slices.DeleteFunc(files, func(f corestack.File) bool { return f.File == nil })
 }
 
 // saveDigests adds the digests of the selected files to the crash context. It returns the result of

@@ -32,10 +32,28 @@ func (h *Handler) markProvisional(entry string, pod admission.Pod) error {
 	return h.withEntry(entry, func(e *spool.Entry) error { return e.WriteFile(provisionalFile, data) })
 }
 
-// isFinal reports whether a decision with confirmed settings has kept the dump. It then stays,
-// also if the settings have changed since.
+// isFinal reports whether the dump is stored, or a decision with confirmed settings has kept it. It
+// then stays, also if the settings have changed since.
 func (j *job) isFinal() bool {
-	return j.Outcome != nil && j.Outcome.Answered && j.Suppressed() == "" && !j.entry.Has(provisionalFile)
+	if j.Outcome == nil {
+		return false
+	}
+	confirmed := j.Outcome.Answered && j.Suppressed() == "" && !j.entry.Has(provisionalFile)
+	return confirmed || j.Outcome.Stored
+}
+
+// loadProvisional returns what markProvisional has saved, or no limits.
+func loadProvisional(e *spool.Entry) provisional {
+	applied := provisional{Limits: admission.NoLimits}
+	if data, err := e.ReadFile(provisionalFile, 1<<10); err == nil {
+		_ = json.Unmarshal(data, &applied) // after a power failure, the file can be empty
+	}
+	return applied
+}
+
+// exceeds reports whether the confirmed limits would have dropped the dump.
+func (p provisional) exceeds(limits admission.Limits) bool {
+	return limits.MaxPerHour < p.MaxPerHour && p.Earlier >= limits.MaxPerHour
 }
 
 // applyLimits applies the limits of the pod and its namespace that the capture did not know.
@@ -44,12 +62,12 @@ func (h *Handler) applyLimits(_ context.Context, j *job) error {
 		return nil
 	}
 	applied := provisional{Limits: admission.NoLimits}
-	if data, err := j.entry.ReadFile(provisionalFile, 1<<10); err == nil && j.Outcome.Answered {
-		_ = json.Unmarshal(data, &applied) // after a power failure, the file can be empty
+	if j.Outcome.Answered {
+		applied = loadProvisional(j.entry)
 	}
 	limits := h.opts.Admitter.Limits(j.pod.AdmissionPod())
 	switch {
-	case limits.MaxPerHour < applied.MaxPerHour && applied.Earlier >= limits.MaxPerHour:
+	case applied.exceeds(limits):
 		return j.entry.Suppress(j.Outcome, spool.ReasonRateLimit)
 	case limits.MaxSize < applied.MaxSize:
 		return capture.TruncateCore(j.entry, j.Outcome, limits.MaxSize, h.opts.CutSize)

@@ -122,7 +122,7 @@ func (h *Handler) inspect(ctx context.Context, name string, b *backlog) error {
 		} else {
 			b.others = append(b.others, name)
 		}
-		if c.Suppressed() == "" {
+		if c.Suppressed() == "" && !c.Outcome.Stored {
 			b.cores = append(b.cores, d)
 		}
 		return nil

@@ -6,6 +6,7 @@ package decide
 import (
 	"context"
 	"sync"
+	"time"
 
 	"k8s.io/klog/v2"
 
@@ -21,7 +22,8 @@ import (
 // session is the work for one crash until its capture has ended. The scans ignore its entry
 // meanwhile.
 type session struct {
-	crash *ipc.Request
+	crash   *ipc.Request
+	started time.Time
 	// container is the identity at the time of the decision. If identityErr is not nil, it is
 	// incomplete.
 	container   identity.Container
@@ -40,9 +42,12 @@ type session struct {
 	// preparing opens the destination of the copy. collecting runs the steps.
 	preparing, collecting sync.WaitGroup
 
+	// direct is set by Upload, or nil.
+	direct *directUpload
+
 	// traced is true if Traced has found the stack traces, and second is its decision, if any.
 	// location, matched and echo come from the stack traces, and so does signal in mode socket.
-	// Only Traced and then Ended use these fields.
+	// Only Traced, then Upload, and then Ended use these fields.
 	traced   bool
 	second   capture.Decision
 	location string
@@ -74,13 +79,17 @@ func (h *Handler) start(group *sync.WaitGroup, f func()) {
 
 // startSteps runs the steps of a moment in the background. The scan repeats those that fail.
 func (h *Handler) startSteps(s *session, at moment) {
-	attempt := func(context.Context, *spool.Meta) (identity.Container, error) { return s.identity() }
 	h.start(&s.collecting, func() {
-		if err := h.runSteps(s.ctx, at, s.crash.Entry, &job{attempt: attempt}); err != nil {
+		if err := h.runSteps(s.ctx, at, s.crash.Entry, s.newJob()); err != nil {
 			klog.FromContext(s.ctx).V(2).Info("Failed to complete a crash during the capture; continuing afterwards",
 				"dump", s.crash.Entry, "err", err)
 		}
 	})
+}
+
+// newJob returns a job that shares the identity of the session.
+func (s *session) newJob() *job {
+	return &job{attempt: func(context.Context, *spool.Meta) (identity.Container, error) { return s.identity() }}
 }
 
 // session returns the session of an entry, or nil if its work has ended.

@@ -163,8 +163,11 @@ func (h *Handler) record(ctx context.Context, j *job) error {
 	return nil
 }
 
-// offer offers a dump for upload.
+// offer offers a dump for upload. After a direct upload, it only removes the entry.
 func (h *Handler) offer(_ context.Context, j *job) error {
+	if j.Outcome.Stored {
+		return (&file{opts: &h.opts, entry: j.entry, crash: j.Crash}).Remove()
+	}
 	if j.Suppressed() == "" {
 		j.dump.result.Store(&result{container: j.Container, clusterUID: j.ClusterUID, laterLog: j.dump.laterLog})
 		j.dump.done = !j.again

@@ -112,6 +112,12 @@ func (c *Conn) Traced(ctx context.Context) capture.Decision {
 	return *d
 }
 
+// Upload implements capture.Uploader. If the node handler has stopped, the pipe has no reader.
+func (c *Conn) Upload(core *os.File, size int64) {
+	_ = c.notify(&notice{Upload: size}, unix.UnixRights(int(core.Fd())))
+	core.Close()
+}
+
 // notify sends a notice, and does not block.
 func (c *Conn) notify(n *notice, rights []byte) error {
 	b, err := json.Marshal(n)

@@ -12,6 +12,8 @@
 //   - If the decision contains Traces, corepipe finds the stack traces of the process, and sends a
 //     message when that has ended. The node handler responds with a
 //     second decision, which replaces the first one. Without a response, the first one applies.
+//   - If the second decision contains Direct, and the spool lacks the space for the core, corepipe
+//     sends the size of the core, together with a pipe to which it then writes the core.
 //   - corepipe closes the connection when the entry in the spool is finished.
 //
 // For a test crash of the node handler, there are only the first two messages. The decision can
@@ -82,6 +84,8 @@ type notice struct {
 	Addresses []uint64 `json:"addresses,omitempty"`
 	// Traced is true if the search for stack traces has ended.
 	Traced bool `json:"traced,omitempty"`
+	// Upload is the size in bytes of the core in the only descriptor of the message, or 0.
+	Upload int64 `json:"upload,omitempty"`
 }
 
 // ErrMessage is wrapped by errors about invalid messages.

@@ -102,6 +102,10 @@ func captured(c *publish.Crash) string {
 	if c.Meta.Collected != nil {
 		s += " Collected files are stored and removed from the volume."
 	}
+	nodeHasAPart := c.Outcome.Stored || c.Outcome.Truncated != ""
+	if copied := c.Copy != nil && c.Copy.Reason == ""; copied && nodeHasAPart {
+		s += " The copy in the container is truncated."
+	}
 	download := "To get it: " + downloadCommand(c.Container.Namespace, c.Name())
 	if whole := note(s, showCommand(c), download); strings.HasSuffix(whole, download) {
 		return whole

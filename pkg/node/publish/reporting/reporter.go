@@ -86,6 +86,9 @@ func (r *Reporter) CaptureEnded(ctx context.Context, c *publish.Crash, counts ad
 	}
 	if c.Outcome.Suppressed != "" {
 		r.suppressed(ctx, c, counts)
+		if c.Outcome.Suppressed == spool.ReasonNoSpace && c.Copy != nil {
+			r.copyEnded(ctx, c)
+		}
 		return
 	}
 	o := c.Outcome
@@ -233,5 +236,5 @@ func (r *Reporter) copyEnded(ctx context.Context, c *publish.Crash) {
 	copiesTotal.WithLabelValues(reason).Inc()
 	problem := safetext.Line(result.Problem, 700)
 	r.emit(podReference(c.Container), nil, CopyFailed, copyFailed(c, problem))
-	log.Info("[coredump] Failed to copy dump into container; the dump is still uploaded", "reason", reason, "err", problem)
+	log.Info("[coredump] Failed to copy dump into container; this does not affect its upload", "reason", reason, "err", problem)
 }

@@ -133,6 +133,11 @@ func TestCapturesAreReported(t *testing.T) {
 		}, []string{
 			captured, "CoreDumpCopyFailed SIGSEGV in /app/server (container app): failed to copy the core dump into the container: not enough free space",
 		}, `copies_total{result="no-space"}`},
+		"direct upload": {func(c *publish.Crash) { c.Outcome.Stored = true }, []string{captured}, `captures_total{mode="pipe",result="kept"}`},
+		"no core to copy": {func(c *publish.Crash) {
+			requestCopy(c, &podcopy.Result{Reason: "no-space", Problem: "the node has no core to copy"})
+			c.Outcome = &spool.Outcome{Suppressed: spool.ReasonNoSpace}
+		}, []string{"CoreDumpSuppressed ", "CoreDumpCopyFailed "}, `copies_total{result="no-space"}`},
 		"copy interrupted": {func(c *publish.Crash) { requestCopy(c, nil) }, []string{captured, "CoreDumpCopyFailed "}, `copies_total{result="interrupted"}`},
 		"suppressed, without a copy": {func(c *publish.Crash) {
 			requestCopy(c, nil)
@@ -302,5 +307,27 @@ func TestEmptyCoreIsReportedToThePodInItsPath(t *testing.T) {
 	got := events.take()
 	if len(got) != 1 || got[0].note != want || got[0].reason != string(Suppressed) || got[0].on.UID != "u1" {
 		t.Errorf("two empty cores create the Events %+v, want one %s of the pod u1 with %q", got, Suppressed, want)
+	}
+}
+
+func TestCapturedEventSaysIfTheCopyIsTruncated(t *testing.T) {
+	copied := &podcopy.Result{Path: "/data/core"}
+	for name, tc := range map[string]struct {
+		outcome spool.Outcome
+		copy    *podcopy.Result
+		want    bool
+	}{
+		"whole":                     {spool.Outcome{}, copied, false},
+		"truncated":                 {spool.Outcome{Truncated: spool.ReasonTooLarge}, copied, true},
+		"direct upload":             {spool.Outcome{Stored: true}, copied, true},
+		"direct upload, no copy":    {spool.Outcome{Stored: true}, &podcopy.Result{Reason: "no-space"}, false},
+		"direct upload, no request": {spool.Outcome{Stored: true}, nil, false},
+	} {
+		c := newTestCrash()
+		c.Outcome = &tc.outcome
+		c.Copy = tc.copy
+		if note := captured(c); strings.Contains(note, "The copy in the container is truncated.") != tc.want {
+			t.Errorf("%s: the note is %q, want a truncated copy: %t", name, note, tc.want)
+		}
 	}
 }

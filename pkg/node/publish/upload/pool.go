@@ -59,6 +59,7 @@ type Pool struct {
 
 	mu        sync.Mutex
 	waiting   map[string]*task // by ID; includes running uploads
+	streams   map[*task]bool   // of Stream
 	counts    map[string]int   // of waiting, by namespace
 	accessErr error            // see AccessError
 }
@@ -71,6 +72,7 @@ func New(dumps *storage.Dumps, opts Options) *Pool {
 		queue:       workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[*task]{Queue: due}),
 		contextSlot: make(chan struct{}, 1),
 		waiting:     map[string]*task{},
+		streams:     map[*task]bool{},
 		counts:      map[string]int{},
 	}
 }
@@ -97,6 +99,22 @@ func (p *Pool) Offer(d Dump) bool {
 	}
 	p.queue.AddAfter(t, delay)
 	return true
+}
+
+// Stream makes a single attempt to upload a dump at once, in addition to the workers. It reads the
+// file once, and does not call ReadAt. Only ctx and a stalled store end the attempt. It needs the
+// memory of a worker, so the caller limits the concurrent calls.
+func (p *Pool) Stream(ctx context.Context, d Dump) error {
+	t := &task{pool: p, dump: d, stream: true}
+	p.mu.Lock()
+	p.streams[t] = true
+	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.streams, t)
+	}()
+	return t.run(ctx)
 }
 
 // Run uploads dumps until ctx ends. It then uploads the waiting dumps for at most the grace period,
@@ -177,9 +195,10 @@ func (p *Pool) monitor(context.Context) {
 	var oldest time.Duration
 	for _, t := range p.waiting {
 		oldest = max(oldest, time.Since(t.since))
-		if t.idle() > stallTimeout {
-			t.cancel(errStalled)
-		}
+		t.cancelIfStalled()
+	}
+	for t := range p.streams {
+		t.cancelIfStalled()
 	}
 	oldestWaiting.Set(oldest.Seconds())
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync/atomic"
 	"time"
 
@@ -31,6 +32,8 @@ type task struct {
 	since     time.Time
 	failures  int                // failed attempts
 	record    *v1alpha1.CoreDump // nil until the dump is open
+	// stream is true if the file does not support ReadAt.
+	stream bool
 	// replaceWorker starts another worker. The current one then ends after this attempt.
 	replaceWorker func()
 
@@ -47,6 +50,13 @@ func (t *task) idle() time.Duration {
 		return 0
 	}
 	return time.Since(time.Unix(0, last))
+}
+
+// cancelIfStalled ends an attempt without progress. The caller holds Pool.mu.
+func (t *task) cancelIfStalled() {
+	if t.idle() > stallTimeout {
+		t.cancel(errStalled)
+	}
 }
 
 // logger returns a logger with the known properties of the dump.
@@ -103,7 +113,12 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 	if o.FindHeap != nil {
 		o.findHeap = func() *v1alpha1.HeapProfile { return t.findHeap(ctx, o) }
 	}
-	err := storeFile(ctx, t.pool.dumps, &o.Core, &reader{o.File, t.progress}, stored, t.pool.opts)
+	var err error
+	if file := (&reader{o.File, t.progress}); t.stream {
+		err = Store(ctx, t.pool.dumps, &o.Core, struct{ io.Reader }{file}, stored, t.pool.opts)
+	} else {
+		err = storeFile(ctx, t.pool.dumps, &o.Core, file, stored, t.pool.opts)
+	}
 	result := "uploaded"
 	switch {
 	case errors.Is(err, storage.ErrExists):
