@@ -261,6 +261,20 @@ func TestImageOfNodeSetupCanComeFromAMirror(t *testing.T) {
 	}
 }
 
+func TestQuickStartTurnsTheDirectUploadOff(t *testing.T) {
+	t.Parallel()
+	const quickStart = "quickStart.enabled=true,store.url="
+	for values, want := range map[string]bool{
+		quickStart: true, quickStart + ",capture.mode=socket": true, "capture.mode=pipe": false,
+	} {
+		c := pod(t, render(t, "--set="+values), "nodehandler").Spec.Containers[0]
+		off := slices.Contains(c.Env, corev1.EnvVar{Name: "COREDUMP_DIRECT_UPLOAD", Value: "false"})
+		if off != want || strings.Contains(fmt.Sprint(c.Args), "direct-upload") {
+			t.Errorf("with %s, the node handler has %q and %v; want no flag, and COREDUMP_DIRECT_UPLOAD=false: %t", values, c.Args, c.Env, want)
+		}
+	}
+}
+
 // TestComponentsCorrespondToValues checks the same for kustomize.
 func TestNodeHandlerKnowsOfNodeSetup(t *testing.T) {
 	t.Parallel()

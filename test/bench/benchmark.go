@@ -35,7 +35,7 @@ type values map[string]float64
 
 var benchmarks = append([]benchmark{
 	uploads, heapDumps, downloads, network, sparseGzip, ordinaryGzip, remoteCores, plantedBugs, watches,
-	holds, untouchedHolds, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
+	holds, untouchedHolds, directHolds, directMemory, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
 	snapshots, largeSnapshots, idleExits, demo, pythonHeaps, holders, largeHolders, overviews,
 	idleVolumes, completedPods,
 	listBenchmark(1_000, "1k", false), listBenchmark(10_000, "10k", false), listBenchmark(100_000, "100k", true),

@@ -81,8 +81,8 @@ func (n *node) start(ctx context.Context) (err error) {
 	return err
 }
 
-// startHandler starts the node handler with its spool in dir.
-func (n *node) startHandler(ctx context.Context, dir string) (err error) {
+// startHandler starts the node handler with its spool in dir. args override its flags.
+func (n *node) startHandler(ctx context.Context, dir string, args ...string) (err error) {
 	dumps := filepath.Join(dir, "dumps")
 	if err := os.MkdirAll(dumps, 0o755); err != nil {
 		return err
@@ -92,9 +92,12 @@ func (n *node) startHandler(ctx context.Context, dir string) (err error) {
 	if err := setPattern("core"); err != nil {
 		return err
 	}
-	n.handler, err = n.system.StartNodeHandler(ctx, dumps, "--capture=pipe", "--host-dir="+filepath.Join(dir, "h"),
-		"--corepipe="+filepath.Join(n.bench.bin, "corepipe"), "--kernel-settings-interval=1h", "--min-free=1Gi",
-		"--max-per-hour=1000000", "--max-per-stack-per-hour=1000000", "--max-per-namespace-per-hour=0")
+	flags := []string{
+		"--capture=pipe", "--host-dir=" + filepath.Join(dir, "h"), "--corepipe=" + filepath.Join(n.bench.bin, "corepipe"),
+		"--kernel-settings-interval=1h", "--min-free=1Gi",
+		"--max-per-hour=1000000", "--max-per-stack-per-hour=1000000", "--max-per-namespace-per-hour=0",
+	}
+	n.handler, err = n.system.StartNodeHandler(ctx, dumps, append(flags, args...)...)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ var collectingTests = []string{
 // lastTests run in this order, after all other tests. They must not depend on those tests, because
 // E2E=NAME and SHORT=1 can leave them out.
 var lastTests = []string{
-	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestWayOfCoreFiles",
+	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore",
 	"TestUpgradeFromRelease", "TestFileModeOnANewNode", "TestRestrictedTenantsUseClaims", "TestFileModeRecipe",
 }

@@ -29,7 +29,7 @@ import (
 // while dumps, crash records and repeats wait on the node. test/released records this data for a
 // new release.
 func TestStoredDataHasAllForms(t *testing.T) {
-	r := newRecording(t)
+	r := newRecording(t, "recorded")
 	data := r.data
 
 	h := r.start(t, "file://"+filepath.Join(data, "bucket"), "--store-modules")
@@ -82,12 +82,13 @@ type recording struct {
 	// uids and containers have the UID and the container ID of each pod.
 	uids, containers map[string]string
 	proc             string // replaces /proc/sys
+	bin              string // has the programs of the node
 }
 
-func newRecording(t *testing.T) *recording {
+func newRecording(t *testing.T, namespace string) *recording {
 	t.Helper()
 	earlier := released.Extract(t, "3dd5ff1")
-	r := &recording{data: t.TempDir(), namespace: shared.namespace(t, "recorded"), uids: map[string]string{}, containers: map[string]string{}}
+	r := &recording{data: t.TempDir(), namespace: shared.namespace(t, namespace), bin: shared.bin, uids: map[string]string{}, containers: map[string]string{}}
 	r.program = filepath.Join(earlier, "tiny")
 	r.core = strings.TrimSpace(shell(t, earlier, "", "zstd -q -d -o tiny bucket/_modules/shop/*/*.zst && chmod +x tiny && ls $PWD/node/shop/web-0/app/core-*"))
 	shell(t, r.data, "", "mkdir bucket node host")
@@ -133,8 +134,9 @@ func (r *recording) crashLoop(t *testing.T, h *cluster.NodeHandler) {
 func (r *recording) start(t *testing.T, store string, args ...string) *cluster.NodeHandler {
 	t.Helper()
 	args = append([]string{"--store=" + store, "--capture=pipe", "--proc-sys=" + r.proc, "--host-dir=" + filepath.Join(r.data, "host"), "--core-socket=" + filepath.Join(r.proc, "socket"),
-		"--corepipe=" + filepath.Join(shared.bin, "corepipe"), "--min-free=1%", "--settle=10ms", "--answer-timeout=10s"}, args...)
-	h, err := shared.system.StartNodeHandler(t.Context(), filepath.Join(r.data, "node"), args...)
+		"--corepipe=" + filepath.Join(r.bin, "corepipe"), "--min-free=1%", "--settle=10ms", "--answer-timeout=10s"}, args...)
+	system := &cluster.System{Cluster: shared.cluster, Store: shared.store, Bin: r.bin}
+	h, err := system.StartNodeHandler(t.Context(), filepath.Join(r.data, "node"), args...)
 	if err != nil {
 		t.Fatal(err)
 	}

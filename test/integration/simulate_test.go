@@ -6,6 +6,9 @@
 package integration
 
 import (
+	"cmp"
+	"debug/elf"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,7 +18,11 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/test/kerneltest"
+	"example.io/coredump/test/required"
 )
 
 // simulated describes a simulated crash.
@@ -28,10 +35,9 @@ type simulated struct {
 	kill bool
 }
 
-// crash runs corepipe as the kernel does for the crash of a process in the container of a pod.
-func (r *recording) crash(t *testing.T, pod string, c simulated) {
+// corepipe returns the command that the kernel runs for the crash of a process.
+func (r *recording) corepipe(t *testing.T, process *os.Process, pidfd *os.File, c simulated) *exec.Cmd {
 	t.Helper()
-	process, pidfd := r.process(t, pod)
 	values := map[string]string{
 		"%P": strconv.Itoa(process.Pid), "%p": "7", "%I": strconv.Itoa(process.Pid), "%i": "7", "%F": "3", "%u": "0", "%g": "0", "%s": "11",
 		"%t": strconv.FormatInt(time.Now().Unix(), 10), "%d": "1", "%c": "-1", "%C": "0", "%h": "node-1", "%f": "tiny", "%e": "tiny", "%E": "!srv!app!tiny",
@@ -43,6 +49,15 @@ func (r *recording) crash(t *testing.T, pod string, c simulated) {
 	for i, w := range words[1:] {
 		words[i+1] = values[w]
 	}
+	cmd := exec.Command(words[0], words[1:]...)
+	cmd.ExtraFiles = []*os.File{pidfd}
+	return cmd
+}
+
+// crash runs corepipe as the kernel does for the crash of a process in the container of a pod.
+func (r *recording) crash(t *testing.T, pod string, c simulated) {
+	t.Helper()
+	process, pidfd := r.process(t, pod, r.tiny())
 	core, err := os.ReadFile(r.core)
 	if err != nil {
 		t.Fatal(err)
@@ -50,8 +65,7 @@ func (r *recording) crash(t *testing.T, pod string, c simulated) {
 	if c.cut > 0 {
 		core = core[:c.cut]
 	}
-	cmd := exec.Command(words[0], words[1:]...)
-	cmd.ExtraFiles = []*os.File{pidfd}
+	cmd := r.corepipe(t, process, pidfd, c)
 	stdin, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -87,8 +101,16 @@ func (r *recording) begun(t *testing.T) {
 	t.Fatal("corepipe has not written any part of the dump")
 }
 
-// process starts a process in the cgroup of the container of a pod, until the end of the test.
-func (r *recording) process(t *testing.T, pod string) (*os.Process, *os.File) {
+// tiny returns a command that waits. In its own root directory, its crash context does not list the
+// mounts of this machine.
+func (r *recording) tiny() *exec.Cmd {
+	cmd := exec.Command("/"+filepath.Base(r.program), "wait")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: filepath.Dir(r.program)}
+	return cmd
+}
+
+// process starts a command in the cgroup of the container of a pod, until the end of the test.
+func (r *recording) process(t *testing.T, pod string, cmd *exec.Cmd) (*os.Process, *os.File) {
 	t.Helper()
 	container := kerneltest.ContainerCgroup(t, filepath.Join("burstable", "pod"+r.uids[pod]), r.containers[pod])
 	cgroup, err := os.Open(container)
@@ -97,9 +119,10 @@ func (r *recording) process(t *testing.T, pod string) (*os.Process, *os.File) {
 	}
 	defer cgroup.Close()
 	pidfd := -1
-	// In its own root directory, its crash context does not list the mounts of this machine.
-	cmd := exec.Command("/"+filepath.Base(r.program), "wait")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: filepath.Dir(r.program), UseCgroupFD: true, CgroupFD: int(cgroup.Fd()), PidFD: &pidfd}
+	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
+	cmd.SysProcAttr.UseCgroupFD = true
+	cmd.SysProcAttr.CgroupFD = int(cgroup.Fd())
+	cmd.SysProcAttr.PidFD = &pidfd
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -107,4 +130,75 @@ func (r *recording) process(t *testing.T, pod string) (*os.Process, *os.File) {
 	file := os.NewFile(uintptr(pidfd), "pidfd")
 	t.Cleanup(func() { file.Close() })
 	return cmd.Process, file
+}
+
+// held is a simulated crash whose core describes a running process, so that corepipe can read it
+// from the memory.
+type held struct {
+	process  *os.Process
+	corepipe *exec.Cmd
+	core     []byte
+	// released is closed when corepipe has closed its input.
+	released chan struct{}
+}
+
+// hold starts corepipe for a process. The core has only the largest mapping.
+func (r *recording) hold(t *testing.T, process *os.Process, pidfd *os.File) *held {
+	t.Helper()
+	h := &held{process: process, corepipe: r.corepipe(t, process, pidfd, simulated{}), released: make(chan struct{})}
+	h.core = corefiletest.Build(corefiletest.Process{
+		Machine: elf.EM_X86_64, Signal: 11, Threads: []corefiletest.Thread{{TID: 7}},
+		Mappings: []corefiletest.Mapping{largestMapping(t, process.Pid)},
+	})
+	in, out, err := os.Pipe()
+	required.NoError(t, err)
+	defer in.Close()
+	h.corepipe.Stdin = in
+	required.NoError(t, h.corepipe.Start())
+	t.Cleanup(func() { _ = h.corepipe.Process.Kill(); _ = h.corepipe.Wait() })
+	go func() {
+		defer close(h.released)
+		defer out.Close()
+		_, _ = out.Write(h.core) // fails at the release
+		for closed := []unix.PollFd{{Fd: int32(out.Fd())}}; closed[0].Revents == 0; {
+			_, _ = unix.Poll(closed, -1)
+		}
+	}()
+	return h
+}
+
+// end ends the process after its release, and waits for corepipe.
+func (h *held) end(t *testing.T) {
+	t.Helper()
+	<-h.released
+	required.NoError(t, h.process.Kill())
+	required.NoError(t, h.corepipe.Wait())
+}
+
+// largestMapping returns the largest writable mapping of a process, with its content.
+func largestMapping(t *testing.T, pid int) (m corefiletest.Mapping) {
+	t.Helper()
+	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
+	required.NoError(t, err)
+	for line := range strings.Lines(string(maps)) {
+		var start, end uint64
+		if _, err := fmt.Sscanf(line, "%x-%x rw", &start, &end); err == nil && end-start > m.Size {
+			m = corefiletest.Mapping{Start: start, Size: end - start}
+		}
+	}
+	memory, err := os.Open(fmt.Sprintf("/proc/%d/mem", pid))
+	required.NoError(t, err)
+	defer memory.Close()
+	m.Bytes = make([]byte, m.Size)
+	_, err = memory.ReadAt(m.Bytes, int64(m.Start))
+	required.NoError(t, err)
+	return m
+}
+
+// fillSpool lets a quarantined entry use bytes of --spool-size, until remove is called.
+func (r *recording) fillSpool(t *testing.T, bytes int64) (remove func()) {
+	t.Helper()
+	dir := filepath.Join(r.data, "node/.spool/aside/filler")
+	shell(t, r.data, "", fmt.Sprintf("mkdir %s && fallocate -l %d %[1]s/core", dir, bytes))
+	return func() { required.NoError(t, os.RemoveAll(dir)) }
 }

@@ -46,6 +46,12 @@ func (r *round) settle(ctx context.Context) error {
 		return err
 	}
 	stored := func(context.Context) error { return checkSpool(spoolDir) }
+	if err := await(ctx, stored); err != nil {
+		return err
+	}
+	if err := withSpace(0, func() error { return r.crashOnce(ctx, r.newRandom(), directPod, "") }); err != nil {
+		return err
+	}
 	for _, check := range []func(context.Context) error{stored, r.checkGC, r.checkCounts, r.checkCores} {
 		if err := await(ctx, check); err != nil {
 			return err
@@ -91,7 +97,7 @@ func (r *round) checkExpired(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(dumps.Items) > len(pods) {
+	if len(dumps.Items) > len(r.containers) {
 		return fmt.Errorf("%s has %d dumps after gc, want at most one for each pod", r.namespace, len(dumps.Items))
 	}
 	return r.checkCounts(ctx)

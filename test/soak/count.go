@@ -89,7 +89,7 @@ func (l ledger) checkCores(objects []v1alpha1.PodCrash, dumps []v1alpha1.CoreDum
 	}
 	for _, c := range l {
 		switch d := byCrash[c]; {
-		case c.fate != undisturbed:
+		case c.fate != undisturbed, c.lackedSpace:
 		case d == nil && c.pod != limitedPod:
 			errs = append(errs, fmt.Errorf("%s has no dump, want a complete one", c))
 		case d != nil && d.Status.Truncated:

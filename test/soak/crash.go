@@ -40,6 +40,8 @@ type crash struct {
 	// do not overlap within a pod, so the time identifies a repeat.
 	from, to int64
 	fate     fate
+	// lackedSpace is true if the spool was full during the faults. A direct upload can then fail.
+	lackedSpace bool
 }
 
 func (c *crash) String() string {
@@ -60,6 +62,7 @@ func (s *soak) crash(ctx context.Context, random *rand.Rand, in *cluster.Contain
 	cmd.Dir = dir
 	cmd.Stdin = bytes.NewReader(c.content())
 	cmd.SysProcAttr = in.Attributes()
+	changes := s.spaceChanges.Load()
 	c.from = time.Now().Add(-clockLag).Unix()
 	if err := cmd.Start(); err != nil {
 		return nil, err
@@ -78,6 +81,7 @@ func (s *soak) crash(ctx context.Context, random *rand.Rand, in *cluster.Contain
 	}
 	<-held.Done()
 	c.to = time.Now().Unix()
+	c.lackedSpace = changes%2 == 1 || s.spaceChanges.Load() != changes
 	if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() != syscall.SIGSEGV {
 		return nil, fmt.Errorf("%s ended with %v, want SIGSEGV within %s", c, cmd.ProcessState, *waitTimeout)
 	}

@@ -2,8 +2,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Command soak lets processes with known memory crash on the real kernel, while it kills corepipe,
-// corestack, the node handler, both API servers and gc at random, and while the store is away, slow
-// or full. Run it with "make soak".
+// corestack, the node handler, both API servers and gc at random, while the store is away, slow or
+// full, and while the spool has no space. Run it with "make soak".
 //
 // A run consists of rounds of at most three minutes, each with its own namespace. After each round,
 // the faults end, and these conditions must become true:
@@ -12,8 +12,8 @@
 //     during the next round, in which gc removes the dumps.
 //   - No crash is lost, unless corepipe was killed before it had created the entry with meta.json.
 //   - Each dump that is not marked as truncated contains the memory of its process, when a user of
-//     the namespace downloads it with the plugin. Only a kill of corepipe or an hourly limit
-//     excuses a dump that is marked or missing.
+//     the namespace downloads it with the plugin. Only a kill of corepipe, an hourly limit or a
+//     full spool during the faults excuses a dump that is marked or missing.
 //   - The spool is empty, and the servers have as much memory and as many descriptors as before the
 //     first round, within the limits of resources.go. A kill would hide a leak, so the servers are
 //     not killed in the first quarter of a run.

@@ -6,6 +6,7 @@ package main
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -38,7 +39,7 @@ func (s *soak) newRound(ctx context.Context, namespace string) (*round, error) {
 	ctx, cancel := bounded(ctx)
 	defer cancel()
 	r := &round{soak: s, namespace: namespace, containers: map[string]*cluster.Container{}, downloaded: map[string]bool{}}
-	for _, name := range pods {
+	for _, name := range append(slices.Clone(pods), directPod) {
 		pod := metav1.ObjectMeta{Namespace: namespace, Name: name}
 		if name == limitedPod {
 			pod.Annotations = map[string]string{admission.KeyMaxPerHour: "3"}

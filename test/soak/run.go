@@ -32,7 +32,7 @@ func (s *soak) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		activities := []activity{s.disturbStore, s.killGC, r.keepDownloading}
+		activities := []activity{s.disturbStore, s.disturbSpace, s.killGC, r.keepDownloading}
 		if len(ends) == 1 {
 			activities = append(activities, s.killHandlers, s.killAPIServers)
 		}
@@ -128,11 +128,15 @@ func (b baseline) String() string {
 // report prints a line about a round that has passed.
 func (r *round) report(elapsed time.Duration) {
 	fates := map[fate]int{}
+	lackedSpace := 0
 	for _, c := range r.ledger() {
 		fates[c.fate]++
+		if c.lackedSpace {
+			lackedSpace++
+		}
 	}
 	now, _ := r.measure() // finish has checked it
 	kills, _ := r.faults.sum(victims...)
-	fmt.Printf("%s %s: %d crashes (corepipe killed before the entry %d, after it %d), %d cores compared; %s; %d kills so far\n",
-		elapsed.Round(time.Second), r.namespace, len(r.ledger()), fates[killedEarly], fates[killedLate], len(r.downloaded), now, kills)
+	fmt.Printf("%s %s: %d crashes (corepipe killed before the entry %d, after it %d; %d without space), %d cores compared; %s; %d kills so far\n",
+		elapsed.Round(time.Second), r.namespace, len(r.ledger()), fates[killedEarly], fates[killedLate], lackedSpace, len(r.downloaded), now, kills)
 }

@@ -45,6 +45,8 @@ type soak struct {
 	random  *rand.Rand
 	faults  *tally
 	crashes atomic.Uint64
+	// spaceChanges is odd while disturbSpace fills the spool.
+	spaceChanges atomic.Uint64
 }
 
 // start starts all servers, and waits until the kernel passes crashes to corepipe.
@@ -121,7 +123,7 @@ func (s *soak) startServer(ctx context.Context) (err error) {
 func (s *soak) startHandler(ctx context.Context) error {
 	h, err := s.StartNodeHandler(ctx, dumpDir, "--capture=pipe", "--force-core-pattern", "--host-dir="+hostDir,
 		"--corepipe="+binDir+"/corepipe", "--cri-endpoint=unix://"+dir+"/no-runtime", "--pod-logs=", "--cgroup-root=",
-		"--spool-size=1536Mi", "--min-free=64Mi", "--retry-max-backoff=2s", "--max-captures=64", "--core-pipe-limit=64",
+		fmt.Sprint("--spool-size=", spoolSize), "--min-free=64Mi", "--retry-max-backoff=2s", "--max-captures=64", "--core-pipe-limit=64",
 		"--max-per-hour=1000000", "--max-per-stack-per-hour=1000000", "--max-per-namespace-per-hour=0")
 	s.handler = nil
 	if h != nil {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The programs that are killed, and the faults of the store.
+// The programs that are killed, and the faults of the store and the spool.
 const (
 	corepipe      = "corepipe"
 	corestack     = "corestack"
@@ -23,6 +23,8 @@ const (
 	away = "away"
 	slow = "slow"
 	full = "full"
+
+	noSpace = "no space"
 )
 
 var (
@@ -60,12 +62,13 @@ func (t *tally) sum(faults ...string) (n int, text string) {
 func (t *tally) String() string {
 	n, kills := t.sum(victims...)
 	_, store := t.sum(storeFaults...)
-	return fmt.Sprintf("%d kills (%s); store %s", n, kills, store)
+	_, spool := t.sum(noSpace)
+	return fmt.Sprintf("%d kills (%s); store %s; %s", n, kills, store, spool)
 }
 
 // checkEnough returns an error if the faults are too few for a run of the given duration.
 func (t *tally) checkEnough(d time.Duration) error {
-	for _, fault := range slices.Concat(victims, storeFaults) {
+	for _, fault := range slices.Concat(victims, storeFaults, []string{noSpace}) {
 		if n, text := t.sum(fault); n == 0 {
 			return fmt.Errorf("a fault has not occurred: %s, want at least 1", text)
 		}

@@ -174,3 +174,23 @@ func TestSizesWithoutUnitAreLogged(t *testing.T) {
 		t.Errorf("log = %q, want warnings about --max-size and --min-free, but not --truncated-size", got)
 	}
 }
+
+func TestFlagOfTheDirectUploadOverridesItsVariable(t *testing.T) {
+	for _, c := range []struct {
+		variable, flag string
+		want           bool
+	}{
+		{"", "--workers=1", true}, {"", "--direct-upload=false", false},
+		{"false", "--workers=1", false}, {"false", "--direct-upload=true", true},
+	} {
+		t.Setenv(directUploadVariable, c.variable)
+		if o, err := parse(t, c.flag, "--store=file:///x", "/d"); err != nil || o.directUpload != c.want {
+			t.Errorf("with the variable %q and %s, direct uploads are on: %t, want %t; %v", c.variable, c.flag, o.directUpload, c.want, err)
+		}
+	}
+	t.Setenv(directUploadVariable, "off")
+	const want = `COREDUMP_DIRECT_UPLOAD "off": must be true or false`
+	if _, err := parse(t, "--store=file:///x", "/d"); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("parse returns %v, want %q", err, want)
+	}
+}
