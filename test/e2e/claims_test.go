@@ -35,8 +35,9 @@ func TestRestrictedTenantsUseClaims(t *testing.T) {
 	f.claimingNamespace(t, office)
 	f.claimingNamespace(t, lab)
 	users := map[string]string{}
+	f.admin(t, "apply", "-f", filepath.Join(f.repo, "artifacts/examples/claim-policy.yaml"))
 	for _, namespace := range []string{shop, office, lab} {
-		f.applyClaim(t, namespace)
+		f.admin(t, "apply", "-f", f.claimOf(t, namespace, namespace))
 		users[namespace] = f.user(t, namespace)
 	}
 	example := func(namespace, name string) *corev1.Pod { return f.examplePod(t, "claim-pod.yaml", namespace, name) }
@@ -106,6 +107,22 @@ func TestRestrictedTenantsUseClaims(t *testing.T) {
 			t.Errorf("the download of another tenant ends with %v, want Forbidden", err)
 		}
 	})
+	t.Run("a volume with the path of another namespace is refused", func(t *testing.T) {
+		_, err := f.cluster.Kubectl(t.Context(), f.cluster.Admin, "apply", "-f", f.claimOf(t, "pay", shop))
+		if err == nil || !strings.Contains(err.Error(), "the hostPath must be") {
+			t.Errorf("kubectl apply ends with %v, want the message of the policy", err)
+		}
+	})
+	t.Run("a pod without subPathExpr gets its core", func(t *testing.T) {
+		whole := example(lab, "whole")
+		whole.Spec.Containers[0].VolumeMounts[0].SubPathExpr = ""
+		f.crashIn(t, start(t, whole))
+		d := f.awaitDumps(t, users[lab], &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: lab, Name: "unknown"}}, 1)[0]
+		f.download(t, users[lab], d)
+		if aside, _ := filepath.Glob(filepath.Join(watched, ".aside/*")); len(aside) > 0 {
+			t.Errorf("the quarantine has %q, want nothing", aside)
+		}
+	})
 	t.Run("a tenant fills the disk", func(t *testing.T) {
 		victim := start(t, example(shop, "victim"))
 		before := f.metrics(t)
@@ -122,14 +139,15 @@ func TestRestrictedTenantsUseClaims(t *testing.T) {
 	})
 }
 
-// applyClaim applies claim.yaml for a namespace.
-func (f *fixture) applyClaim(t *testing.T, namespace string) {
+// claimOf returns a file with claim.yaml for a namespace, and with a directory below the hostPath.
+func (f *fixture) claimOf(t *testing.T, namespace, dir string) string {
 	t.Helper()
 	manifest, err := os.ReadFile(filepath.Join(f.repo, "artifacts/examples/claim.yaml"))
 	required.NoError(t, err)
 	name := filepath.Join(t.TempDir(), "claim.yaml")
-	required.NoError(t, os.WriteFile(name, []byte(strings.ReplaceAll(string(manifest), shop, namespace)), 0o600))
-	f.admin(t, "apply", "-f", name)
+	text := strings.NewReplacer("coredump/"+shop, "coredump/"+dir, shop, namespace).Replace(string(manifest))
+	required.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+	return name
 }
 
 // stopNodeHandlers removes the pod of the node handler until resume is called.

@@ -8,13 +8,16 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/pod/admission"
@@ -121,4 +124,54 @@ func TestLabelsOfRunningPodsApplyWithASlowOrUnavailableAPIServer(t *testing.T) {
 			return nil
 		})
 	})
+}
+
+// No node handler sees the pods of these Jobs.
+func TestOptOutAppliesWhileTheNodeHandlerIsDown(t *testing.T) {
+	f := alone(t)
+	bank := f.namespace(t, "bank")
+	f.admin(t, "label", "namespace", bank, admission.KeyCapture+"="+admission.Disabled)
+	other := f.namespace(t, "not-opted-out")
+	restore := f.removeNodeHandler(t)
+	for _, ns := range []string{bank, other} {
+		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "report"}, Spec: batchv1.JobSpec{
+			BackoffLimit: new(int32(0)), Template: corev1.PodTemplateSpec{Spec: crashing(ns, "", "/crash").Spec},
+		}}
+		_, err := f.client(t).BatchV1().Jobs(ns).Create(t.Context(), job, metav1.CreateOptions{})
+		required.NoError(t, err)
+		f.admin(t, "wait", "job/report", "-n", ns, "--for=condition=Failed", "--timeout="+waitTimeout.String())
+		f.admin(t, "delete", "job/report", "-n", ns, "--cascade=foreground")
+	}
+	entryOf := func(ns string) string {
+		metas, _ := filepath.Glob(filepath.Join(watched, ".spool/*/*/meta.json"))
+		for _, name := range metas {
+			if meta, _ := os.ReadFile(name); strings.Contains(string(meta), `"logDir":"`+ns+"_report-") {
+				return filepath.Dir(name)
+			}
+		}
+		return ""
+	}
+	waiting := entryOf(other)
+	if entryOf(bank) == "" || waiting == "" {
+		t.Fatal("want an entry with the log directory of each Job's pod")
+	}
+	defer os.RemoveAll(waiting) // it would wait for an hour
+	await(t, func(context.Context) error {
+		if logs, _ := filepath.Glob("/var/log/pods/" + bank + "_*"); len(logs) > 0 {
+			return fmt.Errorf("the node still has %q", logs)
+		}
+		return nil
+	})
+	restore()
+	await(t, func(context.Context) error {
+		if entry := entryOf(bank); entry != "" {
+			return fmt.Errorf("%s still waits, want it removed", entry)
+		}
+		return nil
+	})
+	f.awaitHandlerLog(t, fmt.Sprintf(`Suppressed dump; it is not stored" namespace=%q`, bank))
+	tenant{bank, &corev1.Pod{}, &corev1.Pod{}}.checkNothingStored(t)
+	if events := f.admin(t, "get", "events", "-n", bank); strings.Contains(events, "CoreDump") || entryOf(other) == "" {
+		t.Errorf("want no Event about the core, and that the core of the other namespace waits:\n%s", events)
+	}
 }

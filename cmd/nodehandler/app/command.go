@@ -52,7 +52,8 @@ before nodehandler first runs on a node, use "nodehandler install".
 Except in mode none, nodehandler uploads and removes the core files that other programs write to DIRECTORY. These are
 the files below <namespace>/<pod>/<container>/ that have a name beginning with "core" and contain a core, and all files
 that match --core-name-template. For the latter, the flags --default-namespace, --default-pod and --default-container
-replace missing parts of the path. Files compressed with gzip or zstd are uploaded unchanged.
+replace missing parts of the path. If a pod of the namespace mounts a claim at DIRECTORY, the name "unknown" replaces
+a pod or a container that is still missing or invalid. Files compressed with gzip or zstd are uploaded unchanged.
 A file is uploaded when no process has it open for writing, and it either has the complete size of the core or has not
 changed for --settle. Files that match the template but are not cores are moved to DIRECTORY/.aside. Links, FIFOs,
 devices and all other files are ignored. Only one node handler at a time can use a directory.

@@ -533,13 +533,15 @@ func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
 }
 
 // serveObjects serves objects by their paths, and returns the path of a kubeconfig. The test fails
-// if the client creates an object, such as an Event other than eventAboutMachine.
-func serveObjects(t *testing.T, objects map[string]string) (kubeconfig string) {
+// if the client creates an object, except for Events with the given reasons or eventAboutMachine.
+func serveObjects(t *testing.T, objects map[string]string, reasons ...string) (kubeconfig string) {
 	t.Helper()
+	reasons = append(reasons, eventAboutMachine)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch object, found := objects[r.URL.Path]; {
 		case r.Method == http.MethodPost:
-			if body, _ := io.ReadAll(r.Body); !bytes.Contains(body, []byte(eventAboutMachine)) {
+			body, _ := io.ReadAll(r.Body)
+			if !slices.ContainsFunc(reasons, func(reason string) bool { return bytes.Contains(body, []byte(reason)) }) {
 				t.Errorf("the node handler has sent POST %s, want no new object", r.URL.Path)
 			}
 		case !found, r.URL.Query().Has("sendInitialEvents"): // the client then sends a list

@@ -61,9 +61,14 @@ func (h *Handler) confirm(ctx context.Context, j *job) error {
 	if j.Outcome == nil {
 		return errOptedOut
 	}
+	j.optOut()
+	return nil
+}
+
+// optOut changes the outcome, after which the step record removes the entry.
+func (j *job) optOut() {
 	j.Outcome.Suppressed = spool.ReasonOptedOut
 	j.Outcome.Truncated = ""
-	return nil
 }
 
 // updateSettings replaces the settings in a job and its entry by confirmed ones.

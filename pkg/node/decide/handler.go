@@ -74,12 +74,14 @@ type Recorder interface {
 }
 
 // Options configure a Handler. All fields except Exits, Files, Collecting, Memory, ExtendLog,
-// Holders and Stream are required.
+// Holders, UnseenPod and Stream are required.
 type Options struct {
 	Spool    *spool.Spool
 	Node     identity.Node
 	Resolver *identity.Resolver
 	Confirm  Confirm
+	// UnseenPod is identity.Kubernetes.UnseenPod.
+	UnseenPod func(ctx context.Context, logDir string, crash time.Time, excluded func(identity.Container) bool) (identity.Container, bool)
 	// CutSize is that of capture.Limits.
 	CutSize int64
 	// ClusterUID returns the UID of the cluster, or "" if there is none.

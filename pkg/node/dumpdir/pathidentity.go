@@ -53,6 +53,21 @@ func pathIdentity(name, host string, defaults PathIdentity) (PathIdentity, error
 	return c, nil
 }
 
+// unknownName replaces the name of a pod or a container that the path of a claim's core lacks.
+const unknownName = "unknown"
+
+// completed replaces each missing or invalid name below the namespace by its default, or else by
+// unknownName.
+func (c PathIdentity) completed(defaults PathIdentity) PathIdentity {
+	if !storage.ValidPod(c.Pod) {
+		c.Pod = cmp.Or(defaults.Pod, unknownName)
+	}
+	if !storage.ValidContainer(c.Container) {
+		c.Container = cmp.Or(defaults.Container, unknownName)
+	}
+	return c
+}
+
 // MayHaveFiles reports whether the dump directory dir can contain a file of a pod, if c replaces
 // the names that a path lacks. It is true in doubt.
 func (c PathIdentity) MayHaveFiles(dir, namespace, pod string) bool {

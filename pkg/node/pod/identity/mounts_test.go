@@ -4,6 +4,8 @@
 package identity
 
 import (
+	"encoding/json"
+	"errors"
 	"testing"
 	"time"
 
@@ -123,5 +125,48 @@ func TestNodeAnswersAboutItsPodsWithoutARequest(t *testing.T) {
 	}
 	if requests := api.Actions(); len(requests) > 0 {
 		t.Errorf("the node has sent %v, want no request", requests)
+	}
+}
+
+func TestOnlyAClaimAtTheDumpDirectoryClaimsCores(t *testing.T) {
+	const dir = "/var/coredump"
+	claim := corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "coredump"}}
+	for name, c := range map[string]struct {
+		source corev1.VolumeSource
+		mount  corev1.VolumeMount
+		want   bool
+	}{
+		"whole claim":      {claim, corev1.VolumeMount{MountPath: dir + "/"}, true},
+		"subPath":          {claim, corev1.VolumeMount{MountPath: dir, SubPath: "$(POD)/app"}, true},
+		"unknown variable": {claim, corev1.VolumeMount{MountPath: dir, SubPathExpr: "$(OTHER)"}, true},
+		"another path":     {claim, corev1.VolumeMount{MountPath: "/data"}, false},
+		"hostPath":         {corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir}}, corev1.VolumeMount{MountPath: dir}, false},
+	} {
+		p := newPod("1", at(10))
+		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: c.source}}
+		c.mount.Name = "dumps"
+		p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{c.mount}
+		start := func() *Kubernetes {
+			k := NewKubernetes(fake.NewSimpleClientset().CoreV1(), "n1")
+			k.SetDumpDir(dir + "/")
+			return k
+		}
+		k := start()
+		if claims, known := k.ClaimsCores("team"); claims || known {
+			t.Errorf("%s: before the list of pods, ClaimsCores = %t, %t; want it unknown", name, claims, known)
+		}
+		must(t, k.cache.Replace([]any{p}, ""))
+		saved, err := k.cache.encode()
+		must(t, err)
+		var file podFile
+		restarted := start()
+		must(t, errors.Join(json.Unmarshal(saved, &file), restarted.cache.restore(file)))
+		must(t, restarted.cache.Replace(nil, "")) // the pod was deleted meanwhile
+		for _, k := range []*Kubernetes{k, restarted} {
+			claims, known := k.ClaimsCores("team")
+			if other, _ := k.ClaimsCores("pay"); claims != c.want || !known || other {
+				t.Errorf("%s: ClaimsCores = %t, %t, and %t for another namespace; want %t only for the pod's", name, claims, known, other, c.want)
+			}
+		}
 	}
 }

@@ -40,6 +40,8 @@ type podCache struct {
 	added chan *pod
 	// mayHaveFiles is the argument of SetMayHaveFiles.
 	mayHaveFiles func(namespace, pod string) bool
+	// dumpDir is the argument of SetDumpDir, or "".
+	dumpDir string
 }
 
 func newPodCache() *podCache {
@@ -115,6 +117,7 @@ func (c *podCache) addFetched(p *pod) {
 
 // put adds or replaces a pod, which is immutable from then on.
 func (c *podCache) put(p *pod) {
+	p.ClaimsCores = p.ClaimsCores || p.mountsClaimAt(c.dumpDir) // a pod from the file has no mounts
 	if old := c.pods[p.UID]; old != nil {
 		p.follow(old)
 		p.NS = cmp.Or(p.NS, old.NS)
