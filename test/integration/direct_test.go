@@ -92,7 +92,7 @@ func (r *recording) killAt(t *testing.T, step directStep, h *cluster.NodeHandler
 	process, pidfd := r.process(t, "checkout", dd)
 	_, err = filled.Read(make([]byte, 1)) // dd then blocks
 	required.NoError(t, err)
-	c := r.hold(t, process, pidfd)
+	c := r.hold(t, process, pidfd, largestMapping(t, process.Pid))
 	if step.request == "" {
 		resume := r.awaitMark(t, h, c)
 		h.Kill()
@@ -117,24 +117,24 @@ func (r *recording) awaitMark(t *testing.T, h *cluster.NodeHandler, c *held) (re
 	t.Helper()
 	<-c.released
 	required.NoError(t, c.corepipe.Process.Signal(syscall.SIGSTOP))
-	required.NoError(t, h.WaitFor(t.Context(), func(context.Context) error {
+	awaitNode(t, h, func() error {
 		if found, _ := filepath.Glob(filepath.Join(r.data, "node/.spool/incoming/*/stored")); len(found) != 1 {
 			return fmt.Errorf("the entries have the marks %q, want one", found)
 		}
 		return nil
-	}))
+	})
 	return func() { required.NoError(t, c.corepipe.Process.Signal(syscall.SIGCONT)) }
 }
 
 // drainedEntries waits until the spool has no entry, and ends the node handler.
 func (r *recording) drainedEntries(t *testing.T, h *cluster.NodeHandler) {
 	t.Helper()
-	required.NoError(t, h.WaitFor(t.Context(), func(context.Context) error {
+	awaitNode(t, h, func() error {
 		if found, _ := filepath.Glob(filepath.Join(r.data, "node/.spool/*/*/meta.json")); len(found) > 0 {
 			return fmt.Errorf("the entries %q wait, want none", found)
 		}
 		return nil
-	}))
+	})
 	required.NoError(t, h.Stop())
 }
 

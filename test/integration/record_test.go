@@ -20,14 +20,16 @@ import (
 	"testing"
 	"time"
 
+	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/ports"
 	"example.io/coredump/test/released"
+	"example.io/coredump/test/required"
 )
 
 // TestStoredDataHasAllForms stores dumps in all forms that the node handler knows, and kills it
-// while dumps, crash records and repeats wait on the node. test/released records this data for a
-// new release.
+// while dumps, direct uploads, crash records and repeats wait on the node. test/released records
+// this data for a new release.
 func TestStoredDataHasAllForms(t *testing.T) {
 	r := newRecording(t, "recorded")
 	data := r.data
@@ -50,8 +52,21 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	if n := strings.Count(served, `"kind": "CoreDump"`); n != 8 { // without the unidentified one
 		t.Errorf("%d dumps are served, want 8", n)
 	}
+	if out, err := shared.system.GC(t.Context(), "--store=file://"+filepath.Join(data, "bucket"), "--max-bytes=15Gi"); err != nil {
+		t.Fatalf("gc: %v\n%s", err, out)
+	}
 
-	h = r.start(t, shared.store.URL())
+	const spoolSize = 64 << 20
+	h = r.start(t, shared.store.URL(), fmt.Sprint("--spool-size=", spoolSize))
+	removeFiller := r.fillSpool(t, spoolSize)
+	process, pidfd := r.process(t, "claim", r.tiny())
+	unreadable := corefiletest.Mapping{Start: 0x10000, Size: 4096, Bytes: make([]byte, 4096)}
+	r.hold(t, process, pidfd, unreadable).end(t)
+	r.awaitText(t, h, "node/.spool/judge.json", `"failedDirect":1`)
+	process, pidfd = r.process(t, "claim", r.tiny())
+	direct := r.hold(t, process, pidfd, largestMapping(t, process.Pid))
+	resume := r.awaitMark(t, h, direct)
+	removeFiller()
 	if err := shared.store.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -61,11 +76,24 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	r.coreFile(t, 6, "", "cat")
 	r.crashLoop(t, h)
 	h.Kill()
+	resume()
+	direct.end(t)
 	r.crash(t, "checkout", simulated{})
 	r.crash(t, "web-0", simulated{cut: 80_000, kill: true})
-	for pattern, want := range map[string]int{".spool/ready/*/core": 3, ".spool/incoming/*/core": 1, r.namespace + "/web-0/app/core-*": 1} {
+	for pattern, want := range map[string]int{
+		".spool/ready/*/core": 3, ".spool/incoming/*/core": 1, r.namespace + "/web-0/app/core-*": 1,
+		".spool/ready/*/stored": 1, ".spool/ready/*/nospace": 1,
+	} {
 		if found, err := filepath.Glob(filepath.Join(data, "node", pattern)); err != nil || len(found) != want {
 			t.Errorf("%d dumps wait as %s, want %d; %v", len(found), pattern, want, err)
+		}
+	}
+	for files, field := range map[string]string{
+		"node/.spool/ready/*/meta.json": `"logDir":"recorded_checkout_`, "node/.spool/pods.json": `"claimsCores":true`,
+		"bucket/_gc/*.json": `"appliedTotal":`,
+	} {
+		if content := shell(t, data, "", "cat "+files); !strings.Contains(content, field) {
+			t.Errorf("%s lacks %s:\n%s", files, field, content)
 		}
 	}
 	shell(t, data, "", "find host -type f ! -name '*.json' -delete") // the programs
@@ -88,26 +116,44 @@ type recording struct {
 func newRecording(t *testing.T, namespace string) *recording {
 	t.Helper()
 	earlier := released.Extract(t, "3dd5ff1")
-	r := &recording{data: t.TempDir(), namespace: shared.namespace(t, namespace), bin: shared.bin, uids: map[string]string{}, containers: map[string]string{}}
+	r := &recording{data: shortTempDir(t), proc: shortTempDir(t), namespace: shared.namespace(t, namespace), bin: shared.bin, uids: map[string]string{}, containers: map[string]string{}}
 	r.program = filepath.Join(earlier, "tiny")
 	r.core = strings.TrimSpace(shell(t, earlier, "", "zstd -q -d -o tiny bucket/_modules/shop/*/*.zst && chmod +x tiny && ls $PWD/node/shop/web-0/app/core-*"))
 	shell(t, r.data, "", "mkdir bucket node host")
-	var err error
-	if r.proc, err = os.MkdirTemp("", "proc-"); err != nil { // short, because it is part of core_pattern
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(r.proc) })
 	shell(t, r.proc, "", "mkdir -p kernel/random fs && echo core > kernel/core_pattern && echo 0 > kernel/core_pipe_limit && "+
 		"echo 0 > fs/suid_dumpable && cp /proc/sys/kernel/random/boot_id kernel/random/")
-	for i, pod := range []string{"checkout", "web-0", "loop"} {
+	claim := fmt.Sprintf(`{"spec": {"nodeName": "node-1", "volumes": [{"name": "dumps", "persistentVolumeClaim": {"claimName": "coredump"}}],
+		"containers": [{"name": "app", "image": "example/app:1", "volumeMounts": [{"name": "dumps", "mountPath": %q}]}]}}`, filepath.Join(r.data, "node"))
+	for i, pod := range []string{"checkout", "web-0", "loop", "claim"} {
 		r.containers[pod] = strings.Repeat(fmt.Sprint(i+1), 64)
-		r.uids[pod] = shared.pod(t, r.namespace, pod, "app")
+		if pod == "claim" {
+			r.uids[pod] = shared.admin(t, "run", pod, "-n", r.namespace, "--image=example/app:1", "--overrides="+claim, "-o", "jsonpath={.metadata.uid}")
+		} else {
+			r.uids[pod] = shared.pod(t, r.namespace, pod, "app")
+		}
 		shared.admin(t, "patch", "pod", pod, "-n", r.namespace, "--subresource=status", "--type=merge", "--patch", fmt.Sprintf(
 			`{"status": {"phase": "Running", "containerStatuses": [{"name": "app", "image": "example/app:1", "imageID": "example/app@sha256:1", "containerID": "containerd://%s",
 			"ready": true, "started": true, "restartCount": 0, "lastState": {}, "state": {"running": {"startedAt": "2026-12-23T10:00:00Z"}}}]}}`, r.containers[pod]))
 	}
 	shared.admin(t, "annotate", "pod", "loop", "-n", r.namespace, "coredump.example.io/max-per-hour=1")
 	return r
+}
+
+// shortTempDir is like t.TempDir for a path that is part of core_pattern.
+func shortTempDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "node-")
+	required.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+// awaitNode waits until check returns nil. It fails the test if the node handler ends.
+func awaitNode(t *testing.T, h *cluster.NodeHandler, check func() error) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	required.NoError(t, h.WaitFor(ctx, func(context.Context) error { return check() }))
 }
 
 // crashLoop lets a pod crash four times beyond its limit. The first crash gets its own record. It
@@ -117,16 +163,18 @@ func (r *recording) crashLoop(t *testing.T, h *cluster.NodeHandler) {
 	for range 4 {
 		r.crash(t, "loop", simulated{cut: 4096}) // corepipe reads no more of a dump that it drops
 	}
-	err := h.WaitFor(t.Context(), func(context.Context) error {
-		collections := shell(t, r.data, "", "cat node/.spool/records/*.open || true")
-		if !strings.Contains(collections, `"repeats":{"count":2,`) {
-			return fmt.Errorf("the collections are %q, want one with a crash and two repeats", collections)
+	r.awaitText(t, h, "node/.spool/records/*.open", `"repeats":{"count":2,`)
+}
+
+// awaitText waits until one of the files that match a pattern contains a text.
+func (r *recording) awaitText(t *testing.T, h *cluster.NodeHandler, files, text string) {
+	t.Helper()
+	awaitNode(t, h, func() error {
+		if content := shell(t, r.data, "", "cat "+files+" || true"); !strings.Contains(content, text) {
+			return fmt.Errorf("%s contains %q, want %s", files, content, text)
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // start starts a node handler in mode pipe. With the default answer timeout, corepipe could keep
@@ -136,12 +184,14 @@ func (r *recording) start(t *testing.T, store string, args ...string) *cluster.N
 	args = append([]string{"--store=" + store, "--capture=pipe", "--proc-sys=" + r.proc, "--host-dir=" + filepath.Join(r.data, "host"), "--core-socket=" + filepath.Join(r.proc, "socket"),
 		"--corepipe=" + filepath.Join(r.bin, "corepipe"), "--min-free=1%", "--settle=10ms", "--answer-timeout=10s"}, args...)
 	system := &cluster.System{Cluster: shared.cluster, Store: shared.store, Bin: r.bin}
-	h, err := system.StartNodeHandler(t.Context(), filepath.Join(r.data, "node"), args...)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	h, err := system.StartNodeHandler(ctx, filepath.Join(r.data, "node"), args...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(h.Kill)
-	err = h.WaitFor(t.Context(), func(context.Context) error {
+	err = h.WaitFor(ctx, func(context.Context) error {
 		if pattern := r.pattern(t); !strings.HasPrefix(pattern, "|") {
 			return fmt.Errorf("core_pattern is %q", pattern)
 		}

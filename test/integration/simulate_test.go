@@ -33,6 +33,8 @@ type simulated struct {
 	cut int
 	// kill ends corepipe with SIGKILL instead of the end of the core.
 	kill bool
+	// logDir is the pod's directory in /var/log/pods. crash sets it.
+	logDir string
 }
 
 // corepipe returns the command that the kernel runs for the crash of a process.
@@ -49,7 +51,9 @@ func (r *recording) corepipe(t *testing.T, process *os.Process, pidfd *os.File, 
 	for i, w := range words[1:] {
 		words[i+1] = values[w]
 	}
-	cmd := exec.Command(words[0], words[1:]...)
+	// The kubelet's log directory exists only in the mount namespace of this command.
+	script := `mount -t tmpfs logs /var/log && mkdir -p "/var/log/pods/$0" && exec "$@"`
+	cmd := exec.Command("unshare", append([]string{"--mount", "sh", "-c", script, c.logDir}, words...)...)
 	cmd.ExtraFiles = []*os.File{pidfd}
 	return cmd
 }
@@ -65,6 +69,7 @@ func (r *recording) crash(t *testing.T, pod string, c simulated) {
 	if c.cut > 0 {
 		core = core[:c.cut]
 	}
+	c.logDir = r.namespace + "_" + pod + "_" + r.uids[pod]
 	cmd := r.corepipe(t, process, pidfd, c)
 	stdin, err := cmd.StdinPipe()
 	if err == nil {
@@ -142,13 +147,13 @@ type held struct {
 	released chan struct{}
 }
 
-// hold starts corepipe for a process. The core has only the largest mapping.
-func (r *recording) hold(t *testing.T, process *os.Process, pidfd *os.File) *held {
+// hold starts corepipe for a process. The core has only the given memory.
+func (r *recording) hold(t *testing.T, process *os.Process, pidfd *os.File, memory corefiletest.Mapping) *held {
 	t.Helper()
 	h := &held{process: process, corepipe: r.corepipe(t, process, pidfd, simulated{}), released: make(chan struct{})}
 	h.core = corefiletest.Build(corefiletest.Process{
 		Machine: elf.EM_X86_64, Signal: 11, Threads: []corefiletest.Thread{{TID: 7}},
-		Mappings: []corefiletest.Mapping{largestMapping(t, process.Pid)},
+		Mappings: []corefiletest.Mapping{memory},
 	})
 	in, out, err := os.Pipe()
 	required.NoError(t, err)
