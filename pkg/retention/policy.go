@@ -10,9 +10,10 @@
 // removals, except for those that applied.go finds ordinary.
 //
 // One bad image crashes in all pods of a workload. So a limit on size first removes the surplus of
-// the workloads, which surplus.go defines, and only then other dumps.
+// the workloads, which surplus.go defines, and only then other dumps. If the dumps of one week
+// exceed the limit on the total, the large namespaces lose theirs first; see share.go.
 //
-// The age of a dump, a record or a log counts from the crash. Apart from the surplus, the limits on
+// The age of a dump, a record or a log counts from the crash. Apart from these cases, the limits on
 // number and size remove the oldest first. The time of the crash is in the key, and can come from a
 // tenant or a wrong clock. The time of the upload replaces it if it is later than the upload or
 // before 2020, so a forged time keeps nothing longer than a crash at the time of the upload. The
@@ -66,7 +67,8 @@ type Limits struct {
 	// apply to. The other rules ignore it.
 	KeepLast int `json:"keepLast"`
 	// MaxPerContainer is the maximum number of dumps of a container. The oldest are removed first.
-	// It also determines the surplus of a workload.
+	// It also determines the surplus of a workload. With 0, MaxTotalBytes does not cut the namespace
+	// to a third.
 	MaxPerContainer int `json:"maxPerContainer"`
 	// MaxBytes is the maximum size of all dumps of the namespace, as stored. The surplus of the
 	// workloads is removed first, and then the oldest dumps.
@@ -86,8 +88,10 @@ type Policy struct {
 	// Namespaces contains the limits of single namespaces. They replace all values of Limits. The
 	// key storage.UnknownNamespace applies to unidentified dumps.
 	Namespaces map[string]Limits
-	// MaxTotalBytes is the maximum size of all dumps in the bucket, as stored. They are removed in
-	// the same order as for Limits.MaxBytes.
+	// MaxTotalBytes is the maximum size of all dumps in the bucket, as stored. The surplus of the
+	// workloads is removed first, and then the dumps that are over a week older than the newest one.
+	// Then follow the oldest dumps of each namespace that takes more than a third of the limit, not
+	// counting its largest dump, and then the oldest of all.
 	MaxTotalBytes int64
 	// MaxCrashAge is the maximum age of a crash record. A record stays while its dump exists.
 	MaxCrashAge time.Duration
