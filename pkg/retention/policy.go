@@ -11,7 +11,8 @@
 //
 // One bad image crashes in all pods of a workload. So a limit on size first removes the surplus of
 // the workloads, which surplus.go defines, and only then other dumps. If the dumps of one week
-// exceed the limit on the total, the large namespaces lose theirs first; see share.go.
+// exceed the limit on the total, the large namespaces lose theirs first; see share.go. At the limit
+// on number, a crash loop does not displace the only dump of another bug; see crashgroups.go.
 //
 // The age of a dump, a record or a log counts from the crash. Apart from these cases, the limits on
 // number and size remove the oldest first. The time of the crash is in the key, and can come from a
@@ -64,11 +65,12 @@ type Limits struct {
 	// MaxAge is the maximum age of a dump.
 	MaxAge time.Duration `json:"maxAge"`
 	// KeepLast is the number of dumps of each container, the newest ones, that MaxAge does not
-	// apply to. The other rules ignore it.
+	// apply to. No crash group displaces them at MaxPerContainer. The other rules ignore it.
 	KeepLast int `json:"keepLast"`
-	// MaxPerContainer is the maximum number of dumps of a container. The oldest are removed first.
-	// It also determines the surplus of a workload. With 0, MaxTotalBytes does not cut the namespace
-	// to a third.
+	// MaxPerContainer is the maximum number of dumps of a container. The newest dump of each crash
+	// group stays in place of the oldest other dumps, but the newest half of this number always
+	// stays. It also determines the surplus of a workload. With 0, MaxTotalBytes does not cut the
+	// namespace to a third.
 	MaxPerContainer int `json:"maxPerContainer"`
 	// MaxBytes is the maximum size of all dumps of the namespace, as stored. The surplus of the
 	// workloads is removed first, and then the oldest dumps.
