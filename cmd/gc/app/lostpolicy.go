@@ -15,7 +15,7 @@ import (
 )
 
 // mayHaveLostLimits reports whether the file for --config is empty, as after a failed template or a
-// full disk, and --force does not confirm that.
+// Helm upgrade without the limits, and --force does not confirm that.
 func (r *run) mayHaveLostLimits() bool { return r.policyFileEmpty && !r.force }
 
 // saveLimits saves the limits of the file for --config, for lostPolicy in later runs.
