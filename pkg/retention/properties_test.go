@@ -243,8 +243,8 @@ func TestSizeLimitsRemoveOnlyTheOldestUntilTheRestFits(t *testing.T) {
 }
 
 // checkSizeLimit checks that the remaining dumps and modules fit into the limit, that the last
-// removed one would not fit, and that no older one remains. The surplus of workloads, and modules
-// within a tenth of the limit, can have another place in that order.
+// removed one would not fit, and that no older one of the same namespace remains. The surplus of
+// workloads, and modules within a tenth of the limit, can have another place in that order.
 func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limit int64, rule Rule, in func(*Dump) bool) {
 	t.Helper()
 	var total int64
@@ -257,28 +257,29 @@ func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limi
 		t.Errorf("%s: %d bytes remain, limit %d", name, total, limit)
 	}
 	mayBeFavored := func(d *Dump) bool { return d.Module && d.Bytes <= limit/10 }
-	var newest *Dump
+	newestRemoved := map[string]*Dump{}
 	var last int64 // the maximum size of the last removed one
 	for _, a := range plan.Actions {
 		switch {
 		case a.Rule != rule || !in(a.Dump) || a.Dump.Bytes > limit:
 		case a.surplus || mayBeFavored(a.Dump):
 			last = max(last, a.Dump.Bytes)
-		case newest == nil || newestFirst(a.Dump, newest) < 0:
-			newest = a.Dump
+		case newestRemoved[a.Dump.Namespace] == nil || newestFirst(a.Dump, newestRemoved[a.Dump.Namespace]) < 0:
+			newestRemoved[a.Dump.Namespace] = a.Dump
 		}
 	}
-	if newest != nil {
+	for _, newest := range newestRemoved {
 		last = max(last, newest.Bytes)
 	}
 	if last > 0 && total+last <= limit {
 		t.Errorf("%s: %d bytes remain and the last removal had at most %d bytes, limit %d", name, total, last, limit)
 	}
-	if newest == nil {
-		return
-	}
 	var favored int64
 	for _, d := range rest.Dumps {
+		newest := newestRemoved[d.Namespace]
+		if newest == nil {
+			continue
+		}
 		older := newest.Created().Sub(d.Created())
 		if !in(d) || !d.Complete() || older <= 0 {
 			continue

@@ -142,12 +142,13 @@ func TestStormAtASizeLimit(t *testing.T) {
 			b.series("sidecar", 2, day, pods("shop/web-5d8f7c-%[2]s/proxy"))
 		}},
 
-		// The order cannot protect the others if the keys do not show the workload, or if the limit
-		// has no space for 21 cores of each workload.
-		"300 Argo workflows":       {add: storm(pods("shop/wf-%[2]s-step-1234%[1]d/main")), tag: "others"},
+		// The surplus cannot protect the others if the keys do not show the workload, or if the limit
+		// has no space for 21 cores of each workload. Those of other namespaces still stay, unless the
+		// storms of several namespaces fill the store within their thirds.
+		"300 Argo workflows":       {add: storm(pods("shop/wf-%[2]s-step-1234%[1]d/main")), tag: "others", kept: 2},
 		"five storms, small limit": {add: fiveStorms, tag: "others"},
-		"cores of 1 GiB":           {add: func(b *tagged) { b.storm(300, gib, webPods) }, tag: "others"},
-		"one pod with 20 cores of 1 GiB": {tag: "others", add: func(b *tagged) {
+		"cores of 1 GiB":           {add: func(b *tagged) { b.storm(300, gib, webPods) }, tag: "others", kept: 2},
+		"one pod with 20 cores of 1 GiB": {tag: "others", kept: 2, add: func(b *tagged) {
 			for i := range 20 {
 				b.put("storm", webPods(0), time.Duration(i)*20*time.Minute, gib)
 			}
@@ -321,11 +322,20 @@ func (b *tagged) oldestFirst() *Plan {
 	return p.Plan(&b.Inventory, nil, now)
 }
 
+// oneNamespaceForTheTotal leaves only the namespace a if there is a limit on the total, at which the
+// oldest dumps go first only within a namespace.
+func (b *tagged) oneNamespaceForTheTotal() {
+	if b.MaxTotalBytes > 0 {
+		b.Dumps = slices.DeleteFunc(b.Dumps, func(d *Dump) bool { return d.Namespace != "a" })
+	}
+}
+
 func TestWithoutASurplusTheOldestAreRemoved(t *testing.T) {
 	forAllWorkloads(t, func(t *testing.T, r *rand.Rand, b *tagged, hasSurplus func(*Dump) bool) {
 		b.Dumps = slices.DeleteFunc(b.Dumps, hasSurplus)
 		b.MaxTotalBytes = int64(r.IntN(500))
 		b.MaxBytes = int64(r.IntN(300))
+		b.oneNamespaceForTheTotal()
 		if got, want := ids(b.plan()), ids(b.oldestFirst()); !slices.Equal(got, want) {
 			t.Errorf("the plan is\n%q, want\n%q", got, want)
 		}
@@ -336,6 +346,7 @@ func TestWithoutASurplusTheOldestAreRemoved(t *testing.T) {
 func TestWorkloadWithoutASurplusLosesNoMoreAtOneLimit(t *testing.T) {
 	forAllWorkloads(t, func(t *testing.T, r *rand.Rand, b *tagged, hasSurplus func(*Dump) bool) {
 		*pick(r, &b.MaxTotalBytes, &b.MaxBytes) = int64(150 + r.IntN(600))
+		b.oneNamespaceForTheTotal()
 		oldest := ids(b.oldestFirst())
 		plan := b.plan()
 		for i, removal := range ids(plan) {

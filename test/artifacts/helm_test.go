@@ -376,11 +376,11 @@ func TestChartNeverUsesTheEarlierDefaultRegistry(t *testing.T) {
 // oldest is the oldest supported version of Kubernetes. The manifests for kustomize work with it.
 const oldest = "1.25.0"
 
-// In JSON, kustomizeHash is the suffix of the names of generated ConfigMaps, and policyComment is
-// the comment in base/gc-policy.yaml.
+// In JSON, kustomizeHash is the suffix of the names of generated ConfigMaps, and emptyPolicy is
+// the content of base/gc-policy.yaml, for which the chart has an empty file.
 var (
 	kustomizeHash = regexp.MustCompile(`-[2456789bcdfghkmt]{10}"`)
-	policyComment = regexp.MustCompile(`#[^"]*\\nnamespaces`)
+	emptyPolicy   = regexp.MustCompile(`#[^"]*\\nnamespaces: \{\}\\n`)
 )
 
 // A cloud adds its identity only to new pods.

@@ -110,7 +110,7 @@ func canonical(t *testing.T, all objects) map[string]any {
 			t.Fatal(err)
 		}
 		var content map[string]any
-		data = kustomizeHash.ReplaceAll(policyComment.ReplaceAll(data, []byte("namespaces")), []byte(`"`))
+		data = kustomizeHash.ReplaceAll(emptyPolicy.ReplaceAll(data, nil), []byte(`"`))
 		if err := json.Unmarshal(data, &content); err != nil {
 			t.Fatal(err)
 		}

@@ -98,11 +98,14 @@ func TestChartRejectsRetentionThatGCRejects(t *testing.T) {
 
 func TestChartAcceptsRetentionOfGC(t *testing.T) {
 	t.Parallel()
-	for _, namespaces := range []string{"{}", "", `{a: {maxAge: 0, maxBytes: 0}, b: {maxAge: 1d12h, maxBytes: 1.5Gi, keepLast: 20},
+	for _, namespaces := range []string{"{}", `{a: {maxAge: 0, maxBytes: 0}, b: {maxAge: 1d12h, maxBytes: 1.5Gi, keepLast: 20},
     c: {maxAge: "0", maxBytes: "0", keepLast: 30, maxPerContainer: 0}, d: {maxAge: 30d}, e: {maxAge: 36h}, f: {maxAge: 2w}, g: {maxAge: 1.5d}, h: {maxAge: 1y}}`} {
 		if got := gcPolicy(t, namespaces); !strings.HasPrefix(got, "namespaces:") {
 			t.Errorf("policy for %s = %q, want it to begin with namespaces:", namespaces, got)
 		}
+	}
+	if got := gcPolicy(t, ""); got != "" {
+		t.Errorf("policy without a value = %q, want an empty file", got)
 	}
 	if args := pod(t, render(t, "--set=retention.maxAge=1d12h"), "gc").Spec.Containers[0].Args; !slices.Contains(args, "--max-age=1d12h") {
 		t.Errorf("gc runs with %q", args)

@@ -45,7 +45,7 @@ func TestPolicyFilesOfReleasesKeepTheirMeaning(t *testing.T) {
 	for _, c := range []struct{ file, namespace, kept, warning string }{
 		{file: "namespaces: {}", kept: withinMonth},
 		{file: "namespaces:", kept: withinMonth},
-		{file: "", kept: withinMonth, warning: missing},
+		{file: "", kept: withinMonth},
 		{file: "{}", kept: withinMonth, warning: missing},
 		{file: "---\nnull\n", kept: withinMonth, warning: missing},
 		{file: "# namespaces: {shop: {maxAge: 90d}}", kept: withinMonth, warning: missing},

@@ -202,13 +202,23 @@ func TestLostLimitsDetermineWhetherARemovalIsTrusted(t *testing.T) {
 	e.wantDelay([]string{"--max-per-container=1", "--max-bytes=2Mi", policyFile(t, "")}, old)
 }
 
+// exceedTotal adds dumps to quietBucket, and returns those that --max-bytes=3Mi selects. The last
+// one has most of the bytes.
+func (e *environment) exceedTotal() []storage.Key {
+	e.dump("bank/jvm/app", time.Hour, mebibyte*3/2)
+	return append(e.quietSurplus(), e.dump("shop/jvm/app", 11*day, mebibyte*7/4))
+}
+
+func TestUnchangedTotalLimitRemovesMostDumpsAtOnce(t *testing.T) {
+	e := quietBucket(t)
+	flags := usual("--max-bytes=3Mi")
+	e.runBefore(3, flags...)
+	e.wantRemoved(flags, exitDone, e.exceedTotal()...)
+}
+
 func TestSomeRemovalsAreNeverTrusted(t *testing.T) {
 	flags := usual("--max-bytes=3Mi")
 	for name, store := range map[string]func(*environment) []storage.Key{
-		"size of the bucket": func(e *environment) []storage.Key {
-			e.dump("bank/jvm/app", time.Hour, mebibyte*3/2)
-			return append(e.quietSurplus(), e.dump("shop/jvm/app", 11*day, mebibyte*7/4))
-		},
 		"orphan": func(e *environment) []storage.Key {
 			k := e.dump("shop/jvm/app", justExpired, mebibyte)
 			_, err := e.objects.Delete(t.Context(), k.Record())
