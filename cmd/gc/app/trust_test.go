@@ -216,6 +216,49 @@ func TestUnchangedTotalLimitRemovesMostDumpsAtOnce(t *testing.T) {
 	e.wantRemoved(flags, exitDone, e.exceedTotal()...)
 }
 
+func TestTotalLimitHasItsOwnThreeDays(t *testing.T) {
+	flags := usual("--max-bytes=3Mi")
+	t.Run("other limits have changed", func(t *testing.T) {
+		e := quietBucket(t)
+		e.runBefore(3, "--max-bytes=3Mi")
+		e.wantRemoved(append(flags, policyFile(t, "namespaces: {shop: {maxBytes: 9Mi}}")), exitDone, e.exceedTotal()...)
+	})
+	for name, before := range map[string]func(*environment){
+		"no earlier run": func(*environment) {},
+		"new limit":      func(e *environment) { e.runBefore(3, usual()...) },
+		"lowered limit":  func(e *environment) { e.runBefore(3, usual("--max-bytes=9Mi")...) },
+		"long pause": func(e *environment) {
+			e.runBefore(4, flags...)
+			e.now = now.Add(3 * time.Hour)
+		},
+		"state of release 0.10.0": func(e *environment) {
+			e.runBefore(3, flags...)
+			var state map[string]json.RawMessage
+			required.NoError(e.t, json.Unmarshal([]byte(e.files()[stateKey]), &state))
+			delete(state, "appliedTotal")
+			data, err := json.Marshal(state)
+			required.NoError(e.t, err)
+			e.put(stateKey, string(data), 0)
+			e.wantRemoved(flags, exitDone, excesses["count"].store(e)...) // the other limits keep their trust
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := quietBucket(t)
+			before(e)
+			e.wantDelay(flags, e.exceedTotal()...)
+		})
+	}
+}
+
+func TestTotalLimitIsNotTrustedWithAWrongClock(t *testing.T) {
+	e := quietBucket(t)
+	flags := usual("--max-bytes=3Mi")
+	e.runBefore(4, flags...)
+	e.exceedTotal()
+	e.storeTime = now.Add(90 * time.Minute)
+	e.wantRemoved(flags, exitIncomplete)
+}
+
 func TestSomeRemovalsAreNeverTrusted(t *testing.T) {
 	flags := usual("--max-bytes=3Mi")
 	for name, store := range map[string]func(*environment) []storage.Key{
