@@ -135,30 +135,13 @@ func TestGCAlternatesWithTheRelease(t *testing.T) {
 func checkAlternatingGC(t *testing.T, release string, summaries ...[]string) {
 	t.Helper()
 	dir := t.TempDir()
-	store := func(pod string, n, size int, age time.Duration) {
-		at := time.Now().Add(-age)
-		for i := range n {
-			k := storage.Key{Namespace: "shop", Pod: pod, Container: "app", ID: storage.NewID(at, fmt.Sprint(i))}
-			required.NoError(t, os.MkdirAll(filepath.Join(dir, k.Dir()), 0o700))
-			for _, key := range []string{k.Body(storage.CodecZstd), k.Record()} {
-				required.NoError(t, os.WriteFile(filepath.Join(dir, key), make([]byte, size), 0o600))
-				required.NoError(t, os.Chtimes(filepath.Join(dir, key), at, at))
-			}
-		}
-	}
+	store := func(pod string, n, size int, age time.Duration) { putDumps(t, dir, "shop", pod, n, size, age) }
 	gc := func(bin string, want ...string) {
 		t.Helper()
-		cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "gc"), "--store=file://"+dir, "--max-age=30d", "--max-per-container=25")
-		cmd.Env = []string{}
-		out, _ := cmd.CombinedOutput() // the summary has the exit code
-		contains(t, string(out), want...)
+		contains(t, runGC(t, bin, "--store=file://"+dir, "--max-age=30d", "--max-per-container=25"), want...)
 	}
 	gc(shared.bin, "exitCode=0")
-	path := filepath.Join(dir, "_gc", "no-cluster.json")
-	state, err := os.ReadFile(path)
-	required.NoError(t, err)
-	longAgo := `"since":"` + time.Now().AddDate(0, -3, 0).Format(time.RFC3339)
-	required.NoError(t, os.WriteFile(path, regexp.MustCompile(`"since":"[^"]*`).ReplaceAll(state, []byte(longAgo)), 0o600))
+	trustLimits(t, dir)
 
 	store("loop", 100, 1, 2*time.Hour)
 	gc(shared.bin, "exitCode=0", " removed=75 ")
@@ -167,4 +150,65 @@ func checkAlternatingGC(t *testing.T, release string, summaries ...[]string) {
 		store("loop", 100, 1, time.Hour-time.Duration(i)*time.Minute)
 		gc(bin, summaries[i]...)
 	}
+}
+
+// Release 7f066190 does not save its limit on the total, which may have been another one.
+func TestTotalLimitLosesItsTrustInARunOfTheRelease(t *testing.T) {
+	release := released.Programs(t, "7f066190")
+	dir := t.TempDir()
+	gc := func(bin string, want ...string) {
+		t.Helper()
+		contains(t, runGC(t, bin, "--store=file://"+dir, "--max-per-container=25", "--max-bytes=1Mi"), want...)
+	}
+	// Each call adds one dump that fills the store, after 22 that it displaces.
+	displace := func(age time.Duration) {
+		putDumps(t, dir, "bank", "small", 22, 1, age)
+		putDumps(t, dir, "shop", "large", 1, 1<<19, age-time.Minute)
+	}
+	gc(shared.bin, "exitCode=0")
+	trustLimits(t, dir)
+	displace(4 * time.Hour)
+	gc(shared.bin, "exitCode=0", " removed=22 ")
+
+	// Both programs keep the trust in the other limits.
+	required.NoError(t, os.RemoveAll(filepath.Join(dir, "shop")))
+	for _, bin := range []string{release, shared.bin} {
+		putDumps(t, dir, "loop", "loop", 100, 1, time.Hour)
+		gc(bin, "exitCode=0", " removed=75 ")
+		required.NoError(t, os.RemoveAll(filepath.Join(dir, "loop")))
+	}
+	displace(2 * time.Hour)
+	gc(shared.bin, "exitCode=1", " removed=0 ", " postponed=22 ")
+}
+
+// putDumps stores n dumps of a pod in a directory. Their two objects each have the given size.
+func putDumps(t *testing.T, dir, namespace, pod string, n, size int, age time.Duration) {
+	t.Helper()
+	at := time.Now().Add(-age)
+	for i := range n {
+		k := storage.Key{Namespace: namespace, Pod: pod, Container: "app", ID: storage.NewID(at, fmt.Sprint(i))}
+		required.NoError(t, os.MkdirAll(filepath.Join(dir, k.Dir()), 0o700))
+		for _, key := range []string{k.Body(storage.CodecZstd), k.Record()} {
+			required.NoError(t, os.WriteFile(filepath.Join(dir, key), make([]byte, size), 0o600))
+			required.NoError(t, os.Chtimes(filepath.Join(dir, key), at, at))
+		}
+	}
+}
+
+// runGC runs gc from the directory bin, and returns its output, whose summary has the exit code.
+func runGC(t *testing.T, bin string, args ...string) string {
+	cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "gc"), args...)
+	cmd.Env = []string{}
+	out, _ := cmd.CombinedOutput()
+	return string(out)
+}
+
+// trustLimits changes the state of gc in a directory, as if it had applied its limits for months.
+func trustLimits(t *testing.T, dir string) {
+	t.Helper()
+	path := filepath.Join(dir, "_gc", "no-cluster.json")
+	state, err := os.ReadFile(path)
+	required.NoError(t, err)
+	longAgo := `"since":"` + time.Now().AddDate(0, -3, 0).Format(time.RFC3339)
+	required.NoError(t, os.WriteFile(path, regexp.MustCompile(`"since":"[^"]*`).ReplaceAll(state, []byte(longAgo)), 0o600))
 }
