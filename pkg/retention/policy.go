@@ -91,9 +91,9 @@ type Policy struct {
 	// key storage.UnknownNamespace applies to unidentified dumps.
 	Namespaces map[string]Limits
 	// MaxTotalBytes is the maximum size of all dumps in the bucket, as stored. The surplus of the
-	// workloads is removed first, and then the dumps that are over a week older than the newest one.
-	// Then follow the oldest dumps of each namespace that takes more than a third of the limit, not
-	// counting its largest dump, and then the oldest of all.
+	// workloads is removed first, and then the dumps that are over a week older than the newest
+	// one. Then follow the oldest dumps of each namespace that takes more than a third of the
+	// limit, not counting its largest dump, and then the oldest of all.
 	MaxTotalBytes int64
 	// MaxCrashAge is the maximum age of a crash record. A record stays while its dump exists.
 	MaxCrashAge time.Duration

@@ -15,7 +15,7 @@ import (
 func TestOrderAtTheTotalLimit(t *testing.T) {
 	counted := Limits{MaxPerContainer: 20}
 	policy := Policy{Limits: counted, MaxTotalBytes: 90, Namespaces: map[string]Limits{"held": {}}}
-	// cores returns the dumps 1, 2 and so on of a namespace, an hour apart. The last one has the age.
+	// cores returns numbered dumps of a namespace, an hour apart. The last one has the age.
 	cores := func(namespace string, age time.Duration, sizes ...int64) (dumps []*Dump) {
 		for i, size := range sizes {
 			dumps = append(dumps, dump(fmt.Sprint(namespace, "/p/c/", i+1), age+time.Duration(len(sizes)-1-i)*time.Hour, size, nil))

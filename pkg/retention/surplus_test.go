@@ -142,9 +142,9 @@ func TestStormAtASizeLimit(t *testing.T) {
 			b.series("sidecar", 2, day, pods("shop/web-5d8f7c-%[2]s/proxy"))
 		}},
 
-		// The surplus cannot protect the others if the keys do not show the workload, or if the limit
-		// has no space for 21 cores of each workload. Those of other namespaces still stay, unless the
-		// storms of several namespaces fill the store within their thirds.
+		// The surplus cannot protect the others if the keys do not show the workload, or if the
+		// limit has no space for 21 cores of each workload. Those of other namespaces still stay,
+		// unless the storms of several namespaces fill the store within their thirds.
 		"300 Argo workflows":       {add: storm(pods("shop/wf-%[2]s-step-1234%[1]d/main")), tag: "others", kept: 2},
 		"five storms, small limit": {add: fiveStorms, tag: "others"},
 		"cores of 1 GiB":           {add: func(b *tagged) { b.storm(300, gib, webPods) }, tag: "others", kept: 2},
@@ -322,8 +322,8 @@ func (b *tagged) oldestFirst() *Plan {
 	return p.Plan(&b.Inventory, nil, now)
 }
 
-// oneNamespaceForTheTotal leaves only the namespace a if there is a limit on the total, at which the
-// oldest dumps go first only within a namespace.
+// oneNamespaceForTheTotal leaves only the namespace a if there is a limit on the total, at which
+// the oldest dumps go first only within a namespace.
 func (b *tagged) oneNamespaceForTheTotal() {
 	if b.MaxTotalBytes > 0 {
 		b.Dumps = slices.DeleteFunc(b.Dumps, func(d *Dump) bool { return d.Namespace != "a" })

@@ -51,16 +51,26 @@ interrupted uploads, and old crash records. It applies the rules in this order, 
   6.  size of all dumps of a namespace (--max-bytes-per-namespace)
   7.  size of all dumps (--max-bytes)
 
-Above a size limit, gc first removes the surplus of workloads, and then other dumps, until the rest
-fits. The surplus of a workload is all its dumps except its first one and its newest
---max-per-container ones. If that flag is 0, there is no surplus. If it is 20, a limit protects
-other workloads only if it has space for their dumps and 21 more cores.
+Above --max-per-container, the newest dump of each crash group stays, in place of the oldest other
+dumps. But the newest half of --max-per-container always stays, and so do the dumps of --keep-last.
 
-Within the surplus, among the other dumps, and for --max-per-container, gc removes the oldest first.
-The age of a dump is the time since the crash. If the time of the crash is after the upload or
-before 2020, the age counts from the upload. gc removes only objects with keys of the form
-<namespace>/<pod>/<container>/<id>.json, .core[.zst|.gz] or .context.tar.zst. The .json file is the
-description of the dump. gc stores its own state below _gc/.
+Above the size limit of a namespace, gc first removes the surplus of workloads, and then the oldest
+dumps, until the rest fits. The surplus of a workload is all its dumps except its first one and its
+newest --max-per-container ones. If that flag is 0, there is no surplus.
+
+Above --max-bytes, and only until the rest fits, gc removes the surplus, and then the dumps that are
+over a week older than the newest one. Then it removes the oldest dumps of each namespace that takes
+more than a third of the limit, not counting its largest dump, and then the oldest of all. If
+--max-per-container is 0 for a namespace, gc does not cut it to a third.
+
+In each of these steps, gc removes the oldest first. The age of a dump is the time since the crash.
+If the time of the crash is after the upload or before 2020, the age counts from the upload. gc
+removes only objects with keys of the form <namespace>/<pod>/<container>/<id>.json, .core[.zst|.gz]
+or .context.tar.zst. The .json file is the description of the dump. gc stores its own state below
+_gc/.
+
+gc trusts the limit on the total size as it trusts that of a namespace. After three days with the
+same limit, --max-delete-percent no longer postpones its removals, except those of restored dumps.
 
 The node handler can also store the executables and libraries of crashed processes, below
 _modules/<namespace>/. gc removes them 7 days after the dumps that need them (--max-age). They count
@@ -98,8 +108,8 @@ max-bytes, and for crash records max-records-per-group, in-history and max-crash
 stored bytes, including descriptions and contexts. Some stores, such as SeaweedFS, do not report when an
 upload started; gc never aborts uploads there.
 
-gc rejects unknown fields in --config. If the file or a value is empty, the flags apply. gc logs
-that, and the namespaces that have limits but no dumps, because their names may be misspelled. The
+gc rejects unknown fields in --config. If the file or a value is empty, the flags apply. gc logs empty
+values, and the namespaces that have limits but no dumps, because their names may be misspelled. The
 namespace _unknown contains the unidentified dumps, with one pod for each node, and never counts as
 deleted.
 

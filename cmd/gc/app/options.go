@@ -71,7 +71,7 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 		"Protects against wrong limits. If the rules select more than this percentage of all dumps or bytes, gc keeps "+
 			"the selected dumps for 3 more days and exits with 1. After that time, it removes those that the rules "+
 			"still select. Buckets with up to 20 dumps are not protected. Crash records and logs are counted separately. "+
-			"gc trusts the limits on age, --max-per-container and --max-bytes-per-namespace once they have been unchanged "+
+			"gc trusts the limits on age, --max-per-container and both size limits once they have been unchanged "+
 			"for 3 days, except for restored data. 100 turns the protection off.")
 	fs.BoolVar(&o.force, "force", o.force,
 		"Remove everything that the rules select now, even if it exceeds --max-delete-percent "+
@@ -118,13 +118,14 @@ func (o *options) ruleFlags(fs *pflag.FlagSet) {
 	fs.IntVar(&o.keepLast, "keep-last", o.keepLast,
 		"Number of newest dumps of each container that --max-age does not remove. Other rules can remove them.")
 	fs.IntVar(&o.maxPerContainer, "max-per-container", o.maxPerContainer,
-		"Maximum number of dumps of a container. The oldest dumps are removed first. 0 turns the rule off.")
+		"Maximum number of dumps of a container. gc removes the oldest dumps, but prefers to keep the newest one of "+
+			"each crash group. 0 turns the rule off.")
 	fs.StringVar(&o.maxBytesPerNamespace, "max-bytes-per-namespace", o.maxBytesPerNamespace,
 		"Maximum size of all dumps of a namespace. gc removes every dump that alone exceeds the limit, then the "+
 			"surplus of workloads, and then the oldest dumps. 0 turns the rule off.")
 	fs.StringVar(&o.maxBytes, "max-bytes", o.maxBytes,
 		"Maximum size of all dumps in the bucket. gc removes every dump that alone exceeds the limit, then the "+
-			"surplus of workloads, and then the oldest dumps. 0 turns the rule off.")
+			"surplus of workloads, and then old dumps and those of large namespaces. 0 turns the rule off.")
 	fs.StringVar(&o.orphanGrace, "orphan-grace", o.orphanGrace,
 		"Age at which incomplete dumps are removed, for example after an interrupted upload. The core or the description "+
 			"(the JSON file with the metadata) of such a dump is missing. Must be longer than the longest upload, "+
