@@ -8,7 +8,7 @@ import (
 	"example.io/coredump/pkg/crash"
 )
 
-// noGroup is the group of a dump that is not a crash, or whose record has not been read.
+// noGroup is the group of a dump if it is not a crash, or if its record has not been read.
 const noGroup = 0
 
 // groupOf returns Dump.group for the record of a dump.

@@ -72,6 +72,10 @@ func TestOrderAtTheTotalLimit(t *testing.T) {
 			[][]*Dump{cores("a", 9*day, 11), program("a", day, 1), storm}, []string{"_modules/a/u/9", "a/p/c/1"}},
 		"a new echo goes first, and does not begin the week": {
 			[][]*Dump{cores("a", 9*day, 11), echo("b", 0, 1), storm}, []string{"a/p/c/1", "b/p/c/8"}},
+		"an echo goes before the dumps of a large namespace": {
+			[][]*Dump{cores("a", day, 10), echo("b", 0, 1), storm}, []string{"b/p/c/8"}},
+		"programs before the first dump of the week go with older dumps": {
+			[][]*Dump{program("a", day+time.Hour, 1), cores("a", day, 10), storm}, []string{"_modules/a/u/9"}},
 		"without dumps, the oldest program goes": {
 			[][]*Dump{program("a", day, 50), program("b", 0, 50)}, []string{"_modules/a/u/9"}},
 	} {

@@ -195,7 +195,7 @@ func putDumps(t *testing.T, dir, namespace, pod string, n, size int, age time.Du
 	}
 }
 
-// runGC runs gc from the directory bin, and returns its output, whose summary has the exit code.
+// runGC runs gc from the directory bin, and returns its output. The summary has the exit code.
 func runGC(t *testing.T, bin string, args ...string) string {
 	cmd := exec.CommandContext(t.Context(), filepath.Join(bin, "gc"), args...)
 	cmd.Env = []string{}

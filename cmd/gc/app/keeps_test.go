@@ -146,7 +146,7 @@ func TestTotalLimitKeepsFreshCores(t *testing.T) {
 			s.fresh()
 			s.series("storm", 19, 1024, .9, .1, rollout)
 		}},
-		{name: "70 jobs whose pods share no name", kept: kept{"fresh": 6}, steps: func(s *story) {
+		{name: "70 jobs with unrelated pod names", kept: kept{"fresh": 6}, steps: func(s *story) {
 			s.fresh()
 			s.series("storm", 70, 256, .9, .1, tekton)
 		}},
