@@ -23,7 +23,7 @@ const loadPrinters = `python exec('try: import glob, sys; ` +
 var debuggers = map[string]func(root, executable, core string) (options, files []string){
 	"gdb": func(root, executable, core string) (options, files []string) {
 		// In a pod, gdb can start before it has the size of the terminal, and stop at line 24.
-		options = []string{"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set pagination off", "-iex", loadPrinters}
+		options = append(download.GDBCommand(), "-iex", "set pagination off", "-iex", loadPrinters)
 		if root != "" {
 			options = append(options, "-iex", "set sysroot "+root)
 		}

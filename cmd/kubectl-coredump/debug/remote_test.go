@@ -93,6 +93,17 @@ func TestGDBWithoutXMLGetsADownloadedCore(t *testing.T) {
 	}
 }
 
+func TestGDBOfAnotherSystemOpensTheCore(t *testing.T) {
+	_, _, core := stacktest.CrashInLibrary(t)
+	c := clustertest.New(t, Command)
+	c.Exec = cli.New().Exec
+	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
+	c.InstallGDBOfAnotherSystem()
+	for _, flag := range []string{"--download=false", "--dir=" + c.Dir} {
+		open(c, []string{"checkout_total (p=0x0)", "server.c:1"}, flag, "--", "-batch", "-ex", "bt")
+	}
+}
+
 func TestDebugFindsALibraryThatWasLoadedThroughALink(t *testing.T) {
 	library := stacktest.Compile(t, "openblas.c", "void multiply(int *p) { *p = 42; }", "-g", "-fPIC", "-shared")
 	link := filepath.Join(t.TempDir(), "libcblas.so.3")

@@ -21,6 +21,13 @@ func DebuggerProgram(dump *v1alpha1.CoreDump, program string) string {
 	return program
 }
 
+// GDBCommand returns the beginning of each command line of gdb. gdb then reads no startup files,
+// and loads no scripts that the core or its files name. A core does not name its operating system,
+// so without osabi, a gdb for macOS or Windows refuses it.
+func GDBCommand() []string {
+	return []string{"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set osabi GNU/Linux"}
+}
+
 // SearchOptions returns the options with which a debugger finds the libraries and the debug
 // information in a root directory such as ProgramFiles.Links. delve needs only the executable.
 func SearchOptions(debugger, root string) []string {

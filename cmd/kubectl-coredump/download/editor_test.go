@@ -104,6 +104,16 @@ func TestDownloadOpensInAnEditor(t *testing.T) {
 	})
 }
 
+func TestDownloadOpensInAGDBOfAnotherSystem(t *testing.T) {
+	s := crashShop(t)
+	s.InstallGDBOfAnotherSystem()
+	core := withPrograms(s.Cluster, nil, "--symbol-path="+s.workspace)
+	if out := runPrinted(s.Cluster, "-ex bt"); !strings.Contains(out, "total.cc:3") {
+		t.Errorf("the printed command shows no line, want total.cc:3:\n%s", out)
+	}
+	editor.Editor{Repository: repository, Workspace: s.workspace}.Expect(t, editor.GDB, core, inTotal)
+}
+
 func TestDownloadOfGoOpensInAnEditor(t *testing.T) {
 	required.Programs(t, "dlv")
 	t.Setenv("GOFLAGS", "")

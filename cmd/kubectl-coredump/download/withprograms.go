@@ -89,8 +89,8 @@ func (p *ProgramFiles) printPaths(core string) {
 		executable = filepath.Join(core+filesSuffix, executableName)
 		files = []string{executable, core}
 	}
-	command := slices.Concat([]string{DebuggerProgram(p.Dump, "gdb"), "-nx", "-iex", "set auto-load off", "-iex", "set sysroot " + sysroot},
-		SearchOptions("gdb", sysroot), files)
+	command := slices.Concat(GDBCommand(), []string{"-iex", "set sysroot " + sysroot}, SearchOptions("gdb", sysroot), files)
+	command[0] = DebuggerProgram(p.Dump, command[0])
 	for i, word := range command {
 		command[i] = cli.Quote(word)
 	}

@@ -4,7 +4,9 @@
 package clustertest
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 )
 
@@ -12,14 +14,33 @@ import (
 // configuration of conda-forge's gdb 18.1.
 func (c *Cluster) InstallGDBWithoutXML() {
 	c.Helper()
-	const script = `#!/bin/sh
-[ "$*" = "-nx --configuration" ] && echo 'This GDB was configured as follows:
+	const script = `[ "$*" = "-nx --configuration" ] && echo 'This GDB was configured as follows:
    configure --host=x86_64-conda-linux-gnu --target=x86_64-conda-linux-gnu
 	     --without-expat'
 `
-	dir := c.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "gdb"), []byte(script), 0o700); err != nil {
+	c.Setenv("PATH", c.writeScripts(script, "gdb"))
+}
+
+// InstallGDBOfAnotherSystem puts a gdb first in PATH that, like one for macOS or Windows, does not
+// assume that a core is from Linux. It runs the real gdb.
+func (c *Cluster) InstallGDBOfAnotherSystem() {
+	c.Helper()
+	gdb, err := exec.LookPath("gdb")
+	if err != nil {
 		c.Fatal(err)
 	}
-	c.Setenv("PATH", dir)
+	dir := c.writeScripts(fmt.Sprintf(`exec %q -iex 'set osabi none' "$@"`, gdb), "gdb")
+	c.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
+}
+
+// writeScripts returns a new directory in which each name is a shell script with the same commands.
+func (c *Cluster) writeScripts(commands string, names ...string) (dir string) {
+	c.Helper()
+	dir = c.TempDir()
+	for _, name := range names {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+commands), 0o700); err != nil {
+			c.Fatal(err)
+		}
+	}
+	return dir
 }
