@@ -29,6 +29,7 @@
 #   hack/build-tools.sh cosign         cosign, which signs releases
 #   hack/build-tools.sh actionlint     actionlint, which checks the workflows for GitHub
 #   hack/build-tools.sh delve          dlv, a debugger for Go programs
+#   hack/build-tools.sh lldb           a recent lldb, with lldb-dap; needs micromamba
 #   hack/build-tools.sh corpus         the files of the image for test/corpus; needs apt and micromamba
 #   hack/build-tools.sh smallcorpus    those of them that make e2e needs; needs apt
 #   hack/build-tools.sh moreruntimes   the files of an image with .NET and Erlang; needs apt and micromamba
@@ -266,6 +267,8 @@ build_gcsserver() {
 build_minio() {
   micromamba create --quiet --yes --prefix="$1" --file=environment.yaml >&2
 }
+
+build_lldb() { build_minio "$1"; }
 
 build_ceph-trixie() { ./download.sh "$1" trixie >&2; }
 build_ceph-unstable() { ./download.sh "$1" unstable >&2; }

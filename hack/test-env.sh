@@ -99,8 +99,9 @@ for programs in "$@"; do
     export PATH
     if command -v micromamba >/dev/null; then
       COREDUMP_RUNTIMES=$(hack/build-tools.sh runtimes)
+      COREDUMP_LLDB=$(hack/build-tools.sh lldb)/bin/lldb
       PATH=$(hack/build-tools.sh rust)/bin:$PATH
-      export COREDUMP_RUNTIMES PATH
+      export COREDUMP_RUNTIMES COREDUMP_LLDB PATH
     fi
     ;;
   esac

@@ -33,7 +33,8 @@ var debuggers = map[string]func(root, executable, core string) (options, files [
 		return options, []string{executable, core}
 	},
 	"lldb": func(root, executable, core string) (options, files []string) {
-		options = []string{"lldb", "--no-lldbinit"}
+		// lldb 21 can deadlock while it preloads the symbols of several libraries.
+		options = []string{"lldb", "--no-lldbinit", "-O", "settings set target.preload-symbols false"}
 		if root != "" {
 			// With its default platform, lldb loads the libraries of its own image.
 			options = append(options, "-O", "platform select --sysroot "+root+" remote-linux")

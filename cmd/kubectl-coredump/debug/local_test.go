@@ -31,7 +31,7 @@ func TestDebugLocally(t *testing.T) {
 	for debugger, want := range map[string][]string{
 		"gdb": {"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set osabi GNU/Linux", "-iex", "set pagination off", "-iex", loadPrinters,
 			"-batch", "-ex", "bt", executable, core},
-		"lldb":  {"lldb", "--no-lldbinit", "-batch", "-ex", "bt", "--core", core, executable},
+		"lldb":  {"lldb", "--no-lldbinit", "-O", "settings set target.preload-symbols false", "-batch", "-ex", "bt", "--core", core, executable},
 		"dlv":   {"dlv", "core", "--allow-non-terminal-interactive", "-batch", "-ex", "bt", executable, core},
 		"delve": {"dlv", "core", "--allow-non-terminal-interactive", "-batch", "-ex", "bt", executable, core},
 	} {
