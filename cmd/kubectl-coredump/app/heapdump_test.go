@@ -76,6 +76,7 @@ func TestCommandsForCoresSkipHeapDumps(t *testing.T) {
 		c.Expect(4, []string{"VisualVM", "kubectl coredump download " + heap}, args...)
 	}
 	core := c.Dump("orders", 2*time.Hour, []byte("core")).Name
+	c.InstallOnly("gdb")
 	c.Exec = func(context.Context, cli.Program) error { return nil }
 	c.Requests = nil
 	c.Run("debug", "orders", "--dir", c.Dir)

@@ -50,6 +50,7 @@ func TestDebugWithFilesWithoutABuildID(t *testing.T) {
 
 	t.Setenv("DEBUGINFOD_URLS", c.HTTP.URL)
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
+	c.InstallOnly("dlv")
 	c.Exec = func(_ context.Context, p cli.Program) error {
 		if !bytes.Equal(clustertest.Read(t, p.Args[len(p.Args)-2]), executable) {
 			t.Errorf("ran %q, want the executable that crashed", p.Args)

@@ -61,7 +61,7 @@ func TestRecentLLDBOpensACoreWithSeveralLibraries(t *testing.T) {
 			return cli.New().Exec(ctx, p)
 		}
 		for _, flag := range []string{"--download=false", "--dir=" + c.Dir} {
-			open(c, []string{"items=1042) at total.c:1", "main at server.c:3"}, "--debugger=lldb", flag)
+			open(c, []string{"items=1042) at total.c:1", "main at server.c:3"}, flag)
 		}
 	})
 	t.Run("launch.json", func(t *testing.T) {

@@ -24,6 +24,9 @@ func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.Cor
 		return err
 	}
 	defer files.Close()
+	if err := requireDebugger(dump, o.debugger); err != nil { // before any download
+		return err
+	}
 	selection, err := ScriptOptions(ctx, d, dump, o.debugger, o.origin, WriteIn(files.Dir))
 	if err != nil {
 		return err

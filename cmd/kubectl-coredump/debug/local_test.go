@@ -21,6 +21,7 @@ import (
 
 func TestDebugLocally(t *testing.T) {
 	c := clustertest.New(t, Command)
+	c.InstallOnly("gdb", "lldb", "dlv")
 	content := bytes.Repeat([]byte("core"), 10_000)
 	d := c.Dump("checkout", time.Hour, content)
 	executable := filepath.Join(c.Dir, "-server")
@@ -47,7 +48,7 @@ func TestDebugLocally(t *testing.T) {
 		t.Errorf("%d bytes, %v", len(got), err)
 	}
 	c.Exec = func(ctx context.Context, p cli.Program) error {
-		return exec.CommandContext(ctx, "sh", "-c", "exit 42").Run()
+		return exec.CommandContext(ctx, "/bin/sh", "-c", "exit 42").Run()
 	}
 	c.Expect(42, nil, "debug", "checkout", "--executable="+executable, "--dir="+c.Dir)
 	c.Expect(2, []string{"no such file"}, "debug", "checkout", "--executable="+executable+"x", "--dir="+c.Dir)
@@ -60,11 +61,8 @@ func TestDebugLocally(t *testing.T) {
 func TestDebugACoreOfAnotherArchitecture(t *testing.T) {
 	c := clustertest.New(t, Command)
 	c.Dump("checkout", time.Hour, []byte("core")).Status.Summary = &v1alpha1.CrashSummary{Architecture: "s390x"}
-	t.Setenv("PATH", t.TempDir())
 	for _, want := range []string{"gdb", "gdb-multiarch"} {
-		if err := os.WriteFile(filepath.Join(os.Getenv("PATH"), want), nil, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		c.InstallOnly("gdb", want)
 		var ran cli.Program
 		c.Exec = func(_ context.Context, p cli.Program) error { ran = p; return nil }
 		c.Expect(0, nil, "debug", "checkout", "--dir="+t.TempDir())
@@ -76,6 +74,7 @@ func TestDebugACoreOfAnotherArchitecture(t *testing.T) {
 
 func TestDebugWarnsAboutGDBForGo(t *testing.T) {
 	c := clustertest.New(t, Command)
+	c.InstallOnly("gdb", "lldb")
 	d := c.Dump("checkout", time.Hour, []byte("core"))
 	c.Exec = func(context.Context, cli.Program) error { return nil }
 	for frame, want := range map[v1alpha1.CrashFrame]bool{
@@ -95,6 +94,7 @@ func TestDebugWarnsAboutGDBForGo(t *testing.T) {
 
 func TestDebugWarnsAboutATruncatedCore(t *testing.T) {
 	c := clustertest.New(t, Command)
+	c.InstallOnly("gdb")
 	c.Exec = func(context.Context, cli.Program) error { return nil }
 	d := c.Dump("checkout", time.Hour, []byte("core"))
 	d.Status.Truncated = true
@@ -104,6 +104,7 @@ func TestDebugWarnsAboutATruncatedCore(t *testing.T) {
 
 func TestDebugWarnsAboutAnInexactCore(t *testing.T) {
 	c := clustertest.New(t, Command)
+	c.InstallOnly("gdb")
 	c.Exec = func(context.Context, cli.Program) error { return nil }
 	c.Dump("checkout", time.Hour, []byte("core")).Status.Snapshot = &v1alpha1.SnapshotStatus{}
 	c.Expect(0, []string{"The core is not exact", "snapshot with --exact"}, "debug", "checkout", "--dir="+c.Dir)
@@ -112,6 +113,7 @@ func TestDebugWarnsAboutAnInexactCore(t *testing.T) {
 // A server that cannot send ranges, or a core of an unknown machine, leads to a download.
 func TestDebugDownloadsIfNecessary(t *testing.T) {
 	c := clustertest.New(t, Command)
+	c.InstallOnly("gdb")
 	content := bytes.Repeat([]byte("core"), 10_000)
 	c.Dump("checkout", time.Hour, content)
 	t.Chdir(c.Dir)

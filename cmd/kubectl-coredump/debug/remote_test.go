@@ -172,6 +172,7 @@ func TestDebugWithFilesFromTheServer(t *testing.T) {
 		open(c, stack, "--debugger=lldb", "--dir="+c.Dir, "--", "--batch", "-o", "bt")
 	})
 	t.Run("delve", func(t *testing.T) {
+		required.Programs(t, "dlv")
 		defer func() { c.Exec = cli.New().Exec }()
 		c.Exec = func(_ context.Context, p cli.Program) error {
 			if content, err := os.ReadFile(p.Args[len(p.Args)-2]); err != nil || !bytes.Equal(content, files[id]) {

@@ -10,6 +10,13 @@ import (
 	"path/filepath"
 )
 
+// InstallOnly replaces the programs in PATH by some that do nothing. Tests that replace Exec need
+// it, because debug first searches for its debugger.
+func (c *Cluster) InstallOnly(programs ...string) {
+	c.Helper()
+	c.Setenv("PATH", c.writeScripts("", programs...))
+}
+
 // InstallGDBWithoutXML replaces the programs in PATH by a gdb that only prints a part of the
 // configuration of conda-forge's gdb 18.1.
 func (c *Cluster) InstallGDBWithoutXML() {
