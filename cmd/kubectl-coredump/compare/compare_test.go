@@ -92,6 +92,16 @@ func TestCompareAsksForAGDBWithXML(t *testing.T) {
 	c.Expect(1, []string{"this gdb does not support XML. Install a gdb with XML"}, "compare", group)
 }
 
+func TestCompareOnWindowsAsksForWSL(t *testing.T) {
+	c := clustertest.New(t, Command)
+	c.System = "windows"
+	c.InstallOnly() // a gdb would not help
+	for _, pod := range []string{"checkout-0", "checkout-1"} {
+		c.Dump(pod, time.Hour, []byte("core")).Spec.Image = "checkout:v1"
+	}
+	c.Expect(1, []string{"error: compare needs WSL"}, "compare", "checkout-0", "checkout-1")
+}
+
 func TestCompareExplainsWhatIsMissing(t *testing.T) {
 	c, group := newShop(t, 3, "\n"+`compare: {"frames": [], "calls": []}`)
 	c.Expect(1, []string{"no debug information", "--executable", "DEBUGINFOD_URLS", "store-modules"}, "compare", group)

@@ -59,6 +59,9 @@ func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.Cor
 		if errors.Is(err, debug.ErrNoXML) {
 			return nil, fmt.Errorf("%w. Install a gdb with XML, for example the package gdb of your Linux distribution", debug.ErrNoXML)
 		}
+		if errors.Is(err, debug.ErrNoSockets) {
+			return nil, fmt.Errorf("compare needs WSL (Windows Subsystem for Linux), because %w. Run it there, with the plugin for Linux", debug.ErrNoSockets)
+		}
 		if errors.Is(err, download.ErrNeedsFile) {
 			return nil, fmt.Errorf("%s cannot be compared: %w\nTo download and open it, run kubectl coredump debug %s %s",
 				dumps[i].Name, err, dumps[i].Name, s.App.Scope(s.Namespace))

@@ -20,6 +20,9 @@ import (
 	"example.io/coredump/pkg/plugin/gdbremote"
 )
 
+// ErrNoSockets is wrapped by the error of OpenRemotely on Windows.
+var ErrNoSockets = errors.New("debuggers on Windows do not support Unix sockets")
+
 // reportingReader prints errors, because a debugger reports them as missing memory.
 type reportingReader struct {
 	*fetch.Reader
@@ -37,6 +40,9 @@ func (r *reportingReader) ReadAt(b []byte, offset int64) (int, error) {
 // OpenRemotely calls run with the command line of a debugger that reads the core of files.Dump from
 // the server. The command line contains args. It returns ErrNeedsFile if this is not possible.
 func OpenRemotely(ctx context.Context, files *download.ProgramFiles, debugger string, args []string, run func(commandLine []string) error) error {
+	if files.App.System == "windows" {
+		return fmt.Errorf("%w, because %w", download.ErrNeedsFile, ErrNoSockets)
+	}
 	// An interactive debugger continues after Ctrl-C, which cancels ctx.
 	session, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()

@@ -93,6 +93,27 @@ func TestGDBWithoutXMLGetsADownloadedCore(t *testing.T) {
 	}
 }
 
+func TestDebuggersOnWindowsGetADownloadedCore(t *testing.T) {
+	_, file := stacktest.ARM64(t)
+	core := clustertest.Read(t, file)
+	c := clustertest.New(t, Command)
+	c.Dump("checkout", time.Hour, core)
+	c.System = "windows"
+	c.InstallOnly("gdb", "lldb")
+	t.Chdir(c.Dir)
+	for _, debugger := range []string{"gdb", "lldb"} {
+		var opened []byte
+		c.Exec = func(_ context.Context, p cli.Program) (err error) {
+			opened, err = os.ReadFile(p.Args[len(p.Args)-1])
+			return err
+		}
+		open(c, []string{"the whole core must be downloaded, because debuggers on Windows"}, "--debugger="+debugger)
+		if !bytes.Equal(opened, core) {
+			t.Errorf("%s opened a file with %d bytes, want the core with %d", debugger, len(opened), len(core))
+		}
+	}
+}
+
 func TestGDBOfAnotherSystemOpensTheCore(t *testing.T) {
 	_, _, core := stacktest.CrashInLibrary(t)
 	c := clustertest.New(t, Command)

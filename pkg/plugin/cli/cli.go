@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,6 +24,8 @@ import (
 type App struct {
 	genericiooptions.IOStreams
 	Config *genericclioptions.ConfigFlags
+	// System is the operating system, as in runtime.GOOS.
+	System string
 	// Now returns the local time. Compare the times of a cluster with cluster.Session.Now instead.
 	Now func() time.Time
 	// TerminalWidth returns the width of the terminal that w writes to, or 0 if w is not a
@@ -44,6 +47,7 @@ func New() *App {
 	return &App{
 		IOStreams:     genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr},
 		Config:        config,
+		System:        runtime.GOOS,
 		Now:           time.Now,
 		TerminalWidth: help.Columns,
 		Exec:          execute,

@@ -4,6 +4,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -27,6 +28,7 @@ func (c *Cluster) App() *cli.App {
 	}
 	a.Now = func() time.Time { return Now.Add(c.Elapsed + c.ClockError) }
 	a.TerminalWidth = func(io.Writer) int { return c.TerminalWidth }
+	a.System = cmp.Or(c.System, a.System)
 	a.Exec = c.Exec
 	a.ProgramCache = c.ProgramCache
 	a.PollInterval = 5 * time.Millisecond
