@@ -5,20 +5,28 @@ package download
 
 import (
 	"os/exec"
+	"path/filepath"
 	"runtime"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
 // DebuggerProgram returns gdb-multiarch instead of gdb if the dump has another architecture than
-// this machine. Debian's gdb does not support others.
+// this machine, or if this machine does not run Linux. The package gdb of Debian supports only its
+// own architecture, and a gdb for Windows often only that system.
 func DebuggerProgram(dump *v1alpha1.CoreDump, program string) string {
-	if s := dump.Status.Summary; program == "gdb" && s != nil && s.Architecture != runtime.GOARCH {
+	if program == "gdb" && isForeign(dump, runtime.GOOS, runtime.GOARCH) {
 		if _, err := exec.LookPath("gdb-multiarch"); err == nil {
 			return "gdb-multiarch"
 		}
 	}
 	return program
+}
+
+// isForeign reports whether a dump is known to be from another kind of machine than the given one.
+func isForeign(dump *v1alpha1.CoreDump, system, architecture string) bool {
+	s := dump.Status.Summary
+	return system != "linux" || s != nil && s.Architecture != architecture
 }
 
 // GDBCommand returns the beginning of each command line of gdb. gdb then reads no startup files,
@@ -34,7 +42,7 @@ func SearchOptions(debugger, root string) []string {
 	debug := below(root, debugDirectory)
 	switch debugger {
 	case "gdb":
-		return []string{"-iex", "set solib-search-path " + root, "-iex", "set debug-file-directory " + debug + ":" + debugDirectory}
+		return []string{"-iex", "set solib-search-path " + root, "-iex", "set debug-file-directory " + debug + string(filepath.ListSeparator) + debugDirectory}
 	case "lldb":
 		return []string{"-O", "settings set target.exec-search-paths " + root, "-O", "settings append target.debug-file-search-paths " + debug}
 	}

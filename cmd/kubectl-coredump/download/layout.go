@@ -7,6 +7,7 @@ import (
 	"context"
 	"debug/elf"
 	"encoding/binary"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
@@ -159,19 +160,35 @@ func hasSection(path string, names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return f.Section(name) != nil })
 }
 
-// link replaces a directory by one with a symbolic link for each name.
-func (l layout) link(dir string) {
-	_ = os.RemoveAll(dir)
-	_ = os.Mkdir(dir, 0o700)
+// symlink is a variable, so that tests can refuse links.
+var symlink = (*os.Root).Symlink
+
+// link replaces a directory by one with a symbolic link for each name. It copies a file that it
+// cannot link, because Windows requires a privilege for links. It omits the names that the file
+// system refuses.
+func (l layout) link(dir string) error {
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
 	root, err := os.OpenRoot(dir) // it does not follow the links
 	if err != nil {
-		return
+		return err
 	}
 	defer root.Close()
+	c := newCopier()
 	for _, f := range l {
+		source, err := userpath.Abs(f.source)
+		if err != nil {
+			return err
+		}
 		name := below(".", f.name)
-		if source, err := userpath.Abs(f.source); err == nil && root.MkdirAll(filepath.Dir(name), 0o700) == nil {
-			_ = root.Symlink(source, name)
+		isLinked := root.MkdirAll(filepath.Dir(name), 0o700) == nil && symlink(root, source, name) == nil
+		if isLinked {
+			continue
+		}
+		if err := c.copy(root, name, source); err != nil {
+			return err
 		}
 	}
+	return nil
 }

@@ -6,6 +6,7 @@ package download
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -29,7 +30,7 @@ type ProgramFiles struct {
 	*Downloader
 	Dump *v1alpha1.CoreDump
 	// Dir is a temporary directory that only the user can access. A debugger finds the files in the
-	// directory links below it, which contains a link for each.
+	// directory links below it, which contains a link or a copy for each.
 	Dir, Links string
 	// Executable is the path from the command line or, after Collect, of the executable that was
 	// found. It can be "".
@@ -164,7 +165,12 @@ func (p *ProgramFiles) collect(ctx context.Context, info corefile.CrashInfo, loa
 		found = append(found, foundFile{m, paths[i]})
 	}
 	p.layout = p.arrange(ctx, info, found, loaded)
-	p.layout.link(p.Links)
+	if p.forSharing { // savePrograms copies the files from their sources
+		return opened
+	}
+	if err := p.layout.link(p.Links); err != nil {
+		fmt.Fprintf(p.App.ErrOut, "warning: the debugger can lack libraries, because they cannot be linked or copied to %s: %s\n", p.Links, cli.Message(err))
+	}
 	return opened
 }
 

@@ -56,7 +56,7 @@ func (p *ProgramFiles) savePrograms(ctx context.Context, core string, wait time.
 		return err
 	}
 	defer dir.Close()
-	c := &copier{copies: map[string]string{}, bytesLeft: maxModules}
+	c := newCopier()
 	err = fetch.Directory(dir, filepath.Base(core)+filesSuffix, func(root *os.Root) error { return c.copyAll(ctx, root, p) })
 	if err != nil {
 		return p.Explain(ctx, fmt.Errorf("save the programs: %w", err), dir.Name(), false)
@@ -107,6 +107,8 @@ type copier struct {
 	// refused has the errors of the names that the file system does not accept.
 	refused []error
 }
+
+func newCopier() *copier { return &copier{copies: map[string]string{}, bytesLeft: maxModules} }
 
 // copyAll writes the executable and the sysroot of p to an empty directory.
 func (c *copier) copyAll(ctx context.Context, root *os.Root, p *ProgramFiles) error {
