@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-
-	"example.io/coredump/pkg/util/bytesize"
 )
 
 // openPrivate opens a file for reading and writing, and creates it if necessary. An existing file
@@ -80,23 +78,6 @@ func publish(dir *os.Root, from, to string) error {
 	}
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w: %s", ErrExists, to)
-	}
-	return err
-}
-
-// checkSpace returns ErrNoSpace unless the file system of f has at least need free bytes.
-func checkSpace(f *os.File, need int64) error {
-	free, ok := freeBytes(f)
-	if !ok || free >= need {
-		return nil
-	}
-	return fmt.Errorf("%w: about %s needed, %s free", ErrNoSpace, bytesize.Phrase(need), bytesize.Phrase(free))
-}
-
-// localError converts an error of a local file to ErrNoSpace if the file system is full.
-func localError(err error) error {
-	if err != nil && noSpace(err) && !errors.Is(err, ErrNoSpace) {
-		return fmt.Errorf("%w: %w", ErrNoSpace, err)
 	}
 	return err
 }

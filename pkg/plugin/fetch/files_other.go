@@ -15,5 +15,3 @@ func private(fs.FileInfo) bool { return true }
 func lock(*os.File) error { return nil }
 
 func freeBytes(*os.File) (int64, bool) { return 0, false }
-
-func noSpace(error) bool { return false }

@@ -39,7 +39,3 @@ func freeBytes(f *os.File) (n int64, ok bool) {
 	}
 	return int64(min(uint64(st.Bavail), 1<<62/uint64(st.Bsize))) * int64(st.Bsize), true
 }
-
-func noSpace(err error) bool {
-	return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
-}
