@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 	"unicode"
@@ -84,16 +85,18 @@ func (c *Cluster) Expect(code int, texts []string, args ...string) {
 	}
 }
 
+// fullDisk is like /dev/full, which macOS lacks.
+type fullDisk struct{}
+
+func (fullDisk) Write([]byte) (int, error) {
+	return 0, &os.PathError{Op: "write", Path: "/dev/stdout", Err: syscall.ENOSPC}
+}
+
 // ExpectFullDisk runs a command line that writes its output to a full disk, and checks that it
 // fails: a script must not continue with a part of the output.
 func (c *Cluster) ExpectFullDisk(args ...string) {
 	c.Helper()
-	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
-	if err != nil {
-		c.Fatal(err)
-	}
-	defer full.Close()
-	c.stdout = full
+	c.stdout = fullDisk{}
 	c.Expect(7, []string{"no space left"}, args...)
 	c.stdout = nil
 }
