@@ -97,9 +97,24 @@ func TestLargeFramesAreNotDecompressedInParallel(t *testing.T) {
 	dir.wantOnly("x.core", content)
 }
 
+// occupied returns the number of bytes that a file takes on the disk.
+func occupied(t *testing.T, path string) int64 {
+	t.Helper()
+	var st unix.Stat_t
+	required.NoError(t, unix.Stat(path, &st))
+	return st.Blocks * 512
+}
+
 func TestPagesOfZerosTakeNoDiskSpace(t *testing.T) {
-	content := make([]byte, 8<<20)
-	copy(content[5<<20:], "something")
+	const size, offset, data = 8 << 20, 5 << 20, "something"
+	content := make([]byte, size)
+	copy(content[offset:], data)
+	// Some file systems have only large holes, like APFS, so the limit depends on a file with holes.
+	reference, err := os.Create(filepath.Join(t.TempDir(), "reference"))
+	required.NoError(t, err)
+	_, err = reference.WriteAt([]byte(data), offset)
+	required.NoError(t, errors.Join(err, reference.Truncate(size), reference.Sync(), reference.Close()))
+	limit := occupied(t, reference.Name()) + 512<<10
 	for _, compressed := range []bool{true, false} {
 		object := content
 		if compressed {
@@ -110,12 +125,8 @@ func TestPagesOfZerosTakeNoDiskSpace(t *testing.T) {
 			t.Fatal(err)
 		}
 		dir.wantOnly("x.core", content)
-		var st unix.Stat_t
-		if err := unix.Stat(filepath.Join(dir.path, "x.core"), &st); err != nil {
-			t.Fatal(err)
-		}
-		if n := st.Blocks * 512; n > 1<<20 {
-			t.Errorf("compressed %v: the file occupies %d bytes", compressed, n)
+		if n := occupied(t, filepath.Join(dir.path, "x.core")); n > limit {
+			t.Errorf("compressed %v: the file occupies %d bytes, want at most %d", compressed, n, limit)
 		}
 	}
 }
