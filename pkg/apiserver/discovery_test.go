@@ -58,3 +58,22 @@ func TestOpenAPIContainsTheTypes(t *testing.T) {
 		}
 	}
 }
+
+// Up to Kubernetes 1.29, such a kind would have two definitions in the schema of the cluster.
+func TestOpenAPIV2DefinesNoKindOfKubernetes(t *testing.T) {
+	t.Parallel()
+	var schema struct {
+		Definitions map[string]struct {
+			Kinds []metav1.GroupVersionKind `json:"x-kubernetes-group-version-kind"`
+		}
+	}
+	start(t, withOpenAPI).get("admin", "/openapi/v2", &schema)
+	if len(schema.Definitions["io.example.coredump.v1alpha1.CoreDump"].Kinds) != 1 {
+		t.Error("CoreDump has no kind, want one for kubectl explain")
+	}
+	for name, definition := range schema.Definitions {
+		if !strings.HasPrefix(name, "io.example.coredump.") && len(definition.Kinds) > 0 {
+			t.Errorf("%s has the kinds %v, want none", name, definition.Kinds)
+		}
+	}
+}
