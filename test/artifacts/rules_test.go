@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -226,6 +227,20 @@ func TestFailedScrapeDoesNotRepeatTheCrashesOfEarlierDays(t *testing.T) {
 	t.Parallel()
 	crashes := map[string]string{`coredump_nodehandler_crashes_total{workload="deployment/a"}`: "4+0x11 stale 4+0x287"}
 	checkQueries(t, queryTest("a day after the scrape", crashes, "coredump:crashes:increase1d", "25h", nil))
+}
+
+// Each node has a series with the labels _other, even without a crash.
+func TestRuleForNewGroupsReadsNoWeeksOfNodesWithoutACrash(t *testing.T) {
+	t.Parallel()
+	rules, err := os.ReadFile(rulesFile)
+	required.NoError(t, err)
+	weeks := regexp.MustCompile(`last_over_time\([^()]*\[14d\][^()]*\)`).Find(rules)
+	metrics := map[string]string{
+		`coredump_nodehandler_group_crashes_total{instance="idle",namespace="_other",workload="_other",group="_other"}`:  "0x24",
+		`coredump_nodehandler_group_crashes_total{instance="busy",namespace="shop",workload="deployment/a",group="a-1"}`: "1x24",
+	}
+	query := fmt.Sprintf("count by (instance) (%s)", weeks)
+	checkQueries(t, queryTest("only the node with a crash", metrics, query, "2h", map[string]int{`{instance="busy"}`: 1}))
 }
 
 // In these tests, a CronJob fails in the same way in each run. Its node either stays, or is new and
