@@ -27,17 +27,25 @@ func TestDocumentedDownloadsReturnTheCore(t *testing.T) {
 	c := core{namespace: ns, pod: "checkout", container: "app", seed: 1, size: 1 << 20}
 	d := f.dump(t, c)
 	work := t.TempDir()
-	pair := f.curl(t, user).pair
-	for name, path := range map[string]string{"ca.crt": f.cluster.CA(), "me.crt": pair.Cert, "me.key": pair.Key} {
-		required.NoError(t, os.Symlink(path, filepath.Join(work, name)))
+	logIn := func(user string) {
+		pair := f.curl(t, user).pair
+		shell(t, work, "", fmt.Sprintf("cp %s ca.crt && cp %s me.crt && cp %s me.key", f.cluster.CA(), pair.Cert, pair.Key))
 	}
 
 	const document = "docs/api.md"
 	page, err := os.ReadFile(filepath.Join(f.repo, document))
 	required.NoError(t, err)
 	prepare := fmt.Sprintf("SERVER=%s; NAME=%s; exec >>output\n", f.cluster.Server, d.Name)
-	for _, m := range regexp.MustCompile("(?s)```console\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
-		f.run(t, document, config, work, prepare+strings.ReplaceAll(m[1], "/shop/", "/"+ns+"/"))
+	text := strings.ReplaceAll(string(page), "/shop/", "/"+ns+"/")
+
+	// If curl saved the refusal, the next attempt would resume behind it.
+	logIn("downloads-mallory")
+	resume := regexp.MustCompile("(?s)```console\n(curl .*?)```").FindStringSubmatch(text)[1]
+	contains(t, shell(t, work, "", prepare+resume+`echo "exit code $?" >&2`), "exit code 22")
+
+	logIn(user)
+	for _, m := range regexp.MustCompile("(?s)```console\n(.*?)```").FindAllStringSubmatch(text, -1) {
+		f.run(t, document, config, work, prepare+m[1])
 	}
 	contains(t, shell(t, work, "", "zstd -dc core.zst | sha256sum"), c.sum())
 	contains(t, shell(t, work, "", "cat output"), `"url":`, c.sum())
