@@ -78,6 +78,23 @@ func TestDocumentedFlagKeepsTheUninstallerOutOfRenderedManifests(t *testing.T) {
 	}
 }
 
+// Without a version, Helm assumes a recent cluster, and adds fields that an old one refuses.
+func TestDocumentedFlagRendersManifestsForAnOldCluster(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../docs/install.md")
+	required.NoError(t, err)
+	flag := regexp.MustCompile(`--kube-version=[\d.]+`).Find(page)
+	if flag == nil {
+		t.Fatal("install.md has no --kube-version for helm template, want one")
+	}
+	all := jsonText(t, render(t, string(flag), "--set=capture.mode=socket"))
+	for _, field := range []string{"appArmorProfile", "recursiveReadOnly"} {
+		if strings.Contains(all, field) {
+			t.Errorf("with %s, the chart has the field %s, want only those of that version", flag, field)
+		}
+	}
+}
+
 // installations returns the flags of each installation in a document, for the chart in this
 // directory.
 func installations(t *testing.T, document string) (all [][]string) {
