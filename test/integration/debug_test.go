@@ -140,6 +140,9 @@ spec: {policyName: range-of-ids, validationActions: [Deny]}
 // The pod without IDs still has the Pod Security level restricted, which requires runAsNonRoot.
 func TestDebugPodIsAdmittedWhereItsUserIsRefused(t *testing.T) {
 	f := &shared
+	if !strings.Contains(f.admin(t, "get", "--raw", "/apis/admissionregistration.k8s.io/v1"), "validatingadmissionpolicies") {
+		t.Skip("NOT TESTED: needs the admission policies of Kubernetes 1.30")
+	}
 	ns := f.namespace(t, "range-of-ids")
 	f.pod(t, ns, "web-0", "app")
 	f.dump(t, core{namespace: ns, pod: "web-0", container: "app", seed: 1})
