@@ -268,7 +268,9 @@ build_minio() {
   micromamba create --quiet --yes --prefix="$1" --file=environment.yaml >&2
 }
 
-build_lldb() { build_minio "$1"; }
+build_lldb() {
+  micromamba create --quiet --yes --prefix="$1" --file=environment.yaml >&2
+}
 
 build_ceph-trixie() { ./download.sh "$1" trixie >&2; }
 build_ceph-unstable() { ./download.sh "$1" unstable >&2; }
