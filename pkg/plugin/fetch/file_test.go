@@ -109,7 +109,7 @@ func TestPagesOfZerosTakeNoDiskSpace(t *testing.T) {
 	const size, offset, data = 8 << 20, 5 << 20, "something"
 	content := make([]byte, size)
 	copy(content[offset:], data)
-	// Some file systems have only large holes, like APFS, so the limit depends on a file with holes.
+	// APFS has only large holes, so the limit depends on a file with the same holes.
 	reference, err := os.Create(filepath.Join(t.TempDir(), "reference"))
 	required.NoError(t, err)
 	_, err = reference.WriteAt([]byte(data), offset)
