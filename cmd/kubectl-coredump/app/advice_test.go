@@ -230,6 +230,8 @@ func TestHeapDumpInAnEmptyDirIsSavedBeforeThePodChanges(t *testing.T) {
 		"earlier file": {fullJavaHeap, begun + exists, tmp, "",
 			saves(failed+exists+". That file can be an earlier heap dump."+deletes+"\nTo keep that file", "/tmp", "/tmp/a.hprof", "")},
 		"full disk": {fullJavaHeap, begun + "Dump file is incomplete: No space left", tmp, "", []string{failed + "Dump file is incomplete: No space left", next}},
+		"long error": {fullJavaHeap, begun + "Unable to create /" + strings.Repeat("x", 300) + ": No space left", tmp, "",
+			[]string{failed + "Unable to create /" + strings.Repeat("x", 110) + "..." + strings.Repeat("x", 113) + ": No space left", next}},
 		"ended pod": {fullJavaHeap, whole("/tmp/a.hprof"), tmp, corev1.PodFailed, []string{next}},
 	} {
 		c := clustertest.New(t, Command)

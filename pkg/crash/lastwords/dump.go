@@ -190,7 +190,7 @@ func Relayed(log []byte, pid int64) (texts []string, ok bool) {
 			break
 		}
 		if !l.Stdout && !l.Empty() {
-			texts = append(texts, l.Head())
+			texts = append(texts, shown(l))
 		}
 	}
 	return texts, true

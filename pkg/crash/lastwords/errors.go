@@ -64,7 +64,7 @@ func LastBefore(log []byte, n int, t time.Time) (texts []string) {
 	lines := logline.Last(log, Window)
 	for i, l := range slices.Backward(lines) {
 		if len(texts) < n && l.Time.Before(t) && !isFrame(logline.Read(l), lines[:i]) {
-			texts = slices.Insert(texts, 0, l.Head())
+			texts = slices.Insert(texts, 0, shown(l))
 		}
 	}
 	return texts

@@ -6,6 +6,7 @@ package lastwords
 import (
 	"os"
 	"reflect"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -148,6 +149,16 @@ func TestHarmlessErrorGivesNoClassToAnotherOne(t *testing.T) {
 func TestEndReturnsTheLastLines(t *testing.T) {
 	if got, want := End([]byte(stderr("a\nb\n\nc\nd\n--"))), []string{"b", "c", "d"}; !slices.Equal(got, want) {
 		t.Errorf("the end is %q, want %q", got, want)
+	}
+}
+
+func TestLastLinesKeepTheirEnd(t *testing.T) {
+	log := []byte(logOf(1, "stderr", "\x1b[31mbegin "+strings.Repeat("x", 500)+" end\x1b[0m"))
+	relayed, _ := Relayed(append([]byte(stderr("Child (7) Panic at: noon")), log...), 7)
+	for name, lines := range map[string][]string{"End": End(log), "LastBefore": LastBefore(log, 1, crashed), "Relayed": relayed} {
+		if got := strings.Join(lines, "|"); !regexp.MustCompile(`^begin x+\.\.\.x+ end$`).MatchString(got) {
+			t.Errorf("%s returns %q, want the line without its middle and its colors", name, got)
+		}
 	}
 }
 

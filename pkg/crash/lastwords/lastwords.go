@@ -106,9 +106,14 @@ func FromAPI(log []byte) (converted []byte) {
 func End(log []byte) (texts []string) {
 	lines := slices.DeleteFunc(logline.Last(log, Window), logline.Line.Empty)
 	for _, l := range lines[max(len(lines)-maxLines, 0):] {
-		texts = append(texts, l.Head())
+		texts = append(texts, shown(l))
 	}
 	return texts
+}
+
+// shown returns a line as it was written, but without colors, and without the middle of a long one.
+func shown(l logline.Line) string {
+	return logline.Plain(logline.WithoutColors(string(l.Content))).First()
 }
 
 // Trace returns the stack trace with which a program ended at a time, or nil. It reads the last

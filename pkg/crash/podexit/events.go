@@ -13,7 +13,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/lastwords"
-	"example.io/coredump/pkg/util/safetext"
 )
 
 // The kubelet sends eventBurst Events of a pod, and then one every five minutes; see
@@ -105,7 +104,7 @@ func ReadEvents(r *Run, container string, all []corev1.Event) Events {
 		}
 		if failure := failureOf(e.Reason, e.Message); failure != "" && !e.FirstTimestamp.After(r.Finished) {
 			found.Failure = failure
-			found.FailureMessage = safetext.Line(e.Message, maxMessage)
+			found.FailureMessage = shorten(e.Message)
 		}
 		if e.LastTimestamp.After(r.Finished.Add(-time.Second)) && slices.Contains(restartReasons, e.Reason) {
 			found.Restarted = true
@@ -192,7 +191,7 @@ func (found *Events) readProbes(r *Run, own []*corev1.Event) {
 					found.Failing = r.Finished.Sub(newest) < time.Minute
 				}
 				if strings.TrimSpace(output) != "" {
-					outputs[probe.ending] = safetext.Line(oneLine(probe.unhealthy+output), maxMessage)
+					outputs[probe.ending] = shorten(oneLine(probe.unhealthy + output))
 				}
 			}
 		}

@@ -140,7 +140,7 @@ type Log struct {
 	Words lastwords.Words `json:"words,omitzero"`
 	// SetupError is the result of lastwords.SetupError.
 	SetupError time.Time `json:"setupError,omitzero"`
-	// Last is its last line, or "".
+	// Last is the beginning of its last line, or "".
 	Last string `json:"last,omitempty"`
 	// Removed is true if the kubelet had already removed the log.
 	Removed bool `json:"removed,omitempty"`
@@ -151,7 +151,7 @@ func (e *Evidence) SetLog(text []byte, trace *logtrace.Trace) {
 	e.Log = &Log{Trace: trace, TraceTime: lastwords.TraceTime(text, trace, e.Finished), Words: lastwords.OfExit(text, e.Code, e.Finished)}
 	e.Log.SetupError = lastwords.SetupError(text, e.Log.Words.Class, e.Code, e.Finished)
 	if end := lastwords.End(text); len(end) > 0 {
-		e.Log.Last = strings.Clone(end[len(end)-1][:min(len(end[len(end)-1]), maxMessage)])
+		e.Log.Last = strings.Clone(end[len(end)-1][:min(len(end[len(end)-1]), maxMessage/4)]) // End omits the middle
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/crash/emptydir"
+	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/safetext"
 )
 
@@ -64,7 +65,7 @@ func notWrittenNote(failure string) string {
 	if failure == "" {
 		return ""
 	}
-	return "The heap dump was not written. The log says: " + safetext.Line(failure, 256)
+	return "The heap dump was not written. The log says: " + logline.Shorten(safetext.Readable(failure), 256)
 }
 
 // rescueAdvice returns at most three lines that say how to save a heap dump. It returns nil unless
