@@ -73,6 +73,27 @@ func TestFailedJobKeepsItsMessageUnlessItsRecordFits(t *testing.T) {
 	expectOutput(j.Cluster, "info", failed, "!Could not")
 }
 
+func TestJobThatRestartsItsContainerFailsAfterTheBackOff(t *testing.T) {
+	const explained, failed = "^job/export: exit code 3", "^job/export: failed"
+	for _, test := range []struct {
+		policy corev1.RestartPolicy
+		delay  time.Duration
+		want   string
+	}{
+		{corev1.RestartPolicyOnFailure, 160 * time.Second, explained},
+		{corev1.RestartPolicyOnFailure, 6 * time.Minute, explained},
+		{corev1.RestartPolicyOnFailure, 8 * time.Minute, failed},
+		{corev1.RestartPolicyNever, 160 * time.Second, failed},
+	} {
+		t.Run(string(test.policy)+" "+test.delay.String(), func(t *testing.T) {
+			j := newLostJob(t, "export")
+			j.job.Spec.Template.Spec.RestartPolicy = test.policy
+			j.failure.LastTransitionTime = before(time.Hour - test.delay)
+			expectOutput(j.Cluster, "info", test.want)
+		})
+	}
+}
+
 func TestKillAtTheDeadlineOfAJobIsNotAnEarlierCrash(t *testing.T) {
 	j := newLostJob(t, "backup")
 	j.failure.Reason = batchv1.JobReasonDeadlineExceeded

@@ -144,7 +144,11 @@ func (r *reader) recallJob(ctx context.Context, w *workload) {
 		return
 	}
 	c := &found[0]
-	if !isOwnedBy(c, job.UID) || w.condition.since.Sub(c.LastTime()).Abs() > jobDelay {
+	limit := jobDelay
+	if job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyOnFailure { // it fails at the next restart
+		limit += 5 * time.Minute // the kubelet's longest back-off
+	}
+	if !isOwnedBy(c, job.UID) || w.condition.since.Sub(c.LastTime()).Abs() > limit {
 		return
 	}
 	pod := &corev1.Pod{Spec: job.Spec.Template.Spec}
