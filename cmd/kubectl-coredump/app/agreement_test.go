@@ -191,8 +191,8 @@ func TestOverviewSaysThatItLacksTheRecordOfACrash(t *testing.T) {
 func TestCrashWithAStackQuotesNoEvent(t *testing.T) {
 	c := clustertest.New(t, Command)
 	container := corev1.ObjectReference{UID: crashingUpdate(c).New.UID, FieldPath: "spec.containers{app}"}
-	c.Events = []corev1.Event{{InvolvedObject: container, Type: corev1.EventTypeWarning, Message: "Readiness probe failed"}}
-	if c.Expect(0, nil, "info", cart); strings.Contains(c.Out.String(), "Readiness") {
+	c.Events = []corev1.Event{{InvolvedObject: container, Type: corev1.EventTypeWarning, Message: "PostStartHook failed"}}
+	if c.Expect(0, nil, "info", cart); strings.Contains(c.Out.String(), "PostStartHook") {
 		t.Errorf("info prints\n%swant no Event, because the cause is known", &c.Out)
 	}
 }

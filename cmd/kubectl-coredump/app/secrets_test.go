@@ -47,7 +47,7 @@ func plant(c *clustertest.Cluster, u clustertest.Update) {
 		ObjectMeta: clustertest.Meta("probe", time.Minute), LastTimestamp: metav1.NewTime(clustertest.Now),
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", UID: u.New.UID, FieldPath: "spec.containers{app}"},
 		Source:         corev1.EventSource{Component: "kubelet"},
-		Type:           corev1.EventTypeWarning, Reason: "Unhealthy", Message: "Readiness probe failed: " + private,
+		Type:           corev1.EventTypeWarning, Reason: "Unhealthy", Message: "Startup probe errored: " + private,
 	})
 }
 

@@ -99,6 +99,23 @@ func TestBareExitCodeHasTheNewestWarningOfItsSidecar(t *testing.T) {
 	s.Expect(4, []string{"Its sidecar app fails.", quoted}, "info", "pay")
 }
 
+func TestReadinessProbeIsNoEvidenceForAnExit(t *testing.T) {
+	for _, message := range []string{
+		"Readiness probe failed: connection refused",
+		"Readiness probe errored and resulted in unknown state: rpc error",
+		"(combined from similar events): Readiness probe errored: rpc error",
+	} {
+		s := newScene(t)
+		p := s.crash(s.ready("pay"), "bye")
+		s.warn(p, time.Second, message).InvolvedObject.FieldPath = "spec.containers{app}"
+		expectOutput(s.Cluster, "info", "pay: exit code 1", "!Readiness")
+		s.Expect(4, []string{"exit code 1"}, "info", "pay")
+		lacks(t, s.Cluster, "Readiness")
+		s.warn(p, time.Minute, "PostStartHook failed").InvolvedObject.FieldPath = "spec.containers{app}"
+		expectOutput(s.Cluster, "info", "ago: PostStartHook failed")
+	}
+}
+
 func TestPodThatLoopsBesideAReadyOneIsCounted(t *testing.T) {
 	s := newScene(t)
 	s.ready("pay")

@@ -130,7 +130,8 @@ func (r *reader) newestEvent(ctx context.Context, o metav1.Object, match func(*c
 // an earlier run, so the quote has its age, and names no cause.
 func (r *reader) quoteComplaint(ctx context.Context, w *workload) {
 	e, err := r.newestEvent(ctx, w.finding.pod, func(e *corev1.Event) bool {
-		return isComplaint(e) && strings.HasSuffix(e.InvolvedObject.FieldPath, "{"+w.Container+"}")
+		aboutReadiness := strings.Contains(e.Message, "Readiness probe ") // it never ends a container
+		return isComplaint(e) && !aboutReadiness && strings.HasSuffix(e.InvolvedObject.FieldPath, "{"+w.Container+"}")
 	})
 	if !r.Failed("Events", err) && e != nil {
 		w.event = r.quoteWithAge("Event", LastSeen(e), e.Message)
