@@ -105,6 +105,7 @@ func bestWords(all []*message, trace *logtrace.Trace, end time.Time) Words {
 		return choose(end, class, best, errorBefore(all, best))
 	}
 	errors = slices.DeleteFunc(errors, func(m *message) bool { return m.weight == weak && m.class == "" })
+	errors = slices.DeleteFunc(errors, func(m *message) bool { return m.Is(logline.Hint) && m.Index != best.Index+1 })
 	if isHeading(best.Text) || best.NamesException() {
 		return choose(end, class, best, details(all, best), errors)
 	}

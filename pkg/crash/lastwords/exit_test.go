@@ -43,6 +43,10 @@ var exits = [][2]string{
 	{stderr(refused + "\npanic: cart 7\n\ngoroutine 1 [running]:\nmain.main()\n\ta.go:1 +0x1"), "|panic: cart 7|" + refused},
 	{stderr("thread 'main' panicked at a.rs:1:2:\ncart 7\nnote: run with"), "|thread 'main' panicked at a.rs:1:2:|cart 7"},
 	{stderr("Exception in thread \"main\" a.B: b\n\tat A.f(A.java:1)\nCaused by: a.C: c\n\t... 1 more"), `|Caused by: a.C: c|Exception in thread "main" a.B: b`},
+	// A hint belongs to the line before it.
+	{stderr("HINT: the data is corrupted\nFATAL: disk is full"), "DiskFull|FATAL: disk is full"},
+	{stderr("FATAL: disk is full\nERROR: no start\nHINT: the data is corrupted"), "|FATAL: disk is full|ERROR: no start"},
+	{stderr("FATAL: disk is full\nHINT: the data is corrupted"), "|FATAL: disk is full|HINT: the data is corrupted"},
 	// The program has survived the error, or may have.
 	{stderr(refused + "\n" + requests), ""},
 	{stderr(refused + "\nINFO a\nINFO b\nINFO c"), ""},
