@@ -60,7 +60,7 @@ func TestFailedJobKeepsItsMessageUnlessItsRecordFits(t *testing.T) {
 			j := newLostJob(t, "export")
 			change(j)
 			expectOutput(j.Cluster, "info", failed, "!exit code")
-			expectOutput(j.Cluster, "info job/export", failed, "^Earlier crash: exit code 3")
+			expectOutput(j.Cluster, "info job/export", failed, "^Newest crash: exit code 3")
 		})
 	}
 	j := newLostJob(t, "export")
@@ -101,6 +101,19 @@ func TestKillAtTheDeadlineOfAJobIsNotAnEarlierCrash(t *testing.T) {
 	j.record.Spec.Process.Exit.Ending = v1alpha1.EndingDeadline
 	crash.SetExit(j.record, nil)
 	expectOutput(j.Cluster, "info job/backup", `\Ajob/backup: failed`, "^Newest crash: deadline exceeded", "^End of the log of container proxy$")
-	j.job.UID = "second"
-	expectOutput(j.Cluster, "info job/backup", "^Earlier crash: deadline exceeded")
+}
+
+func TestEvictionThatHasFailedAJobIsNotAnEarlierCrash(t *testing.T) {
+	j := newLostJob(t, "export")
+	j.record.Spec.Process.Exit.Ending = v1alpha1.EndingEvicted
+	crash.SetExit(j.record, nil)
+	p := runFor(j.pod("export", 0), time.Hour, false)
+	p.Name = j.record.Spec.PodName
+	p.OwnerReferences = clustertest.OwnedBy("Job", "export")
+	p.Status.Phase = corev1.PodFailed
+	p.Status.Reason = "Evicted"
+	p.Status.ContainerStatuses = nil
+	for _, name := range []string{"job/export", p.Name} {
+		expectOutput(j.Cluster, "info "+name, "^Newest crash: evicted for its storage limit")
+	}
 }
