@@ -113,6 +113,18 @@ func TestFaultWithoutARecordOmitsTheReasonsThatTheSpecRulesOut(t *testing.T) {
 	}
 }
 
+// Servers such as HAProxy need root for their start, so runAsUser would break them.
+func TestProgramThatDropsRootGetsTheSectionOfTheManual(t *testing.T) {
+	const section = "docs/troubleshooting.md#a-setuid-program-leaves-no-dump"
+	c := clustertest.New(t, Command)
+	c.Restarted(time.Minute).LastTerminationState.Terminated.ExitCode = 139
+	c.Expect(4, []string{section}, "info", "pay-0")
+	expectWithout(c, "runAsUser")
+	if page := clustertest.Read(t, "../../../docs/troubleshooting.md"); !strings.Contains(string(page), "\n## A setuid program leaves no dump\n") {
+		t.Errorf("info names %s, want a section that exists", section)
+	}
+}
+
 func TestFaultWithoutACoreNamesWhatModeFileNeeds(t *testing.T) {
 	needs := []string{"subPathExpr", "core_pattern", "docs/troubleshooting.md#a-core-file-is-not-uploaded"}
 	for code, want := range map[int32][]string{139: needs, 134: needs, 137: nil, 143: nil, 1: nil} {

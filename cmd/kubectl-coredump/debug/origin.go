@@ -48,9 +48,9 @@ func canRunCommands(args []string) bool {
 	return false
 }
 
-// findOrigin prints the thread and the frame that info names, and sets o.named. It returns them if
-// the debugger opens there. It returns the zero value for a script, which expects the frame that
-// the debugger selects.
+// findOrigin prints the thread and the frame with the probable bug, and sets o.named. It returns
+// them if the debugger opens there. It returns the zero value for a script, which expects the frame
+// that the debugger selects.
 func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.CoreDump) crash.Origin {
 	c := dump.PodCrash().DeepCopy()
 	paths := o.sources.SymbolPaths
@@ -71,7 +71,7 @@ func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.Co
 		if origin.Goroutine != 0 {
 			thread = fmt.Sprintf("goroutine %d", origin.Goroutine)
 		}
-		fmt.Fprintf(w, "The function that info names is %s, in %s.\n", cli.Line(crash.FormatFrame(&origin.Frames[0])), thread)
+		fmt.Fprintf(w, "Look first at %s, in %s.\n", cli.Line(crash.FormatFrame(&origin.Frames[0])), thread)
 		if isScript && o.debugger != "lldb" {
 			fmt.Fprintln(w, "With these arguments, the debugger opens at the innermost frame. To begin at that function, pipe the commands into debug.")
 		}

@@ -165,4 +165,6 @@ func TestInfoShowsTheOutputOfAProbeForARecordWithoutALog(t *testing.T) {
 	crash.Spec.Process.Exit.NeverReady = true
 	c.Expect(0, nil, "info", "pay")
 	lacks(t, c, "snapshot")
+	crash.Spec.Process.Exit.Ending = v1alpha1.EndingKubelet
+	c.Expect(0, []string{" probably stopped by the kubelet; its message in another run: Liveness"}, "info", "pay")
 }

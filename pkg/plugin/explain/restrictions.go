@@ -151,7 +151,7 @@ func (c NoDumpCauses) list() (all []noDumpCause) {
 			clause: "the process changed its user",
 			sentence: "The process dropped root and did not call prctl(PR_SET_DUMPABLE, 1), " +
 				"so its crashes have no record, or only administrators see them.",
-			step: "If it changes its user, start it as the final one with runAsUser, and remove the user from its configuration.",
+			step: "If it changes its user, allow dumps in its configuration (see docs/troubleshooting.md#a-setuid-program-leaves-no-dump).",
 		})
 	}
 	if c.CapabilityRemedy != "" {
