@@ -34,8 +34,8 @@ func TestNewestRunOfALoopDecidesAboutAFullHeap(t *testing.T) {
 		log           string
 		want, without []string
 	}{
-		"recorded run": {5 * time.Minute, heapSpace, []string{proven, "in another run: " + probe}, []string{hang}},
-		"later run":    {time.Minute, heapSpace, []string{proven, "in another run: " + probe}, []string{hang}},
+		"recorded run": {5 * time.Minute, heapSpace, []string{proven, "from another run): " + probe}, []string{hang}},
+		"later run":    {time.Minute, heapSpace, []string{proven, "from another run): " + probe}, []string{hang}},
 		"real hang":    {time.Minute, "waiting for a lock", []string{"waiting for a lock", probe, hang}, []string{"full heap"}},
 		"deleted pod":  {0, "", []string{"full heap (similar crash): java.lang.OutOfMemoryError", probe, hang}, []string{"full heap, "}},
 	} {

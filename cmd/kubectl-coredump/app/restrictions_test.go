@@ -56,7 +56,7 @@ func TestRefusalOfTheKernelHasAdviceWithAndWithoutARecord(t *testing.T) {
 }
 
 func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
-	const signal, user, file, itself = "usually follows SIGABRT", "runAsUser", "allowPrivilegeEscalation: false", "PR_SET_DUMPABLE"
+	const signal, user, file, itself = "usually follows SIGABRT", "allow dumps", "allowPrivilegeEscalation: false", "PR_SET_DUMPABLE"
 	abort := clustertest.Death{Code: 134, Reason: "Error"}
 	for name, test := range map[string]struct {
 		death        clustertest.Death
@@ -89,7 +89,7 @@ func TestRecordedFaultWithoutACoreNamesItsSignalAndTheOpenCauses(t *testing.T) {
 }
 
 func TestFaultWithoutARecordOmitsTheReasonsThatTheSpecRulesOut(t *testing.T) {
-	const user = "runAsUser, and remove the user from its configuration"
+	const user = "allow dumps in its configuration"
 	const escalation, setcap, itself = "allowPrivilegeEscalation: false", "setcap -r", "dumps off"
 	const podUser = "securityContext: {runAsUser: 1000}, "
 	app := func(security string) string { return "containers: [{name: app, securityContext: {" + security + "}}]" }

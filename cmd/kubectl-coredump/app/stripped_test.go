@@ -82,7 +82,7 @@ func TestInfoSaysHowToGetAMissingName(t *testing.T) {
 	program := stacktest.Build(t, 1)
 	group := "group/" + crashgroup.Name(c.CrashStripped("checkout", "v1", time.Hour, program, "parse"))
 	for _, name := range []string{"checkout", group} {
-		c.Expect(0, []string{"\nsymbols: server is stripped", "--symbol-path", "DEBUGINFOD_URLS", "strip -g"}, "info", name)
+		c.Expect(0, []string{"\nsymbols: server is stripped", "--symbol-path", "DEBUGINFOD_URLS.\n"}, "info", name)
 		if c.Expect(0, nil, "info", name, "--symbol-path="+program); strings.Contains(c.Out.String(), "symbols:") {
 			t.Errorf("info %s: want no hint if the function has a name:\n%s", name, &c.Out)
 		}

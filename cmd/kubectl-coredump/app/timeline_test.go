@@ -264,7 +264,7 @@ func TestLabelsOfOneRunAgree(t *testing.T) {
 	r := randomRun{errorLine: 100, stop: 119, code: 143, probe: usualProbe, last: 9, records: "all"}
 	l, _ := r.play(t)
 	text := l.ask(page, cart).text
-	if !strings.Contains(text, "The run, from") || !strings.Contains(text, "in another run: ") || strings.Contains(text, "(earlier run)") {
+	if !strings.Contains(text, "The run, from") || !strings.Contains(text, "from another run): ") || strings.Contains(text, "(earlier run)") {
 		t.Errorf("the page is\n%s\nwant the kill of its run, with the message of another run", text)
 	}
 

@@ -80,7 +80,7 @@ func TestGDBOpensAtAFaultInJNI(t *testing.T) {
 	java := append([]string{"java", "-XX:ErrorFile=" + filepath.Join(dir, "hs_err"), "-cp", dir}, stacktest.SmallJava...)
 	core := kerneltest.Core(t, []string{"MALLOC_ARENA_MAX=1"}, append(java, "Streams", library)...)
 	c := typing(t, core, "python print('opened at', gdb.selected_frame().name())\n"+corpus.BacktraceCommands)
-	checkBacktrace(c, "info names is measure from", "opened at measure", "JavaCalls::call_helper")
+	checkBacktrace(c, "Look first at measure from", "opened at measure", "JavaCalls::call_helper")
 }
 
 func FuzzHints(f *testing.F) {

@@ -49,7 +49,7 @@ func typing(t *testing.T, core, commands string) *clustertest.Cluster {
 
 func TestGDBOpensInTheThreadWithTheFirstError(t *testing.T) {
 	c := typing(t, stacktest.CrashWithHandler(t), "print currency")
-	want := []string{"info names is convert at ", `$1 = 0x`, `"CHF"`}
+	want := []string{"Look first at convert at ", `$1 = 0x`, `"CHF"`}
 	open(c, want)
 	open(c, want, "--dir="+c.Dir)
 	open(c, want, "--", "-d", c.Dir, "--directory="+c.Dir, "-q")

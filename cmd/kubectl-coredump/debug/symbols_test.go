@@ -96,7 +96,7 @@ func TestDebugSaysThatSymbolPathAddsLines(t *testing.T) {
 		{program, "", false},
 	} {
 		d.Status.Summary = &v1alpha1.CrashSummary{TID: 1, Frames: []v1alpha1.CrashFrame{{Function: "checkout_total", Address: "0x1000", Module: test.module}}}
-		open(c, []string{"The function that info names"}, strings.Fields(test.args)...)
+		open(c, []string{"Look first at "}, strings.Fields(test.args)...)
 		if got := strings.Contains(c.Err.String(), "has no debug information. For lines and variables, add --symbol-path"); got != test.want {
 			t.Errorf("debug %s for a crash in %s printed:\n%s\nwant the hint: %t", test.args, test.module, &c.Err, test.want)
 		}

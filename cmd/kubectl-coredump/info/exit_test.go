@@ -154,7 +154,7 @@ func TestInfoShowsTheOutputOfAProbeForARecordWithoutALog(t *testing.T) {
 		InvolvedObject: corev1.ObjectReference{UID: "uid-of-pay-0", FieldPath: "spec.containers{app}"},
 		Reason:         "Unhealthy", Message: "Liveness probe failed: Access denied", LastTimestamp: ago(time.Hour),
 	}}
-	c.Expect(0, []string{"; its message in another run: Liveness probe failed: Access denied\n"}, "info", "pay")
+	c.Expect(0, []string{" kubelet (message from another run): Liveness probe failed: Access denied\n"}, "info", "pay")
 	lacks(t, c, "snapshot")
 	c.Expect(0, []string{"from an earlier run"}, "info", "pay", "--facts")
 	c.Events[0].Message = "Liveness probe failed: HTTP probe failed with statuscode: 500"

@@ -29,7 +29,7 @@ func TestHealthyWorkloadGetsOneLine(t *testing.T) {
 		t.Errorf("info prints %q and %q, want only %q", &s.Out, &s.Err, want)
 	}
 	s.log(s.Objects["pods"][1].(*corev1.Pod), "current", time.Minute, "child 9 exited on signal 11 (SIGSEGV)")
-	s.Expect(4, []string{"exited on signal 11", "runAsUser"}, "info", "pay")
+	s.Expect(4, []string{"exited on signal 11", "allow dumps"}, "info", "pay")
 	lacks(t, s.Cluster, "listening")
 	s.log(s.Objects["pods"][1].(*corev1.Pod), "current", time.Minute, "[CRITICAL] WORKER TIMEOUT (pid:7)")
 	s.Expect(4, []string{"WORKER TIMEOUT"}, "info", "pay")

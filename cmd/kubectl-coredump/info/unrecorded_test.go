@@ -132,7 +132,7 @@ func TestHintForACrashedWorkerFitsThePod(t *testing.T) {
 	s.log(p, "current", time.Minute, "WARNING: [pool www] child 9 exited on signal 11 (SIGSEGV)")
 	p.Spec.SecurityContext = &corev1.PodSecurityContext{RunAsUser: new(int64(82))}
 	s.Expect(4, []string{"did not capture this pod"}, "info", "php")
-	lacks(t, s.Cluster, "runAsUser")
+	lacks(t, s.Cluster, "allow dumps")
 	p.Annotations = map[string]string{"coredump.example.io/capture": "disabled"}
 	s.Expect(4, []string{"has opted out"}, "info", "php")
 }
