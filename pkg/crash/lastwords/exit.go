@@ -105,7 +105,6 @@ func bestWords(all []*message, trace *logtrace.Trace, end time.Time) Words {
 		return choose(end, class, best, errorBefore(all, best))
 	}
 	errors = slices.DeleteFunc(errors, func(m *message) bool { return m.weight == weak && m.class == "" })
-	errors = slices.DeleteFunc(errors, func(m *message) bool { return m.Is(logline.Hint) && m.Index != best.Index+1 })
 	if isHeading(best.Text) || best.NamesException() {
 		return choose(end, class, best, details(all, best), errors)
 	}
@@ -190,14 +189,15 @@ func lastRemarks(all []*message, end time.Time) (found []*message) {
 	return found
 }
 
-// choose returns the best line, and the first other ones that do not repeat an earlier one.
+// choose returns the best line and the first other ones, without repeats and hints of other lines.
 func choose(end time.Time, class Class, best *message, others ...[]*message) Words {
 	w := Words{Class: class}
 	var seen []string
 	for _, m := range slices.Insert(slices.Concat(others...), 0, best) {
 		text := m.First()
 		key := digits.ReplaceAllString(text, "")
-		if text == "" || slices.ContainsFunc(seen, func(s string) bool { return strings.Contains(s, key) }) {
+		otherHint := m != best && m.Index != best.Index+1 && m.Is(logline.Hint)
+		if text == "" || otherHint || slices.ContainsFunc(seen, func(s string) bool { return strings.Contains(s, key) }) {
 			continue
 		}
 		if seen == nil {

@@ -47,6 +47,7 @@ var exits = [][2]string{
 	{stderr("HINT: the data is corrupted\nFATAL: disk is full"), "DiskFull|FATAL: disk is full"},
 	{stderr("FATAL: disk is full\nERROR: no start\nHINT: the data is corrupted"), "|FATAL: disk is full|ERROR: no start"},
 	{stderr("FATAL: disk is full\nHINT: the data is corrupted"), "|FATAL: disk is full|HINT: the data is corrupted"},
+	{stderr("HINT: the data is corrupted\nFATAL: context deadline exceeded"), "|FATAL: context deadline exceeded"},
 	// The program has survived the error, or may have.
 	{stderr(refused + "\n" + requests), ""},
 	{stderr(refused + "\nINFO a\nINFO b\nINFO c"), ""},
