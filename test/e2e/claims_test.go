@@ -21,6 +21,10 @@ import (
 	"example.io/coredump/test/required"
 )
 
+// foreignVolume waits for the claim of another team, and would also fit that of claim.yaml.
+const foreignVolume = `{apiVersion: v1, kind: PersistentVolume, metadata: {name: archive}, spec: {
+  nfs: {server: 127.0.0.1, path: /archive}, storageClassName: "", accessModes: [ReadWriteMany], capacity: {storage: 1Ti}}}`
+
 // TestRestrictedTenantsUseClaims runs pods of claim-pod.yaml in several namespaces. The dump
 // directory has its own small file system. TestFileModeRecipe follows such a core to gc.
 func TestRestrictedTenantsUseClaims(t *testing.T) {
@@ -112,6 +116,23 @@ func TestRestrictedTenantsUseClaims(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "the hostPath must be") {
 			t.Errorf("kubectl apply ends with %v, want the message of the policy", err)
 		}
+	})
+	t.Run("a recreated claim takes no foreign volume", func(t *testing.T) {
+		ns := f.namespace(t, "recreated")
+		claim := f.claimOf(t, ns, ns)
+		f.admin(t, "apply", "-f", claim)
+		f.admin(t, "wait", "pvc/coredump", "-n", ns, "--for=jsonpath={.status.phase}=Bound")
+		f.apply(t, foreignVolume)
+		defer f.admin(t, "delete", "pv/archive", "--wait=false")
+		f.admin(t, "wait", "pv/archive", "--for=jsonpath={.status.phase}=Available")
+		f.admin(t, "delete", "pvc/coredump", "-n", ns)
+		f.admin(t, "apply", "-f", claim)
+		await(t, func(context.Context) error {
+			if f.admin(t, "get", "events", "-n", ns, "--field-selector=reason=FailedBinding", "--output=name") == "" {
+				return fmt.Errorf("want that the claim fails to bind:\n%s", f.admin(t, "get", "pv"))
+			}
+			return nil
+		})
 	})
 	t.Run("a pod without subPathExpr gets its core", func(t *testing.T) {
 		whole := example(lab, "whole")
