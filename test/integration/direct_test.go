@@ -26,8 +26,8 @@ import (
 
 // directStep is the moment at which a test kills the node handler during a direct upload.
 type directStep struct {
-	// request matches the method and the URL of a request to the store. If it is empty, the entry has
-	// its mark, and waits for the scan.
+	// request matches the method and the URL of a request to the store. If it is empty, the entry
+	// has its mark, and waits for the scan.
 	request string
 	// answered is true if the store has executed the request.
 	answered bool
@@ -111,8 +111,8 @@ func (r *recording) killAt(t *testing.T, step directStep, h *cluster.NodeHandler
 	return c
 }
 
-// awaitMark waits until a direct upload has marked its entry. It stops corepipe, which waits for the
-// end of the process, so that the entry stays on the node.
+// awaitMark waits until a direct upload has marked its entry. It stops corepipe, which waits for
+// the end of the process, so that the entry stays on the node.
 func (r *recording) awaitMark(t *testing.T, h *cluster.NodeHandler, c *held) (resume func()) {
 	t.Helper()
 	<-c.released

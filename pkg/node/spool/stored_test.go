@@ -32,7 +32,7 @@ func TestStoredEntryDescribesTheWholeCore(t *testing.T) {
 		if o, err := e.Outcome(); err != nil || *o != (Outcome{Size: size, PromisedSize: size, Stored: true}) {
 			t.Errorf("%s: outcome = %+v, %v; want a whole, stored core", name, o, err)
 		}
-		// An earlier release reads only this file, and must not take the entry's core for the whole.
+		// An earlier release reads only this file, and must not take this core for the whole one.
 		if saved, err := e.ReadFile(OutcomeFile, maxRecord); err != nil || !bytes.Contains(saved, []byte(`ed":"`)) {
 			t.Errorf("%s: %s contains %s, want a truncated or suppressed dump; %v", name, OutcomeFile, saved, err)
 		}
