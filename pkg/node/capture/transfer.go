@@ -109,8 +109,8 @@ type transfer struct {
 	// and otherwise 0.
 	rearrangedSize int64
 
-	// name is that of the file in the entry. Without a core, it is spool.HeadFile, so that no program
-	// takes the file for a truncated core if this program is killed.
+	// name is that of the file in the entry. Without a core, it is spool.HeadFile, so that no
+	// program takes the file for a truncated core if this program is killed.
 	name   string
 	create func() (coreFile, error)
 	file   coreFile

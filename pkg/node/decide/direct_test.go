@@ -79,7 +79,8 @@ type heldCrash struct {
 	outcome spool.Outcome
 }
 
-// hold begins a crash that ends with the outcome. root is the root directory of its process, or nil.
+// hold begins a crash that ends with the outcome. root is the root directory of its process, or
+// nil.
 func (n *directNode) hold(t *testing.T, o spool.Outcome, root *os.File) *heldCrash {
 	t.Helper()
 	n.pid++
