@@ -5,6 +5,7 @@ package debug
 
 import (
 	"slices"
+	"strconv"
 
 	"example.io/coredump/cmd/kubectl-coredump/download"
 )
@@ -37,7 +38,7 @@ var debuggers = map[string]func(root, executable, core string) (options, files [
 		options = []string{"lldb", "--no-lldbinit", "-O", "settings set target.preload-symbols false"}
 		if root != "" {
 			// With its default platform, lldb loads the libraries of its own image.
-			options = append(options, "-O", "platform select --sysroot "+root+" remote-linux")
+			options = append(options, "-O", "platform select --sysroot "+strconv.Quote(root)+" remote-linux")
 		}
 		files = []string{"--core", core}
 		if executable != "" {

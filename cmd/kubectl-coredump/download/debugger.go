@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
@@ -44,7 +45,7 @@ func SearchOptions(debugger, root string) []string {
 	case "gdb":
 		return []string{"-iex", "set solib-search-path " + root, "-iex", "set debug-file-directory " + debug + string(filepath.ListSeparator) + debugDirectory}
 	case "lldb":
-		return []string{"-O", "settings set target.exec-search-paths " + root, "-O", "settings append target.debug-file-search-paths " + debug}
+		return []string{"-O", "settings set target.exec-search-paths " + strconv.Quote(root), "-O", "settings append target.debug-file-search-paths " + strconv.Quote(debug)}
 	}
 	return nil
 }
