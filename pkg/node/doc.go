@@ -27,9 +27,9 @@
 //	                                                         decide/corefiles.go
 //	dump directory                  no     no                none; only decide/corefiles.go
 //
-// The dump directory bypasses the spool because an entry needs free space. On a full disk, only a
-// direct upload can free some. Package ibmarchive reads the archives of core-dump-handler, which
-// are only uploaded.
+// The dump directory bypasses the spool because an entry needs free space. On a full disk, only an
+// upload can free some. Package ibmarchive reads the archives of core-dump-handler, which are only
+// uploaded.
 //
 // The other packages serve all of them:
 //
@@ -76,6 +76,7 @@
 //	evidence about an exit                    decide/exits.go
 //	which exits are OOM kills                 pod/memoryusage/kills.go
 //	what waits for kube-apiserver             decide/confirm.go, decide/provisional.go
+//	a core for which the disk has no space    capture/direct.go, decide/direct.go
 //	when a snapshot begins                    decide/snapshotbegin.go
 //	how tenants share captures and snapshots  pod/admission/admitter.go, spool/share.go
 //	a counter of crashes                      CaptureEnded in publish/reporting

@@ -29,7 +29,7 @@ func (t *transfer) readHead(b []byte) error {
 	switch {
 	case t.headEnd > maxHead && t.onlyHead:
 		return errLimit
-	case t.headEnd > maxHead, t.trace == nil:
+	case t.headEnd > maxHead, t.trace == nil: // nothing reads the headers, so the limit stays
 	case t.onlyHead, t.headEnd > t.free:
 		t.onlyHead = true
 		t.limit = t.headEnd

@@ -69,8 +69,11 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 		return
 	}
 	defer s.target.Close()
-	if o == nil || o.Suppressed != "" && o.Suppressed != spool.ReasonNoSpace {
-		return // there is no dump, or it is incomplete
+	if o == nil {
+		return // the dump is incomplete
+	}
+	if dropped := o.Suppressed != "" && o.Suppressed != spool.ReasonNoSpace; dropped {
+		return
 	}
 	// The volume of the pod cannot wait for an unavailable kube-apiserver.
 	if c, _ := h.confirmedContainer(s); !h.opts.Admitter.CaptureEnabled(c.AdmissionPod()) {

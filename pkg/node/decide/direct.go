@@ -123,7 +123,7 @@ func (h *Handler) refusal(j *job, core *pipedCore) string {
 }
 
 // wait blocks until the attempt has ended. If the capture has given up, it does not wait for a
-// store or a kube-apiserver that hangs. u can be nil.
+// store that hangs. u can be nil.
 func (u *directUpload) wait() {
 	if u == nil {
 		return
