@@ -42,7 +42,7 @@ def select(tid, places):
             break
     else:
         if places:
-            gdb.write('warning: gdb has not found the function that info names\n', gdb.STDERR)
+            gdb.write('warning: gdb has not found that function\n', gdb.STDERR)
     if gdb.selected_thread().num != before.num:
         gdb.execute('thread')
     elif gdb.selected_frame() == gdb.newest_frame():

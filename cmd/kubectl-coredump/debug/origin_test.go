@@ -180,5 +180,5 @@ func TestGDBSaysThatItLacksTheFunctionWithTheBug(t *testing.T) {
 	for i := range c.Dumps[0].Status.Summary.Frames {
 		c.Dumps[0].Status.Summary.Frames[i].Address = "0x10"
 	}
-	open(c, []string{"gdb has not found the function that info names"})
+	open(c, []string{"gdb has not found that function"})
 }

@@ -228,15 +228,15 @@ func TestSecondOutageAboveTheLimitGetsASummary(t *testing.T) {
 func TestLogLineNeedsTheFlagAndTheRole(t *testing.T) {
 	for _, c := range []struct{ flag, role bool }{{true, true}, {true, false}, {false, true}} {
 		s := newShop(t)
-		s.logLine = "postgres://shop:hunter2@db: <!channel> \x1b[31m" + strings.Repeat("é", 300)
+		s.logLine = "postgres://shop:hunter2@db: <!channel> \x1b[31m" + strings.Repeat("é", 300) + ": refused"
 		s.notifier.logLines = c.flag
 		s.Denied["get podcrashes/log"] = !c.role
 		s.exit(0, time.Second, "checkout")
 		s.notify()
 		got := s.notifier.alerts()[0].Annotations["log"]
 		safe := strings.HasPrefix(got, "postgres: //shop:***＠db: ‹!channel› é") && utf8.RuneCountInString(got) <= 200
-		if want := c.flag && c.role; want != safe || want == (got == "") {
-			t.Errorf("with %+v, the line is %q, want 200 escaped characters only with both", c, got)
+		if want := c.flag && c.role; want != safe || want != strings.HasSuffix(got, "é: refused") || want == (got == "") {
+			t.Errorf("with %+v, the line is %q, want 200 escaped characters from its ends only with both", c, got)
 		}
 		if requests := fmt.Sprint(s.Requests); strings.Contains(requests, "/pods/") || strings.Contains(requests, "/coredumps") {
 			t.Errorf("notify has sent the requests %s, want none for pods or dumps", requests)

@@ -12,6 +12,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -26,9 +27,9 @@ func (a *App) Print(write func(io.Writer)) error {
 }
 
 // Line returns text from a dump or a server on one line, safe for a terminal. It shows the letters
-// that a node has escaped in a record.
+// that a node has escaped in a record. A text with about 1,000 bytes or more loses its middle.
 func Line(s string) string {
-	return safetext.Short(strings.ReplaceAll(s, "\n", " "), 1000)
+	return logline.Shorten(safetext.Restore(safetext.Line(strings.ReplaceAll(s, "\n", " "), 4*len(s))), 997)
 }
 
 // Lines is like Line, and keeps the line breaks.
