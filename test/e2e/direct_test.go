@@ -28,7 +28,7 @@ import (
 // perlHeap fills 1 GiB with a text, and then reads from the address 8.
 const perlHeap = `$orders = "order 0815 is paid. "; $orders x= 2**30 / 20; unpack "p", pack "Q", 8`
 
-// TestCoreIsWholeWithoutSpace crashes Debian's perl on a node whose disk is above --min-free.
+// TestCoreIsWholeWithoutSpace crashes Debian's perl on a node with less space than --min-free.
 func TestCoreIsWholeWithoutSpace(t *testing.T) {
 	const debian = "registry.example.com/reports-base:1"
 	f := &shared

@@ -137,7 +137,7 @@ func (r *recording) process(t *testing.T, pod string, cmd *exec.Cmd) (*os.Proces
 	return cmd.Process, file
 }
 
-// held is a simulated crash whose core describes a running process, so that corepipe can read it
+// held is a simulated crash. Its core describes a running process, so that corepipe can read it
 // from the memory.
 type held struct {
 	process  *os.Process

@@ -121,7 +121,7 @@ func (c *directCrash) checkTruncated(t *testing.T, o spool.Outcome, want spool.R
 	}
 }
 
-// The truncated core has another layout, whose chunks have been read ahead.
+// The truncated core has another layout, and its chunks have been read ahead.
 func TestDirectUploadFollowsTheTruncatedCore(t *testing.T) {
 	c := newDirectCrash(t, 8<<20)
 	o := c.capture(t, direct)

@@ -124,7 +124,7 @@ func (n *directNode) finish(t *testing.T, c *heldCrash, pipe *os.File, core []by
 	return o
 }
 
-// upload handles a crash whose capture writes core to the pipe.
+// upload handles a crash, and writes core to the pipe.
 func (n *directNode) upload(t *testing.T, o spool.Outcome, core []byte) *spool.Outcome {
 	t.Helper()
 	c := n.hold(t, o, nil)
