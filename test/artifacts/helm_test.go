@@ -269,7 +269,7 @@ func TestQuickStartTurnsTheDirectUploadOff(t *testing.T) {
 	} {
 		c := pod(t, render(t, "--set="+values), "nodehandler").Spec.Containers[0]
 		off := slices.Contains(c.Env, corev1.EnvVar{Name: "COREDUMP_DIRECT_UPLOAD", Value: "false"})
-		if off != want || strings.Contains(fmt.Sprint(c.Args), "direct-upload") {
+		if off != want || strings.Contains(strings.Join(c.Args, " "), "direct-upload") {
 			t.Errorf("with %s, the node handler has %q and %v; want no flag, and COREDUMP_DIRECT_UPLOAD=false: %t", values, c.Args, c.Env, want)
 		}
 	}
