@@ -69,7 +69,7 @@ func remoteCommandLine(debugger, libraries, socket, executable string, args []st
 		options = append(options, "-O", "settings set plugin.process.gdb-remote.packet-timeout 3600",
 			"-O", "settings set interpreter.prompt-on-quit false",
 			"-O", "settings set target.process.memory-cache-line-size 4096", // the default needs eight times as many packets
-			"-o", "process connect --plugin gdb-remote unix-connect://"+socket)
+			"-o", "process connect --plugin gdb-remote "+strconv.Quote("unix-connect://"+socket))
 	} else {
 		options = append(options, "-quiet", "-iex", "set confirm off", "-iex", "set remotetimeout 3600",
 			"-iex", "set print symbol-loading brief", // omits a line for each library

@@ -60,13 +60,15 @@ func TestRecentLLDBOpensACoreWithSeveralLibraries(t *testing.T) {
 			p.Interactive = false // so that ctx ends it
 			return cli.New().Exec(ctx, p)
 		}
-		want := []string{"items=1042) at total.c:1", "main at server.c:3"}
-		open(c, want, "--download=false")
-		// On Windows, the temporary directory is below the name of the user.
-		temporary := filepath.Join(c.Dir, `First Last\AppData`)
-		required.NoError(t, os.Mkdir(temporary, 0o700))
+		// On Windows, the temporary directory is below the name of the user. The path of c.Dir is
+		// too long for a socket.
+		temporary, err := os.MkdirTemp("", `user's name\Temp`)
+		required.NoError(t, err)
+		defer os.RemoveAll(temporary)
 		t.Setenv("TMPDIR", temporary)
-		open(c, want, "--dir="+c.Dir)
+		for _, flag := range []string{"--download=false", "--dir=" + c.Dir} {
+			open(c, []string{"items=1042) at total.c:1", "main at server.c:3"}, flag)
+		}
 	})
 	t.Run("launch.json", func(t *testing.T) {
 		c := clustertest.New(t, download.Command)
