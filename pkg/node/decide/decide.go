@@ -46,7 +46,7 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	keptUnknown := s.decision.Action == capture.Keep && pod.SettingsUnknown
 	s.decision.Provisional = keptUnknown || unmarked
 	s.decision.Traces = true
-	s.decision.Direct = h.acceptsDirect(s, s.decision.Action)
+	s.decision.Direct = h.acceptsDirect(s.decision.Action)
 	h.opts.Reporter.Decided(ctx, crash.Meta.Mode, s.container, s.decision, time.Since(s.started))
 	switch s.decision.Action {
 	case capture.Keep:

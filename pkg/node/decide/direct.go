@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
+	"time"
 
 	"k8s.io/klog/v2"
 
@@ -28,18 +30,24 @@ var (
 	errRefused = errors.New("refused")
 )
 
+// commitTimeout limits the wait for a direct upload that has already released its process. A parent
+// can crash as soon as its child has ended. Tests change it.
+var commitTimeout = 2 * time.Second
+
 // directUpload is the attempt to store a core while the kernel holds its process. If it fails, the
 // entry continues with its truncated core, or without one.
 type directUpload struct {
 	core   *pipedCore
 	cancel context.CancelCauseFunc
-	done   chan struct{}
-	err    error // valid after done is closed
+	// released is true after the capture has ended.
+	released atomic.Bool
+	done     chan struct{}
+	err      error // valid after done is closed
 }
 
 // acceptsDirect returns capture.Decision.Direct for a decision with the action.
-func (h *Handler) acceptsDirect(s *session, a capture.Action) bool {
-	return a == capture.Keep && h.opts.Stream != nil && h.opts.Admitter.AllowsDirect(s.decision.Workload)
+func (h *Handler) acceptsDirect(a capture.Action) bool {
+	return a == capture.Keep && h.opts.Stream != nil
 }
 
 // Upload starts the direct upload of a core for which the spool has no space.
@@ -56,20 +64,26 @@ func (h *Handler) Upload(crash *ipc.Request, core *os.File, size int64) {
 	h.work.Go(func() {
 		defer close(u.done)
 		defer cancel(nil)
-		u.err = h.uploadDirect(ctx, s, u.core)
+		u.err = h.uploadDirect(ctx, s, u)
 	})
 }
 
 // uploadDirect makes the attempt, unless another one is running, and counts its failure.
-func (h *Handler) uploadDirect(ctx context.Context, s *session, core *pipedCore) error {
-	if !h.streaming.TryLock() {
+func (h *Handler) uploadDirect(ctx context.Context, s *session, u *directUpload) error {
+	if other := h.streaming.Load(); other != nil && other.released.Load() {
+		select {
+		case <-other.done:
+		case <-time.After(commitTimeout):
+		}
+	}
+	if !h.streaming.CompareAndSwap(nil, u) {
 		return errBusy
 	}
-	defer h.streaming.Unlock()
-	if !h.acceptsDirect(s, capture.Keep) { // the previous attempt has failed since the decision
+	defer h.streaming.Store(nil)
+	if !h.opts.Admitter.AllowsDirect(s.decision.Workload) {
 		return fmt.Errorf("%w: too many direct uploads of the workload have failed in this hour", errRefused)
 	}
-	err := h.storeDirect(ctx, s, core)
+	err := h.storeDirect(ctx, s, u.core)
 	if err != nil && !errors.Is(err, errRefused) {
 		h.opts.Admitter.DirectFailed(s.decision.Workload)
 	}
@@ -90,6 +104,9 @@ func (h *Handler) storeDirect(ctx context.Context, s *session, core *pipedCore) 
 	defer core.entry.Close()
 	if reason := h.refusal(j, core); reason != "" {
 		return fmt.Errorf("%w: %s", errRefused, reason)
+	}
+	if core.markStored, err = core.entry.PrepareStored(core.size); err != nil {
+		return err
 	}
 	programs := h.takeModules(s, true) // now, because it adds their digests to the crash context
 	core.crash = j.Crash
@@ -128,6 +145,7 @@ func (u *directUpload) wait() {
 	if u == nil {
 		return
 	}
+	u.released.Store(true)
 	if u.core.isShort() {
 		u.cancel(errShort)
 	}

@@ -10,8 +10,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 	"k8s.io/component-base/metrics/testutil"
@@ -327,14 +329,47 @@ func TestNoFourthDirectUploadAfterThreeFailures(t *testing.T) {
 	n := newDirectNode(t)
 	n.stream = func(context.Context) error { return storage.ErrUnavailable }
 	defer counted(t, "failed", 3)()
-	defer counted(t, "refused", 1)()
-	n.upload(t, lost, wholeCore)
-	n.upload(t, lost, wholeCore)
-	decided := n.hold(t, lost, nil)
-	n.upload(t, lost, wholeCore)
-	n.checkUnchanged(t, n.finish(t, decided, n.offer(t, decided), wholeCore), lost, "too many direct uploads")
-	if d := n.hold(t, lost, nil).second; d.Action != capture.Keep || d.Direct {
-		t.Errorf("the next crash gets the decision %+v, want Keep without Direct", d)
+	defer counted(t, "refused", 2)()
+	for range 3 {
+		n.upload(t, lost, wholeCore)
+	}
+	n.stream = nil // the store works again
+	for range 2 {
+		n.checkUnchanged(t, n.upload(t, lost, wholeCore), lost, "too many direct uploads")
+	}
+}
+
+// A launcher repeats the signal of its child while the store still commits that core.
+func TestDirectUploadWaitsForOneThatHasReleasedItsProcess(t *testing.T) {
+	defer func(d time.Duration) { commitTimeout = d }(commitTimeout)
+	commitTimeout = time.Hour
+	n := newDirectNode(t)
+	defer counted(t, "uploaded", 2)()
+	commit := make(chan struct{})
+	n.bucket.Before = func(op storagetest.Op, key string) error {
+		if op == storagetest.OpPut && strings.HasSuffix(key, ".json") {
+			<-commit
+		}
+		return nil
+	}
+	child := n.hold(t, lost, nil)
+	pipe := n.offer(t, child)
+	_, err := pipe.Write(wholeCore)
+	must(t, errors.Join(err, pipe.Close()))
+	committing := n.streaming.Load()
+	go committing.wait() // as after the end of its capture
+	for !committing.released.Load() {
+		runtime.Gosched()
+	}
+	parent := n.hold(t, lost, nil)
+	parentPipe := n.offer(t, parent)
+	close(commit)
+	_, err = parentPipe.Write(wholeCore)
+	must(t, errors.Join(err, parentPipe.Close()))
+	for name, c := range map[string]*heldCrash{"child": child, "parent": parent} {
+		if o, err := n.end(t, c.w, c.request, c.outcome).Outcome(); err != nil || !o.Stored {
+			t.Errorf("the %s has the outcome %+v, %v; want a stored core", name, o, err)
+		}
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"errors"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/utils/lru"
@@ -141,9 +142,9 @@ type Handler struct {
 	logTurns sync.Map
 	// extending allows one call of ExtendLog at a time, which limits their memory.
 	extending sync.Mutex
-	// streaming allows one direct upload at a time, which limits the memory, and leaves each upload
-	// enough CPU for its rate.
-	streaming sync.Mutex
+	// streaming is the running direct upload, or nil. Allowing only one limits the memory, and
+	// leaves it enough CPU for its rate.
+	streaming atomic.Pointer[directUpload]
 	started   time.Time
 	files     coreFiles
 

@@ -30,6 +30,8 @@ type pipedCore struct {
 	// started is the start of the hold.
 	started time.Time
 	opened  *upload.Opened
+	// markStored is the result of spool.Entry.PrepareStored.
+	markStored func() error
 
 	mu   sync.Mutex // locked during Read
 	read int64
@@ -63,7 +65,7 @@ func (c *pipedCore) Read(b []byte) (int, error) {
 }
 
 // Remove leaves the entry to the scan, which reports the crash first.
-func (c *pipedCore) Remove() error { return c.entry.MarkStored(c.size) }
+func (c *pipedCore) Remove() error { return c.markStored() }
 
 // isShort reports whether the capture has closed the pipe before the last byte.
 func (c *pipedCore) isShort() (short bool) {

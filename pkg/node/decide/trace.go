@@ -58,7 +58,7 @@ func (h *Handler) Traced(ctx context.Context, c *ipc.Request) capture.Decision {
 	} else if s.traced && h.opts.Exits != nil && s.identityErr == nil {
 		h.startSteps(s, repeated) // in the scan, a long log would delay the crashes of other pods
 	}
-	d.Direct = h.acceptsDirect(s, d.Action)
+	d.Direct = h.acceptsDirect(d.Action)
 	// Without space, only a direct upload stores the programs.
 	if awaitsUpload := d.Direct && !getsCore; s.traced && !awaitsUpload {
 		h.start(&s.collecting, func() { h.releaseFiles(s, getsCore) })

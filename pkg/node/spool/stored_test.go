@@ -5,8 +5,14 @@ package spool
 
 import (
 	"bytes"
+	"errors"
+	"os"
 	"path/filepath"
 	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"example.io/coredump/test/required"
 )
 
 func TestStoredEntryDescribesTheWholeCore(t *testing.T) {
@@ -22,7 +28,9 @@ func TestStoredEntryDescribesTheWholeCore(t *testing.T) {
 		w, err := s.Create(NewName(meta()))
 		must(t, err)
 		must(t, w.WriteMeta(meta()))
-		must(t, w.MarkStored(size))
+		mark, err := w.PrepareStored(size)
+		must(t, err)
+		must(t, mark())
 		must(t, finish(w))
 		_, err = s.Recover()
 		must(t, err)
@@ -40,5 +48,35 @@ func TestStoredEntryDescribesTheWholeCore(t *testing.T) {
 		if o, err := e.Outcome(); err != nil || o.Stored || o.Size == size {
 			t.Errorf("%s: with an empty mark, the outcome is %+v, %v; want that of the entry's own core", name, o, err)
 		}
+	}
+}
+
+func TestEntryCanBeMarkedAsStoredOnAFullDisk(t *testing.T) {
+	required.Root(t, "mounting a small file system needs root")
+	dir := t.TempDir()
+	must(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"))
+	defer func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) }()
+	s, err := Open(filepath.Join(dir, "spool"))
+	must(t, err)
+	defer s.Close()
+	w, err := s.Create(NewName(meta()))
+	must(t, err)
+	must(t, w.WriteMeta(meta()))
+	must(t, w.Finish(Outcome{Suppressed: ReasonNoSpace}))
+	e, err := s.Entry(w.Name())
+	must(t, err)
+	defer e.Close()
+
+	mark, err := e.PrepareStored(1 << 30)
+	must(t, err)
+	if o, err := e.Outcome(); err != nil || o.Stored {
+		t.Errorf("before the mark, the outcome is %+v, %v; want no stored core", o, err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "image"), make([]byte, 4<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
+		t.Fatalf("filling the disk returns %v, want ENOSPC", err)
+	}
+	must(t, mark())
+	if o, err := e.Outcome(); err != nil || !o.Stored {
+		t.Errorf("after the mark, the outcome is %+v, %v; want a stored core", o, err)
 	}
 }
