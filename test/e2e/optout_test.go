@@ -156,12 +156,15 @@ func TestOptOutAppliesWhileTheNodeHandlerIsDown(t *testing.T) {
 		t.Fatal("want an entry with the log directory of each Job's pod")
 	}
 	defer os.RemoveAll(waiting) // it would wait for an hour
-	await(t, func(context.Context) error {
-		if logs, _ := filepath.Glob("/var/log/pods/" + bank + "_*"); len(logs) > 0 {
-			return fmt.Errorf("the node still has %q", logs)
-		}
-		return nil
-	})
+	// Until the kubelet removes the logs of a deleted pod, the container runtime can identify it.
+	for _, ns := range []string{bank, other} {
+		await(t, func(context.Context) error {
+			if logs, _ := filepath.Glob("/var/log/pods/" + ns + "_*"); len(logs) > 0 {
+				return fmt.Errorf("the node still has %q", logs)
+			}
+			return nil
+		})
+	}
 	restore()
 	await(t, func(context.Context) error {
 		if entry := entryOf(bank); entry != "" {
