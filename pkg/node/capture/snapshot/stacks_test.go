@@ -68,6 +68,7 @@ func TestProcessThatEndsDuringTheCopyKeepsItsStacks(t *testing.T) {
 	} {
 		p := start(t, program, t.TempDir())
 		p.order(t, "fill")
+		p.waitFor(t, "State", "S") // a stack that changes after the first stop does not match its registers
 		s := p.take(t, duringCopy(func() { end(p) }))
 		if !errors.Is(s.Cut, snapshot.ErrGone) || !s.Inexact || s.AfterStacks != 0 || s.Size >= s.PromisedSize {
 			t.Errorf("%s: got %+v, want a cut core of the first stop", name, s.Result.Result)
