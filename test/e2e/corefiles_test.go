@@ -85,8 +85,8 @@ func TestWayOfCoreFiles(t *testing.T) {
 	f.checkKeysAreDocumented(t)
 }
 
-// prune runs the CronJob with a policy that has one limit for a namespace.
-func (f *fixture) prune(t *testing.T, namespace, limit string) {
+// prune makes the dumps of a namespace two days old, and runs the CronJob with limits for them.
+func (f *fixture) prune(t *testing.T, namespace, limits string) {
 	t.Helper()
 	objects, err := filepath.Glob(filepath.Join(f.store.Data(), namespace, "*/*/*"))
 	required.NoError(t, err)
@@ -96,7 +96,7 @@ func (f *fixture) prune(t *testing.T, namespace, limit string) {
 	setPolicy := func(namespaces string) {
 		f.admin(t, "patch", "configmap", policy, system, `--patch={"data": {"gc-policy.yaml": "namespaces: {`+namespaces+`}"}}`)
 	}
-	setPolicy(namespace + ": {" + limit + "}")
+	setPolicy(namespace + ": {" + limits + "}")
 	defer setPolicy("")
 	f.admin(t, "create", "job", namespace, system, "--from=cronjob/coredump-gc")
 	f.admin(t, "wait", "job/"+namespace, system, "--for=condition=Complete", "--timeout="+waitTimeout.String())

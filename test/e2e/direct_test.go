@@ -68,7 +68,7 @@ func TestCoreIsWholeWithoutSpace(t *testing.T) {
 		}
 	})
 	t.Run("gc removes it", func(t *testing.T) {
-		f.prune(t, ns, "maxBytes: 64Ki") // the compressed core has about 350 KiB
+		f.prune(t, ns, "maxAge: 1d, keepLast: 0")
 		if left, _ := filepath.Glob(filepath.Join(f.store.Data(), ns, "*/*/*")); len(left) > 0 {
 			t.Errorf("gc has kept %q, want nothing", left)
 		}
