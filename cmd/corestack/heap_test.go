@@ -13,7 +13,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"example.io/coredump/pkg/node/capture/corestack"
@@ -43,6 +42,9 @@ func buildGo(t *testing.T, source string, flags ...string) string {
 func readHeap(t *testing.T, own string, answers int, program ...string) (heap *stacktrace.Heap, err error) {
 	t.Helper()
 	cmd := exec.Command(program[0], program[1:]...)
+	// Go's profile counts all objects that are allocated during a collection as in use. On a busy
+	// machine, this garbage can exceed the leak, so the program stops for each collection.
+	cmd.Env = append(os.Environ(), "GODEBUG=gcstoptheworld=1")
 	in, err := cmd.StdinPipe()
 	must(t, err)
 	out, err := cmd.StdoutPipe()
@@ -90,6 +92,9 @@ func TestHeapProfileOfRunningProgram(t *testing.T) {
 			if f.Function != "main.remember" || filepath.Base(f.File) != "server.go" || f.Line != 26 || f.Bytes < 64<<20 || f.Bytes > 150<<20 {
 				t.Errorf("the largest function is %+v, want about 100 MiB in main.remember (server.go:26)", f)
 			}
+			if f.Bytes < heap.Bytes*3/4 {
+				t.Errorf("the profile is %+v, want most memory in the first function, and no garbage", heap)
+			}
 		})
 	}
 	for name, program := range map[string][]string{"off by the linker": {buildGo(t, "testdata/echo.go")}, "off by the program": {server, "off"}} {
@@ -102,11 +107,7 @@ func TestHeapProfileOfRunningProgram(t *testing.T) {
 	t.Run("dependency", func(t *testing.T) {
 		heap, err := readHeap(t, own, 2, server, "dependency")
 		must(t, err)
-		// The garbage of one slow collection can exceed this small leak, so any rank is right.
-		inCodec := func(f stacktrace.HeapFunction) bool {
-			return f.Function == "main.keepMessage" && f.Dependency == "codec"
-		}
-		if !slices.ContainsFunc(heap.Functions, inCodec) || heap.Goroutines != nil {
+		if f := heap.Functions[0]; f.Function != "main.keepMessage" || f.Dependency != "codec" || heap.Goroutines != nil {
 			t.Errorf("ReadHeap = %+v, want main.keepMessage inside codec, and no goroutines", heap)
 		}
 	})
