@@ -21,7 +21,27 @@ import (
 func SlowFile(t testing.TB, name string, size int64) (end func()) {
 	t.Helper()
 	required.NoError(t, os.WriteFile(name, nil, 0o600))
-	return SlowMount(t, name, unix.S_IFREG|0o444, size)
+	end = SlowMount(t, name, unix.S_IFREG|0o444, size)
+	if err := refusePolling(name); err != nil {
+		end()
+		t.Fatalf("poll %s: %v", name, err)
+	}
+	return end
+}
+
+// refusePolling lets the kernel learn that the file system cannot poll, so that it never asks
+// again. Otherwise os.Open would ask, in a system call that Go cannot preempt. A garbage collection
+// would then wait for that call, and the server, which is a goroutine, for the collection.
+func refusePolling(name string) error {
+	fd, err := unix.Open(name, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd)
+	for err = unix.EINTR; err == unix.EINTR; {
+		_, err = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
+	}
+	return err
 }
 
 // SlowMount mounts a file system that never responds to reads and lookups. Its root has the given
