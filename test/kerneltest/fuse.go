@@ -38,10 +38,7 @@ func refusePolling(name string) error {
 		return err
 	}
 	defer unix.Close(fd)
-	for err = unix.EINTR; err == unix.EINTR; {
-		_, err = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
-	}
-	return err
+	return pollInput(fd, 0)
 }
 
 // SlowMount mounts a file system that never responds to reads and lookups. Its root has the given

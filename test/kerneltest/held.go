@@ -57,11 +57,7 @@ func hold(t testing.TB, fifo string, env, program []string) *Held {
 		}
 		h.ended <- err // only now, because the test can then use the fifo for another process
 	}()
-	err = unix.EINTR
-	for err == unix.EINTR { // until the core begins; the end of the file would be reported before
-		_, err = unix.Poll([]unix.PollFd{{Fd: int32(stream), Events: unix.POLLIN}}, -1)
-	}
-	required.NoError(t, err)
+	required.NoError(t, pollInput(stream, -1)) // until the core begins; the end of the file would be reported before
 	if h.Core, err = os.Create(filepath.Join(t.TempDir(), "core")); err != nil {
 		t.Fatal(err)
 	}
@@ -85,6 +81,15 @@ func hold(t testing.TB, fifo string, env, program []string) *Held {
 		h.Pages.Close()
 	})
 	return h
+}
+
+// pollInput waits until fd is readable, for at most timeout milliseconds, or for ever with -1.
+func pollInput(fd, timeout int) error {
+	for {
+		if _, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, timeout); err != unix.EINTR {
+			return err
+		}
+	}
 }
 
 // Finish copies the rest of the core, and waits until the process has ended.
