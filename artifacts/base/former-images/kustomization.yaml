@@ -30,11 +30,11 @@ configurations:
 
 patches:
 - target: {kind: FormerImage, name: ".*/apiserver:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.11.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.12.0"}]'
 - target: {kind: FormerImage, name: ".*/gc:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.11.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/gc:v0.12.0"}]'
 - target: {kind: FormerImage, name: ".*/nodehandler:.*"}
-  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.11.0"}]'
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/nodehandler:v0.12.0"}]'
 - target: {kind: FormerNameAndTag, name: ".*/apiserver:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "registry.example/io/coredump/apiserver:v0.1.0"}]'
 - target: {kind: FormerNameAndTag, name: ".*/gc:.*"}
@@ -119,11 +119,19 @@ patches:
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.10.0"}]'
 - target: {kind: FormerTag010, name: ".*/kubectl-coredump:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.10.0"}]'
-- target: {kind: UnchangedImage, name: ".*/apiserver:.*"}
+- target: {kind: FormerTag011, name: ".*/apiserver:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.11.0"}]'
-- target: {kind: UnchangedImage, name: ".*/gc:.*"}
+- target: {kind: FormerTag011, name: ".*/gc:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.11.0"}]'
-- target: {kind: UnchangedImage, name: ".*/nodehandler:.*"}
+- target: {kind: FormerTag011, name: ".*/nodehandler:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.11.0"}]'
-- target: {kind: UnchangedImage, name: ".*/kubectl-coredump:.*"}
+- target: {kind: FormerTag011, name: ".*/kubectl-coredump:.*"}
   patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.11.0"}]'
+- target: {kind: UnchangedImage, name: ".*/apiserver:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/apiserver:v0.12.0"}]'
+- target: {kind: UnchangedImage, name: ".*/gc:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/gc:v0.12.0"}]'
+- target: {kind: UnchangedImage, name: ".*/nodehandler:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/nodehandler:v0.12.0"}]'
+- target: {kind: UnchangedImage, name: ".*/kubectl-coredump:.*"}
+  patch: '[{"op": "replace", "path": "/metadata/name", "value": "coredump.invalid/kubectl-coredump:v0.12.0"}]'

@@ -4,37 +4,37 @@
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/apiserver:v0.11.0
+  name: coredump.invalid/apiserver:v0.12.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/gc:v0.11.0
+  name: coredump.invalid/gc:v0.12.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerImage
 metadata:
-  name: coredump.invalid/nodehandler:v0.11.0
+  name: coredump.invalid/nodehandler:v0.12.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/apiserver:v0.11.0
+  name: registry.example/io/coredump/apiserver:v0.12.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/gc:v0.11.0
+  name: registry.example/io/coredump/gc:v0.12.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerNameAndTag
 metadata:
-  name: registry.example/io/coredump/nodehandler:v0.11.0
+  name: registry.example/io/coredump/nodehandler:v0.12.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
@@ -76,7 +76,7 @@ metadata:
 apiVersion: kustomize.coredump.example.io/v1
 kind: FormerTag002
 metadata:
-  name: coredump.invalid/kubectl-coredump:v0.11.0
+  name: coredump.invalid/kubectl-coredump:v0.12.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
@@ -272,25 +272,49 @@ metadata:
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag011
 metadata:
   name: coredump.invalid/apiserver:v0.10.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag011
 metadata:
   name: coredump.invalid/gc:v0.10.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag011
 metadata:
   name: coredump.invalid/nodehandler:v0.10.0
   annotations: {config.kubernetes.io/local-config: "true"}
 ---
 apiVersion: kustomize.coredump.example.io/v1
-kind: UnchangedImage
+kind: FormerTag011
 metadata:
   name: coredump.invalid/kubectl-coredump:v0.10.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/apiserver:v0.11.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/gc:v0.11.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/nodehandler:v0.11.0
+  annotations: {config.kubernetes.io/local-config: "true"}
+---
+apiVersion: kustomize.coredump.example.io/v1
+kind: UnchangedImage
+metadata:
+  name: coredump.invalid/kubectl-coredump:v0.11.0
   annotations: {config.kubernetes.io/local-config: "true"}

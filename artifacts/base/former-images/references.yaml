@@ -13,6 +13,7 @@ images:
 - {kind: FormerTag008, path: metadata/name}
 - {kind: FormerTag009, path: metadata/name}
 - {kind: FormerTag010, path: metadata/name}
+- {kind: FormerTag011, path: metadata/name}
 - {kind: UnchangedImage, path: metadata/name}
 nameReference:
 - kind: FormerImage
@@ -41,6 +42,8 @@ nameReference:
 - kind: FormerTag009
   fieldSpecs: *images
 - kind: FormerTag010
+  fieldSpecs: *images
+- kind: FormerTag011
   fieldSpecs: *images
 - kind: UnchangedImage
   fieldSpecs: *images

@@ -13,7 +13,7 @@ import (
 // 6761), so a node cannot pull a foreign image. "make set-version" changes Version.
 const (
 	Registry = "coredump.invalid"
-	Version  = "v0.11.0"
+	Version  = "v0.12.0"
 )
 
 // FormerTags were the default tags of earlier releases, so overlays and values contain them. The
@@ -29,6 +29,7 @@ var FormerTags = []string{
 	"v0.8.0",
 	"v0.9.0",
 	"v0.10.0",
+	"v0.11.0",
 }
 
 // Program is a program of this project with its own image.
