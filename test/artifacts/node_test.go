@@ -277,8 +277,10 @@ func TestUninstallMountsTheParentsOfAllDirectories(t *testing.T) {
 			t.Errorf("%s: ValidateArgs(%q) = %v, want success exactly for the containers uninstall and wait",
 				c.Name, c.Args, err)
 		}
-		if len(c.SecurityContext.Capabilities.Add) != 0 || !*c.SecurityContext.ReadOnlyRootFilesystem {
-			t.Errorf("%s: security context = %v, want no added capabilities and a read-only root", c.Name, c.SecurityContext)
+		// A pod can change the owner of the files in the dump directory.
+		want := map[string][]corev1.Capability{"uninstall": {"DAC_OVERRIDE", "FOWNER"}}[c.Name]
+		if s := c.SecurityContext; !slices.Equal(s.Capabilities.Add, want) || !*s.ReadOnlyRootFilesystem {
+			t.Errorf("%s: security context = %v, want the capabilities %q and a read-only root", c.Name, s, want)
 		}
 		if !strings.HasPrefix(c.Image, "coredump.invalid/nodehandler:") {
 			t.Errorf("%s: image %s", c.Name, c.Image)

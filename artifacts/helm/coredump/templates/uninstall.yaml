@@ -65,15 +65,15 @@ spec:
           requests: {cpu: 10m, memory: 32Mi}
           limits: {memory: 64Mi}
         securityContext:
-          # The files belong to root, so root can remove them without capabilities. If you add
-          # --purge to args, also add DAC_OVERRIDE and FOWNER, because quarantined files belong to
-          # the users of the crashed processes.
+          # The files in the dump directory can belong to any user, for example after a pod has run
+          # "chown -R" on it. DAC_OVERRIDE and FOWNER are needed to read and remove them.
           runAsUser: 0
           runAsGroup: 0
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities:
             drop: [ALL]
+            add: [DAC_OVERRIDE, FOWNER]
         # The parent directories. A mounted directory cannot be removed itself.
         volumeMounts:
         {{- range $i, $path := $parents }}
