@@ -222,6 +222,28 @@ func TestMetricsAreWrittenAndPushed(t *testing.T) {
 	e.contains(e.log, "Failed to write or push the metrics")
 }
 
+func TestPasswordOfThePushgatewayIsNotPrinted(t *testing.T) {
+	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, password, _ := r.BasicAuth(); password == "SECRET" {
+			w.WriteHeader(http.StatusTeapot)
+		}
+	}))
+	defer gateway.Close()
+	host := gateway.Listener.Addr().String()
+	for url, want := range map[string]string{
+		"http://alice:SECRET@" + host:   "418 while pushing to http://xxxxx@" + host,
+		"http://alice:SECRET/x@" + host: "must be an http or https URL",
+		"alice:SECRET@" + host:          "must be an http or https URL",
+	} {
+		e := newEnvironment(t)
+		e.run("--max-age=30d", "--push-gateway="+url)
+		output := e.log + e.out
+		if strings.Contains(output, "SECRET") || !strings.Contains(output, want) {
+			t.Errorf("with %s, gc printed %q, want %q and no password", url, output, want)
+		}
+	}
+}
+
 func TestHelpListsExitCodesAndFlags(t *testing.T) {
 	e := newEnvironment(t)
 	if code := e.runContext(t.Context(), "--help"); code != exitDone {

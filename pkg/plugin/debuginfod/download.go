@@ -17,9 +17,13 @@ import (
 
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/util/atomicfile"
+	"example.io/coredump/pkg/util/safetext"
 )
 
-var errSlow = errors.New("the server sent less than 100 KiB within DEBUGINFOD_TIMEOUT")
+var (
+	errSlow       = errors.New("the server sent less than 100 KiB within DEBUGINFOD_TIMEOUT")
+	errInvalidURL = errors.New("the URL is invalid; in a password, write characters such as / and % as %2F and %25")
+)
 
 // fileClient serves the URLs of files. Servers cannot redirect to it.
 var fileClient = &http.Client{Transport: http.NewFileTransport(http.Dir("/"))}
@@ -45,7 +49,7 @@ func (f *Finder) download(ctx context.Context, url, path string) error {
 func (f *Finder) get(ctx context.Context, url, path string, p *progress) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return err
+		return errInvalidURL // err can quote a part of the password
 	}
 	client := fileClient
 	headerErr := error(nil)
@@ -55,7 +59,7 @@ func (f *Finder) get(ctx context.Context, url, path string, p *progress) error {
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return err
+		return errors.Unwrap(err) // a *url.Error names the last URL, which is presigned after some redirects
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
@@ -131,7 +135,7 @@ func (f *Finder) fetch(ctx context.Context, buildID, kind string) (*stacktrace.M
 	for _, server := range f.Servers {
 		url := strings.TrimSuffix(server, "/") + "/buildid/" + buildID + "/" + kind
 		if _, slow := f.slow.Load(server); slow {
-			failed = append(failed, fmt.Errorf("skip %s: %w", server, errSlow))
+			failed = append(failed, fmt.Errorf("skip %s: %w", safetext.RedactURLs(server), errSlow))
 			continue
 		}
 		err := f.download(ctx, url, path)
@@ -139,14 +143,15 @@ func (f *Finder) fetch(ctx context.Context, buildID, kind string) (*stacktrace.M
 			f.slow.Store(server, true)
 		}
 		if err != nil {
-			failed = append(failed, fmt.Errorf("download %s: %w", url, err))
+			failed = append(failed, fmt.Errorf("download %s: %w", safetext.RedactURLs(url), err))
 			continue
 		}
 		m, closer, err := open(path, buildID)
 		if err == nil {
 			return m, closer, nil
 		}
-		failed = append(failed, fmt.Errorf("download %s: %w", url, errors.Join(err, os.Remove(path))))
+		err = errors.Join(err, os.Remove(path))
+		failed = append(failed, fmt.Errorf("download %s: %w", safetext.RedactURLs(url), err))
 	}
 	return nil, nil, errors.Join(failed...)
 }

@@ -4,6 +4,7 @@
 package debuginfod
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,8 +14,6 @@ import (
 	"time"
 )
 
-// silentServer returns the URL of a server that accepts connections and never responds, and the
-// number of connections.
 // A server that stops sending is not used again.
 func TestFindSkipsSlowServers(t *testing.T) {
 	_, debug, buildID := build(t)
@@ -85,4 +84,43 @@ func TestFindSendsHeadersFromFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	find(t, FromEnvironment(), buildID)
+}
+
+func TestErrorsDoNotContainCredentials(t *testing.T) {
+	stopped := httptest.NewServer(http.NotFoundHandler())
+	stopped.Close()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		user, password, _ := r.BasicAuth()
+		switch behavior, _, _ := strings.Cut(r.URL.Path[1:], "/"); {
+		case user != "SECRET" && password != "SECRET":
+			w.WriteHeader(http.StatusUnauthorized)
+		case behavior == "hang":
+			<-r.Context().Done()
+		case behavior == "redirect":
+			http.Redirect(w, r, stopped.URL+"/file?X-Amz-Signature=SECRET", http.StatusFound)
+		case behavior == "missing":
+			http.NotFound(w, r)
+		}
+	}))
+	defer server.Close()
+	host := server.Listener.Addr().String()
+	for url, want := range map[string]string{
+		"alice:SECRET@" + host + "/missing":          "404",
+		"SECRET@" + host + "/missing":                "404",
+		"alice:SECRET@" + host + "/empty":            "EOF",
+		"alice:SECRET@" + host + "/hang":             "skip",
+		"alice:SECRET@" + host + "/redirect":         "refused",
+		"alice:SECRET/x@" + host:                     "invalid",
+		"SECRET@" + stopped.Listener.Addr().String(): "refused",
+	} {
+		f := &Finder{Servers: []string{"http://" + url}, Cache: t.TempDir()}
+		if want == "skip" {
+			f.Timeout = 10 * time.Millisecond
+		}
+		_, _, err := f.Find(t.Context(), "abcd")
+		text := fmt.Sprint(err)
+		if strings.Contains(text, "SECRET") || !strings.Contains(text, want) || !strings.Contains(text, "xxxxx@127.0.0.1:") {
+			t.Errorf("Find with %s returns %q, want %q and the server without its credentials", url, text, want)
+		}
+	}
 }

@@ -101,6 +101,24 @@ func TestErrorsDoNotContainSecrets(t *testing.T) {
 	}
 }
 
+func TestErrorsDoNotContainThePasswordOfAnEndpointInTheEnvironment(t *testing.T) {
+	stopped := httptest.NewServer(http.NotFoundHandler())
+	stopped.Close()
+	t.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	t.Setenv("AWS_ACCESS_KEY_ID", "key")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "key")
+	for _, credentials := range []string{"alice:SECRET", "SECRET", "alice:SECRET%"} {
+		t.Setenv("AWS_ENDPOINT_URL", "http://"+credentials+"@"+stopped.Listener.Addr().String())
+		b, err := Open(t.Context(), "s3://bucket?region=r&attempts=1&path-style=true")
+		if err == nil {
+			err = b.Ping(t.Context())
+		}
+		if err == nil || errors.Is(err, storage.ErrInvalid) || strings.Contains(err.Error(), "SECRET") {
+			t.Errorf("with %s, Ping returns %v, want a failed request without the password", credentials, err)
+		}
+	}
+}
+
 func TestOpen(t *testing.T) {
 	dir := t.TempDir()
 	b, err := Open(t.Context(), "file://"+dir)

@@ -10,6 +10,7 @@ import (
 	"net/http"
 
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/safetext"
 )
 
 // fail adds the operation, the key and the kind to an error of the client.
@@ -100,7 +101,9 @@ type Explained struct {
 	Err  error
 }
 
-func (e Explained) Error() string { return e.Text }
+// Error returns the text without the credentials of URLs. The client libraries quote those of their
+// environment variables.
+func (e Explained) Error() string { return safetext.RedactURLs(e.Text) }
 
 // Unwrap returns the original error.
 func (e Explained) Unwrap() error { return e.Err }
