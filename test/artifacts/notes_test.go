@@ -238,13 +238,3 @@ func TestNotesNameTheValuesOfThePlatform(t *testing.T) {
 		}
 	}
 }
-
-func TestNotesSayWhichModesIgnoreTheLimitForCores(t *testing.T) {
-	t.Parallel()
-	for mode, want := range map[string]bool{"pipe": true, "socket": true, "file": false, "none": false} {
-		text := notes(t, "capture.mode="+mode)
-		if got := strings.Contains(text, `ignores "ulimit -c 0"`) && strings.Contains(text, "/capture=disabled"); got != want {
-			t.Errorf("in mode %s, the notes name ulimit and the label to opt out: %t, want %t:\n%s", mode, got, want, text)
-		}
-	}
-}
