@@ -58,8 +58,8 @@ func TestP16_OnlyCoreLimitOfOnePreventsDumps(t *testing.T) {
 				h.noEntry()
 				return
 			}
-			if _, m, o := h.entry(); o.Size != o.PromisedSize || m.CoreLimit != int64(limit) {
-				t.Errorf("meta = %+v, outcome = %+v; want the core limit %d and a complete core", m, o, limit)
+			if _, m, o := h.entry(); o.Size != o.PromisedSize || m.CoreLimit != 0 || !m.ForbidsCores {
+				t.Errorf("meta = %+v, outcome = %+v; want both limits 0, and a complete core that waits for the decision", m, o)
 			}
 		})
 	}

@@ -194,10 +194,13 @@ func ip(commands ...string) error {
 	return nil
 }
 
-// allowCores raises the limit for the size of core dumps to the hard limit. Containers inherit it
-// from their runtime.
+// allowCores raises the limits for the size of core dumps as far as possible, because sudo sets
+// both to 0. Containers inherit them from their runtime.
 func allowCores() error {
-	var limit unix.Rlimit
+	if unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}) == nil {
+		return nil
+	}
+	var limit unix.Rlimit // without CAP_SYS_RESOURCE, the hard limit stays
 	if err := unix.Getrlimit(unix.RLIMIT_CORE, &limit); err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (o *options) run(ctx context.Context) error {
 	}
 }
 
-// prepare configures this process.
+// prepare configures this process, and reads the limit that it has inherited.
 func (o *options) prepare() error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
@@ -56,6 +56,11 @@ func (o *options) prepare() error {
 	if !o.kernel.ChangesKernel() {
 		fileMode.Set(1)
 	}
+	var cores unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_CORE, &cores); err != nil {
+		return fmt.Errorf("get the limit for core dumps: %w", err)
+	}
+	o.admission.RuntimeForbidsCores = cores.Max == 0 // the runtime gives all containers the same limits
 	// The memory of this program contains the credentials of the store.
 	if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
 		return fmt.Errorf("disable core dumps of this program: %w", err)

@@ -76,7 +76,7 @@ func (h *Handler) copy(s *session, o *spool.Outcome) {
 		return
 	}
 	// The volume of the pod cannot wait for an unavailable kube-apiserver.
-	if c, _ := h.confirmedContainer(s); !h.opts.Admitter.CaptureEnabled(c.AdmissionPod()) {
+	if c, _ := h.confirmedContainer(s); !h.opts.Admitter.CaptureEnabled(c.AdmissionPod()) || h.withholds(c, &s.crash.Meta) {
 		return
 	}
 	path := s.target.Path()

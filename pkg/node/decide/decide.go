@@ -39,6 +39,7 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	}
 	pod := s.container.AdmissionPod()
 	pod.SettingsUnknown = errors.Is(s.identityErr, identity.ErrUnavailable)
+	pod.ForbidsCores = crash.Meta.ForbidsCores
 	pod.Spare = crash.Meta.Snapshot && h.opts.Exits != nil && isStanding(pod.Annotations[coredump.SnapshotAnnotation])
 	// Without the mark, as on a full disk, the dump counts as captured without a decision.
 	unmarked := pod.Unconfirmed && h.markProvisional(crash.Entry, pod) != nil

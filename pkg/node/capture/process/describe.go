@@ -25,9 +25,7 @@ func (p *Process) Describe(m *spool.Meta) error {
 		comm, _ := p.Read("comm", 64)
 		m.Comm = strings.TrimSuffix(string(comm), "\n")
 	}
-	if m.CoreLimit == 0 {
-		m.CoreLimit = p.coreLimit()
-	}
+	p.describeCoreLimits(m)
 	m.StartTime, _ = p.readStartTime()
 	m.Parent = p.parent()
 	m.Exe, _ = p.link("exe")
@@ -110,11 +108,15 @@ func (p *Process) NamespacePID() int64 {
 	return id
 }
 
-// coreLimit returns RLIMIT_CORE, or -1 for unlimited. It returns 0 if it cannot be read.
-func (p *Process) coreLimit() int64 {
+// describeCoreLimits adds the soft and the hard RLIMIT_CORE to m, if they can be read.
+func (p *Process) describeCoreLimits(m *spool.Meta) {
 	limits, _ := p.Read("limits", procfs.MaxLimitsFile)
-	limit, _ := procfs.SoftLimit(limits, procfs.CoreLimit)
-	return max(-1, int64(limit)) // unlimited is the largest unsigned number
+	if m.CoreLimit == 0 {
+		soft, _ := procfs.SoftLimit(limits, procfs.CoreLimit)
+		m.CoreLimit = max(-1, int64(soft)) // unlimited is the largest unsigned number
+	}
+	hard, ok := procfs.HardLimit(limits, procfs.CoreLimit)
+	m.ForbidsCores = ok && hard == 0
 }
 
 // status returns the values of a field in /proc/<pid>/status, or nil if it cannot be read.

@@ -27,6 +27,17 @@ func TestSoftLimitEqualsGetrlimit(t *testing.T) {
 	}
 }
 
+func TestHardLimitIsTheSecondColumn(t *testing.T) {
+	for columns, want := range map[string]uint64{"0 0": 0, "0 unlimited": math.MaxUint64, "0 8192": 8192} {
+		if got, ok := HardLimit([]byte(CoreLimit+"  "+columns+"  bytes\n"), CoreLimit); !ok || got != want {
+			t.Errorf("HardLimit of %q = %d, %t; want %d", columns, got, ok, want)
+		}
+	}
+	if got, ok := HardLimit([]byte(CoreLimit+"  0\n"), CoreLimit); ok {
+		t.Errorf("HardLimit of a single column = %d, want no limit found", got)
+	}
+}
+
 func TestSoftLimitRefusesInvalidLines(t *testing.T) {
 	for _, text := range []string{"", "Max core file size", "Max core file size \n", "Max core file size x y bytes\n", "Max core file sizes 1 1\n", " Max core file size 1\n"} {
 		if got, ok := SoftLimit([]byte(text), CoreLimit); ok {

@@ -8,6 +8,14 @@ import "math"
 // CaptureEnabled reports whether the pod has not opted out. It does not change any counter.
 func (a *Admitter) CaptureEnabled(p Pod) bool { return a.config.captureEnabled(&p) }
 
+// Withholds reports whether a process gets no core because of Pod.ForbidsCores. Only the pod's
+// annotation overrides that limit. The label of a namespace does not, because with
+// --capture-default=disabled, each captured namespace has it.
+func (a *Admitter) Withholds(p Pod) bool {
+	_, own := p.captureSettings()
+	return p.ForbidsCores && !a.config.RuntimeForbidsCores && own != Enabled
+}
+
 // StoresModules reports whether the executables and the libraries of a pod are stored.
 func (a *Admitter) StoresModules(p Pod) bool {
 	s := a.config.settingsFor(&p)

@@ -15,6 +15,7 @@ import (
 	"example.io/coredump/pkg/crash/eventtext"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/util/bytesize"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -152,7 +153,7 @@ func truncated(c *publish.Crash) string {
 func suppressed(c *publish.Crash, counts admission.Counts) string {
 	s := fmt.Sprintf("%s: no core dump kept: %s", describe(c), c.Outcome.Suppressed.Text())
 	total := ""
-	if !counts.Since.IsZero() {
+	if !counts.Since.IsZero() && c.Suppressed() != spool.ReasonUlimit { // the counts omit such crashes
 		total = fmt.Sprintf("Since %s, this node captured %d and suppressed %d dumps of this workload.",
 			counts.Since.UTC().Format("15:04 UTC"), counts.Kept+counts.Unanswered, counts.Suppressed)
 	}

@@ -60,7 +60,8 @@ var (
 			"stalled (the kernel stopped sending data), too-large, no-space, read-error, write-error, other.",
 		metrics.Label("namespace", sharedNamespaces...), metrics.Label("reason", truncatedReasons...))
 	suppressedTotal = metrics.Counters("suppressed_total",
-		"Crashes whose dump was not kept, by namespace and reason: opted-out, rate-limit (hourly limit of the workload or namespace), "+
+		"Crashes whose dump was not kept, by namespace and reason: opted-out, ulimit (the process ran under ulimit -c 0), "+
+			"rate-limit (hourly limit of the workload or namespace), "+
 			"repeated (hourly limit for crashes with the same stack trace, and for heap dumps of a crash loop), "+
 			"concurrency (too many captures at the same time), not-a-core, forbidden (a process disabled its dumps during a snapshot), "+
 			"empty (no data from the kernel), damaged (a compressed file in a volume), no-space, too-large, write-error, other.",
@@ -124,8 +125,8 @@ var (
 		spool.ReasonInterrupted, spool.ReasonReadError, spool.ReasonWriteError, otherReason,
 	}
 	suppressedReasons = []spool.Reason{
-		spool.ReasonOptedOut, spool.ReasonRateLimit, spool.ReasonRepeated, spool.ReasonConcurrency, spool.ReasonNotCore, spool.ReasonEmpty,
-		spool.ReasonForbidden, spool.ReasonDamaged,
+		spool.ReasonOptedOut, spool.ReasonUlimit, spool.ReasonRateLimit, spool.ReasonRepeated, spool.ReasonConcurrency,
+		spool.ReasonNotCore, spool.ReasonEmpty, spool.ReasonForbidden, spool.ReasonDamaged,
 		spool.ReasonNoSpace, spool.ReasonTooLarge, spool.ReasonWriteError, otherReason,
 	}
 )
