@@ -25,7 +25,7 @@
 //	  file, or second core
 //	emptyDir: the only core         yes    yes               identify and identifyCluster, then
 //	                                                         decide/corefiles.go
-//	dump directory                  no     no                none; only decide/corefiles.go
+//	dump directory                  no     only opt-outs     none; only decide/corefiles.go
 //
 // The dump directory bypasses the spool because an entry needs free space. On a full disk, only an
 // upload can free some. Package ibmarchive reads the archives of core-dump-handler, which are only

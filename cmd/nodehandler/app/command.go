@@ -59,7 +59,8 @@ replace missing parts of the path. If a pod of the namespace mounts a claim at D
 a pod or a container that is still missing or invalid. Files compressed with gzip or zstd are uploaded unchanged.
 A file is uploaded when no process has it open for writing, and it either has the complete size of the core or has not
 changed for --settle. Files that match the template but are not cores are moved to DIRECTORY/.aside. Links, FIFOs,
-devices and all other files are ignored. Only one node handler at a time can use a directory.
+devices and all other files are ignored. If the namespace or the pod in the path of a dump has opted out, the dump is
+removed without an upload. Only one node handler at a time can use a directory.
 
 In mode file, if all users can write to DIRECTORY, nodehandler copies its permissions to directories that root owns with
 0755: at its start to each empty <namespace>/<pod>/<container>, and at any time to <namespace> and

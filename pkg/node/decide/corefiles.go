@@ -99,7 +99,7 @@ type coreFiles struct {
 }
 
 // OfferFile offers a finished core file for upload, unless an exit has claimed it or can still
-// claim it. It applies no limits and opt-outs. It returns false if the file still waits.
+// claim it. It applies no limits. It returns false if the file still waits.
 func (h *Handler) OfferFile(d File) bool {
 	h.files.mu.Lock()
 	defer h.files.mu.Unlock()

@@ -120,7 +120,8 @@ func (d *Dump) Open() (*upload.Opened, error) {
 	quarantine := func(reason upload.QuarantineReason, problem string) error {
 		return d.source.moveAndReport(f, reason, problem)
 	}
-	return &upload.Opened{Core: core, File: f, Identify: d.source.opts.Pods.Identify, Quarantine: quarantine}, nil
+	identify := func(ctx context.Context, record *v1alpha1.CoreDump) error { return d.source.identify(ctx, f, record) }
+	return &upload.Opened{Core: core, File: f, Identify: identify, Quarantine: quarantine}, nil
 }
 
 func (d *Dump) openFile() (*File, error) {

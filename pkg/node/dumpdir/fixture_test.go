@@ -85,7 +85,9 @@ func (p *fakePods) KnownContainer(namespace, pod, container string, _ time.Time)
 	return identity.Container{Namespace: namespace, Pod: pod, Container: container}, slices.Contains(p.onNode, namespace+"/"+pod)
 }
 
-func (*fakePods) Identify(context.Context, *v1alpha1.CoreDump) error { return nil }
+func (*fakePods) Identify(context.Context, *v1alpha1.CoreDump) (identity.Container, error) {
+	return identity.Container{}, nil
+}
 
 func (p *fakePods) Annotations(_, _, _ string) ([]string, bool) { return p.patterns, !p.unlisted }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish/upload"
 )
@@ -22,6 +23,9 @@ type lossReporter interface {
 	CoreEmpty(ctx context.Context, c identity.Container, file string, written time.Time)
 	// CoreIgnored is called once for each file that may be a core, but has a wrong name or place.
 	CoreIgnored()
+	// FileOptedOut is called for each file that was removed because of an opt-out, with the invalid
+	// settings to report.
+	FileOptedOut(ctx context.Context, c identity.Container, file string, invalid []admission.InvalidSetting)
 }
 
 // usualCoreName distinguishes the names that begin with "core": those from a core_pattern have a

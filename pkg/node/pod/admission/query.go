@@ -8,6 +8,11 @@ import "math"
 // CaptureEnabled reports whether the pod has not opted out. It does not change any counter.
 func (a *Admitter) CaptureEnabled(p Pod) bool { return a.config.captureEnabled(&p) }
 
+// OptedOut reports whether the pod or its namespace has opted out by a setting. Unlike
+// CaptureEnabled, it ignores Config.Capture. That is the rule for files in the dump directory,
+// because a pod that mounts it has requested their upload.
+func (a *Admitter) OptedOut(p Pod) bool { return a.config.captureSetting(&p) == Disabled }
+
 // Withholds reports whether a process gets no core because of Pod.ForbidsCores. Only the pod's
 // annotation overrides that limit. The label of a namespace does not, because with
 // --capture-default=disabled, each captured namespace has it.

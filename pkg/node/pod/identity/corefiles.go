@@ -19,11 +19,14 @@ import (
 // and if the namespace or the pod does not exist. Identify returns an error if kube-apiserver does
 // not respond and the node does not know the pod, because the record would lack the fields that
 // decide who can read the dump. The caller retries later.
-func (s *Sources) Identify(ctx context.Context, d *v1alpha1.CoreDump) error {
+//
+// The container has the settings of the pod and its namespace from the second of the crash or
+// later. If those are unavailable, it has the last ones that the node knows for the pod.
+func (s *Sources) Identify(ctx context.Context, d *v1alpha1.CoreDump) (Container, error) {
 	c := Container{Namespace: d.Namespace, Pod: d.Spec.PodName, Container: d.Spec.ContainerName, Node: s.Node}
 	if s.Kubernetes != nil && c.Namespace != storage.UnknownNamespace {
 		if err := s.identify(ctx, &c, d.Spec.Process.Time.Time); err != nil {
-			return err
+			return Container{}, err
 		}
 	}
 	c.Fill(d)
@@ -33,7 +36,7 @@ func (s *Sources) Identify(ctx context.Context, d *v1alpha1.CoreDump) error {
 			"namespace", c.Namespace, "pod", c.Pod, "err", err)
 	}
 	d.Spec.ClusterUID = uid
-	return nil
+	return c, nil
 }
 
 // identify completes a container of which only the names of the namespace, the pod and the
@@ -48,7 +51,7 @@ func (s *Sources) identify(ctx context.Context, c *Container, crash time.Time) e
 	if suffices(k.cache.at(c.Namespace, c.Pod, crash)) {
 		ctx = WithoutCrash(ctx)
 	}
-	ns, err := k.namespaces.get(ctx, c.Namespace, time.Time{})
+	ns, err := k.namespaces.get(ctx, c.Namespace, crash)
 	if err != nil {
 		err = fmt.Errorf("get namespace %s: %w", c.Namespace, err)
 	} else {
@@ -61,12 +64,21 @@ func (s *Sources) identify(ctx context.Context, c *Container, crash time.Time) e
 		}
 		ns = *p.NS
 	}
-	c.NamespaceUID = ns.at(crash).UID
-	if p != nil {
-		k.addContainer(ctx, c, p)
-		endOfSecond := crash.Add(time.Second - time.Nanosecond)
-		c.ContainerID = s.runDuring(ctx, p, c.Container, crash, endOfSecond).ID
+	ns = ns.at(crash)
+	c.setNamespace(ns)
+	if p == nil {
+		return nil
 	}
+	if p.NS != nil && !p.isIn(ns) {
+		if ns.UID != "" {
+			return nil // the pod had this name in an earlier namespace, perhaps of another tenant
+		}
+		c.NamespaceLabels = p.NS.Labels // the namespace is gone, but its opt-out stays
+		c.NamespaceAnnotations = p.NS.Annotations
+	}
+	k.addContainer(ctx, c, p)
+	endOfSecond := crash.Add(time.Second - time.Nanosecond)
+	c.ContainerID = s.runDuring(ctx, p, c.Container, crash, endOfSecond).ID
 	return nil
 }
 

@@ -68,7 +68,7 @@ func TestFileGetsOnlyTheRunInWhichItWasFinished(t *testing.T) {
 			continue
 		}
 		d := crash(at(int(test.finished / 1000)))
-		if err := s.Identify(t.Context(), d); err != nil || d.Spec.ContainerID != run.ID {
+		if _, err := s.Identify(t.Context(), d); err != nil || d.Spec.ContainerID != run.ID {
 			t.Errorf("%s: the run of a core file is %q (%v), want %q", name, d.Spec.ContainerID, err, run.ID)
 		}
 	}

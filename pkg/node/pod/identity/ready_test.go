@@ -106,7 +106,7 @@ func TestOutageMakesANodeUnreadyOnlyWhileACrashWaits(t *testing.T) {
 		"the core file of another pod waits": {unready: true, step: func(t *testing.T, c *trackedCluster, _ Container) {
 			d := crash(at(150))
 			d.Spec.PodName = "other"
-			_ = c.sources(nil).Identify(t.Context(), d)
+			_, _ = c.sources(nil).Identify(t.Context(), d)
 		}},
 		"a crash waits": {unready: true, step: func(t *testing.T, c *trackedCluster, w Container) {
 			_, _ = c.Confirm(t.Context(), w, time.Now())

@@ -310,6 +310,25 @@ func TestEmptyCoreIsReportedToThePodInItsPath(t *testing.T) {
 	}
 }
 
+func TestRemovedFileIsCountedAndCausesOnlyTheEventOfAnInvalidSetting(t *testing.T) {
+	r, events := newReporter()
+	claimed := identity.Container{Namespace: "shop", Pod: "web-0", Container: "app"}
+	const removed = `suppressed_total{namespace="shop",reason="opted-out"}`
+	before := value(t, removed)
+	r.FileOptedOut(t.Context(), claimed, "core.7", nil)
+	if got := events.take(); len(got) != 0 {
+		t.Errorf("an opt-out creates the Events %+v, want none", got)
+	}
+	typo := admission.InvalidSetting{Where: admission.OnNamespace, Key: admission.KeyCapture, Problem: "disabeld", First: true}
+	r.FileOptedOut(t.Context(), claimed, "core.8", []admission.InvalidSetting{typo})
+	if got := events.take(); len(got) != 1 || got[0].reason != string(InvalidSetting) || got[0].on.Name != "web-0" {
+		t.Errorf("an invalid value creates the Events %+v, want one %s of the pod", got, InvalidSetting)
+	}
+	if after := value(t, removed); after != before+2 {
+		t.Errorf("%s has grown from %v to %v, want by 2", removed, before, after)
+	}
+}
+
 func TestCapturedEventSaysIfTheCopyIsTruncated(t *testing.T) {
 	copied := &podcopy.Result{Path: "/data/core"}
 	for name, tc := range map[string]struct {
