@@ -163,6 +163,9 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			}
 		}
 	})
+	t.Run("61fdffa7", func(t *testing.T) { // also has direct uploads, two of them with only their early record
+		checkCrashesOfRelease(t, "61fdffa7", time.Date(2027, 1, 5, 14, 10, 0, 0, time.UTC))
+	})
 	t.Run("a62ab79d", func(t *testing.T) { // also has probe, traceSeconds, podMemory, and lines after a crash
 		f := checkCrashesOfRelease(t, "a62ab79d", time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC))
 		f.checkLogs("shop", map[string]string{

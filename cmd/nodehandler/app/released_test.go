@@ -406,6 +406,36 @@ func TestProbesAndPodMemoryInTheSpoolOfReleaseAreStored(t *testing.T) {
 	checkWaitingExits(t, dir, "470cf9f8", "d83f85c2") // queue and worker
 }
 
+// The release was killed just after the direct uploads of cut and bare, and that of retry had
+// failed. Two more entries wait for a cluster.
+func TestDirectUploadsOfReleaseStayWhole(t *testing.T) {
+	t.Parallel()
+	data := released.ExtractFile(t, "61fdffa7", "crashes.tar.gz")
+	dir, store := filepath.Join(data, "node"), "file://"+filepath.Join(data, "bucket")
+	h := startProcess(t, nil, "--store="+store, dir)
+	h.eventually(t, "only the entries without an identity wait", func() bool {
+		waiting, _ := filepath.Glob(filepath.Join(dir, ".spool", "ready", "*"))
+		return len(waiting) == 2
+	})
+	var got []string
+	for _, d := range storagetest.Dumps(t, openStore(t, store)) {
+		got = append(got, fmt.Sprintf("%s %d %.8s truncated=%t", d.Spec.PodName, d.Status.Size, d.Status.SHA256, d.Status.Truncated))
+	}
+	slices.Sort(got)
+	want := []string{
+		"bare 147456 7a25ff00 truncated=false",
+		"checkout 147456 b0b54b39 truncated=false",
+		"cut 8536064 2b20ce32 truncated=false",
+		"direct 147456 51be8e13 truncated=false",
+		"large 8536064 007befe5 truncated=false",
+		"retry 6230016 59123a4c truncated=true",
+		"unknown 147456 b0b54b39 truncated=false",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the dumps are %q, want %q", got, want)
+	}
+}
+
 // checkStoredExit compares the spec and the log of a stored exit with its record in dir, which is
 // an unused copy of the directory of a node.
 func checkStoredExit(t *testing.T, b storage.Bucket, c *v1alpha1.PodCrash, dir string) {
