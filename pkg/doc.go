@@ -2,8 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package pkg contains the code of all programs. Only apis and generated are meant for other
-// projects. The exported names of all packages keep their signatures after a release, so export
-// little.
+// projects.
 //
 // To follow a dump from the node to its removal, read only these packages:
 //

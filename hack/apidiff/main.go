@@ -4,16 +4,12 @@
 // Command apidiff lists the changes in pkg/apis and pkg/generated that can break a program which
 // imports them, and exits with 1 if there are any. Its arguments are the directories of an old and
 // a new version of the module. hack/verify-apidiff.sh runs it with the last release.
-//
-// With -all, it compares all packages below pkg and cmd, for hack/verify-exported.sh. Outside of
-// pkg/apis and pkg/generated, the value of a constant may change.
 package main
 
 import (
-	"flag"
 	"fmt"
 	"log"
-	"regexp"
+	"os"
 	"slices"
 	"strings"
 
@@ -21,27 +17,14 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-var (
-	publicPackages = []string{"./pkg/apis/...", "./pkg/generated/..."}
-	allPackages    = []string{"./pkg/...", "./cmd/..."}
-
-	// Package apidiff describes a change only by a message. These match the messages about a public
-	// package, and about the value of a constant.
-	isPublic   = regexp.MustCompile(`^\./pkg/(apis|generated)[./]`).MatchString
-	isNewValue = regexp.MustCompile(`^\S+: value changed from `).MatchString
-)
+var publicPackages = []string{"./pkg/apis/...", "./pkg/generated/..."}
 
 func main() {
 	log.SetFlags(0)
-	all := flag.Bool("all", false, "compare all packages below pkg and cmd")
-	if flag.Parse(); flag.NArg() != 2 {
-		log.Fatal("usage: apidiff [-all] OLD NEW")
+	if len(os.Args) != 3 {
+		log.Fatal("usage: apidiff OLD NEW")
 	}
-	patterns := publicPackages
-	if *all {
-		patterns = allPackages
-	}
-	changes, err := incompatibleChanges(flag.Arg(0), flag.Arg(1), patterns)
+	changes, err := incompatibleChanges(os.Args[1], os.Args[2])
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -51,18 +34,17 @@ func main() {
 }
 
 // incompatibleChanges returns a sorted message for each change that can break a program.
-func incompatibleChanges(oldDir, newDir string, patterns []string) (messages []string, err error) {
-	before, err := load(oldDir, patterns)
+func incompatibleChanges(oldDir, newDir string) (messages []string, err error) {
+	before, err := load(oldDir)
 	if err != nil {
 		return nil, err
 	}
-	after, err := load(newDir, patterns)
+	after, err := load(newDir)
 	if err != nil {
 		return nil, err
 	}
 	for _, change := range apidiff.ModuleChanges(before, after).Changes {
-		mayChange := isNewValue(change.Message) && !isPublic(change.Message)
-		if !change.Compatible && !mayChange {
+		if !change.Compatible {
 			messages = append(messages, change.Message)
 		}
 	}
@@ -70,16 +52,16 @@ func incompatibleChanges(oldDir, newDir string, patterns []string) (messages []s
 	return messages, nil
 }
 
-// load returns the importable packages of the module in dir that match the patterns. It fails if
-// they are missing or do not compile.
-func load(dir string, patterns []string) (*apidiff.Module, error) {
+// load returns the importable public packages of the module in dir. It fails if they are missing or
+// do not compile.
+func load(dir string) (*apidiff.Module, error) {
 	const mode = packages.NeedName | packages.NeedFiles | packages.NeedTypes | packages.NeedModule
-	all, err := packages.Load(&packages.Config{Dir: dir, Mode: mode}, patterns...)
+	all, err := packages.Load(&packages.Config{Dir: dir, Mode: mode}, publicPackages...)
 	if err != nil {
 		return nil, fmt.Errorf("load the packages in %s: %w", dir, err)
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("%s has no packages in %s", dir, strings.Join(patterns, " or "))
+		return nil, fmt.Errorf("%s has no packages in %s", dir, strings.Join(publicPackages, " or "))
 	}
 	module := &apidiff.Module{}
 	for _, p := range all {

@@ -38,52 +38,7 @@ func TestOnlyChangesThatBreakProgramsAreReported(t *testing.T) {
 		"method of an interface": {change, "type Client interface{ Get(); GetLog() }", "./pkg/generated.Client.GetLog: added"},
 		"removed field":          {"type Change struct{}", client, "./pkg/apis/v1.Change.Version: removed"},
 	} {
-		got, err := incompatibleChanges(release, writeModule(t, test.apis, test.generated), publicPackages)
-		if err != nil || strings.Join(got, "\n") != test.want {
-			t.Errorf("%s: the incompatible changes are %q (%v), want %q", name, got, err, test.want)
-		}
-	}
-}
-
-func TestAllExportedNamesKeepTheirSignatures(t *testing.T) {
-	const (
-		public  = "pkg/apis/v1/limits.go"
-		library = "pkg/node/node.go"
-		command = "cmd/gc/app/app.go"
-		program = "cmd/gc/main.go"
-	)
-	// with returns a module in which one file has another content. It removes an empty file.
-	with := func(name, content string) string {
-		texts := map[string]string{
-			public:  "package v1; const Limit = 1",
-			library: "package node; const Limit = 1; func Start() {}",
-			command: "package app; func Run() {}",
-			program: "package main; func Run() {}; func main() {}",
-		}
-		texts[name] = content
-		files := fstest.MapFS{}
-		for name, text := range texts {
-			if text != "" {
-				files[name] = &fstest.MapFile{Data: []byte(text)}
-			}
-		}
-		dir := writeModule(t, change, client)
-		required.NoError(t, os.CopyFS(dir, files))
-		return dir
-	}
-	release := with("", "")
-	for name, test := range map[string]struct{ file, content, want string }{
-		"new value and name": {library, "package node; const Limit = 2; func Start() {}; func Stop() {}", ""},
-		"name in a program":  {program, "package main; func main() {}", ""},
-		"public value":       {public, "package v1; const Limit = 2", "./pkg/apis/v1.Limit: value changed from 1 to 2"},
-		"removed constant":   {library, "package node; func Start() {}", "./pkg/node.Limit: removed"},
-		"type of a constant": {library, `package node; const Limit = "1"; func Start() {}`,
-			"./pkg/node.Limit: changed from untyped int to untyped string"},
-		"new parameter": {command, "package app; func Run(int) {}",
-			"./cmd/gc/app.Run: changed from func() to func(int)"},
-		"removed package": {library, "", "package example.com/m/pkg/node: removed"},
-	} {
-		got, err := incompatibleChanges(release, with(test.file, test.content), allPackages)
+		got, err := incompatibleChanges(release, writeModule(t, test.apis, test.generated))
 		if err != nil || strings.Join(got, "\n") != test.want {
 			t.Errorf("%s: the incompatible changes are %q (%v), want %q", name, got, err, test.want)
 		}
@@ -92,7 +47,7 @@ func TestAllExportedNamesKeepTheirSignatures(t *testing.T) {
 
 func TestUnreadableReleaseIsAnError(t *testing.T) {
 	for name, release := range map[string]string{"empty": t.TempDir(), "invalid": writeModule(t, "type Change Missing", client)} {
-		if got, err := incompatibleChanges(release, writeModule(t, change, client), publicPackages); err == nil {
+		if got, err := incompatibleChanges(release, writeModule(t, change, client)); err == nil {
 			t.Errorf("the changes since an %s release are %q, want an error", name, got)
 		}
 	}
