@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"k8s.io/klog/v2"
@@ -86,6 +88,41 @@ func TestUploadInPartsSucceedsWithMD5AtSecondAttempt(t *testing.T) {
 func TestGarageKeepsDefaultChecksum(t *testing.T) {
 	s, b := imitate(t, garage)
 	wantStored(t, s, b, storagetest.Bytes(6*mib), "crc64nvme")
+}
+
+func TestRepeatedCompletionNeedsNoChecksum(t *testing.T) {
+	for name, c := range map[string]struct {
+		element string // in the answer to the repeated request
+		want    error
+	}{
+		"no checksum":    {"", nil},
+		"wrong checksum": {"<ChecksumCRC64NVME>AAAAAAAAAAA=</ChecksumCRC64NVME>", storage.ErrCorrupt},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := imitate(t, quirks{})
+			var completions atomic.Int32
+			b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+				switch {
+				case operation(r) != "complete":
+					s.ServeHTTP(w, r)
+				case completions.Add(1) == 1:
+					s.ServeHTTP(httptest.NewRecorder(), r)
+					panic(http.ErrAbortHandler) // the answer is lost
+				default:
+					fmt.Fprintf(w, `<CompleteMultipartUploadResult><ETag>"%x-2"</ETag>%s</CompleteMultipartUploadResult>`,
+						md5.Sum(nil), c.element)
+				}
+			})
+			data := storagetest.Bytes(6 * mib)
+			if _, err := b.Put(t.Context(), "core", bytes.NewReader(data), storage.PutOptions{}); !errors.Is(err, c.want) {
+				t.Errorf("Put returns %v, want %v", err, c.want)
+			}
+			if !bytes.Equal(storagetest.Read(t, &s.objects, "core"), data) || completions.Load() != 2 {
+				t.Errorf("after %d completions, the store lacks the data that was sent", completions.Load())
+			}
+			wantStored(t, s, b, data[:100], "crc64nvme")
+		})
+	}
 }
 
 func TestUploadKeepsItsChecksumDuringSwitch(t *testing.T) {
