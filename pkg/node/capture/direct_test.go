@@ -103,10 +103,20 @@ func (c *directCrash) capture(t *testing.T, first Decision) spool.Outcome {
 	return o
 }
 
+// checkWhole fails the test unless the node handler got the memory of the kernel's core, with fewer
+// of its unused pages.
 func (c *directCrash) checkWhole(t *testing.T) {
 	t.Helper()
-	if c.size != int64(len(c.whole)) || !bytes.Equal(c.received, c.whole) {
-		t.Errorf("the node handler got %d of %d announced bytes, want the %d of the kernel", len(c.received), c.size, len(c.whole))
+	if c.size != int64(len(c.received)) || c.size > int64(len(c.whole))-1<<20 {
+		t.Fatalf("the node handler got %d of %d announced bytes, want all, and 1 MiB less than the %d of the kernel",
+			len(c.received), c.size, len(c.whole))
+	}
+	core, err := corefile.Open(bytes.NewReader(c.received), c.size)
+	must(t, err)
+	memory := make([]byte, directSize)
+	must(t, core.ReadMemory(memory, core.Segments()[0].Start))
+	if !bytes.Equal(memory, c.whole[len(c.whole)-directSize:]) {
+		t.Error("the core has other memory than that of the kernel")
 	}
 }
 
@@ -231,7 +241,7 @@ func TestSlowDirectUploadReleasesTheProcess(t *testing.T) {
 	}
 	o := c.capture(t, direct)
 	c.checkTruncated(t, o, spool.ReasonNoSpace)
-	if len(c.received) >= len(c.whole) || c.size > 0 && !strings.Contains(o.Error, "5s behind 50 MiB/s") {
+	if c.size > 0 && (int64(len(c.received)) >= c.size || !strings.Contains(o.Error, "5s behind 50 MiB/s")) {
 		t.Errorf("the pipe had %d bytes, and the error is %q; want a short core, and the missed rate", len(c.received), o.Error)
 	}
 }
@@ -244,7 +254,7 @@ func TestDirectUploadEndsEarlyAfterTheRelease(t *testing.T) {
 		b, _ := io.ReadAll(pipe)
 		return b
 	}
-	if o := c.capture(t, direct); c.size == 0 || len(c.received) >= len(c.whole) || o.Suppressed != spool.ReasonNoSpace {
+	if o := c.capture(t, direct); c.size == 0 || int64(len(c.received)) >= c.size || o.Suppressed != spool.ReasonNoSpace {
 		t.Errorf("outcome = %+v, and the pipe had %d of %d bytes; want ReasonNoSpace and a short core", o, len(c.received), c.size)
 	}
 }
