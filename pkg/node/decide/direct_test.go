@@ -10,10 +10,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"golang.org/x/sys/unix"
 	"k8s.io/component-base/metrics/testutil"
@@ -59,13 +60,15 @@ func newDirectNode(t *testing.T) *directNode {
 	logger := ktesting.NewLogger(t, ktesting.NewConfig(ktesting.BufferLogs(true), ktesting.Verbosity(0)))
 	n := &directNode{bucket: &storagetest.Faulty{Bucket: dir}, ctx: klog.NewContext(t.Context(), logger)}
 	n.log = logger.GetSink().(ktesting.Underlier).GetBuffer()
-	pool := upload.New(storage.NewDumps(n.bucket), upload.Options{Codec: storage.CodecNone})
+	pool := sync.OnceValue(func() *upload.Pool { // its goroutine would outlive a synctest.Test
+		return upload.New(storage.NewDumps(n.bucket), upload.Options{Codec: storage.CodecNone})
+	})
 	n.fixture = newFixture(t, func(o *Options) {
 		o.Stream = func(ctx context.Context, d upload.Dump) error {
 			if n.stream != nil {
 				return n.stream(ctx)
 			}
-			return pool.Stream(ctx, d)
+			return pool().Stream(ctx, d)
 		}
 	})
 	n.identity.result.NamespaceLabels = map[string]string{admission.KeyStoreModules: admission.Enabled}
@@ -304,24 +307,16 @@ func TestUnknownPodGetsNoDirectUpload(t *testing.T) {
 	n.checkUnchanged(t, n.upload(t, cut, wholeCore), cut, "unknown")
 }
 
-func TestOneDirectUploadRunsAtATimeAndOnlyFailuresCount(t *testing.T) {
+func TestDirectUploadThatGetsNoTurnIsNotAFailure(t *testing.T) {
 	n := newDirectNode(t)
 	defer counted(t, "busy", 4)()
-	running := make(chan struct{})
-	n.bucket.Before = func(op storagetest.Op, key string) error {
-		if op == storagetest.OpPut && strings.HasSuffix(key, ".core") {
-			close(running)
-		}
-		return nil
-	}
-	first := n.hold(t, lost, nil)
-	pipe := n.offer(t, first)
-	<-running
+	must(t, n.streaming.Acquire(t.Context(), 1))
 	for range 4 {
-		n.checkUnchanged(t, n.upload(t, lost, wholeCore), lost, errBusy.Error())
+		n.checkUnchanged(t, n.upload(t, lost, wholeCore[:100]), lost, errBusy.Error())
 	}
-	if o := n.finish(t, first, pipe, wholeCore); !o.Stored {
-		t.Errorf("the first crash has the outcome %+v, want a stored core", o)
+	n.streaming.Release(1)
+	if o := n.upload(t, lost, wholeCore); !o.Stored {
+		t.Errorf("the next crash has the outcome %+v, want a stored core", o)
 	}
 }
 
@@ -339,38 +334,55 @@ func TestNoFourthDirectUploadAfterThreeFailures(t *testing.T) {
 	}
 }
 
-// A launcher repeats the signal of its child while the store still commits that core.
-func TestDirectUploadWaitsForOneThatHasReleasedItsProcess(t *testing.T) {
-	defer func(d time.Duration) { commitTimeout = d }(commitTimeout)
-	commitTimeout = time.Hour
+func TestSimultaneousDirectUploadsTakeTurns(t *testing.T) {
 	n := newDirectNode(t)
-	defer counted(t, "uploaded", 2)()
-	commit := make(chan struct{})
-	n.bucket.Before = func(op storagetest.Op, key string) error {
-		if op == storagetest.OpPut && strings.HasSuffix(key, ".json") {
-			<-commit
+	n.opts.Admitter = admission.New(admission.Config{Capture: true, MaxSize: 1 << 30, MaxPerHour: 10, MaxConcurrent: 16})
+	stream := n.opts.Stream
+	var running atomic.Int32
+	n.opts.Stream = func(ctx context.Context, d upload.Dump) error {
+		defer running.Add(-1)
+		if running.Add(1) > 1 {
+			t.Error("two direct uploads run at once")
 		}
-		return nil
+		return stream(ctx, d)
 	}
-	child := n.hold(t, lost, nil)
-	pipe := n.offer(t, child)
-	_, err := pipe.Write(wholeCore)
-	must(t, errors.Join(err, pipe.Close()))
-	committing := n.streaming.Load()
-	go committing.wait() // as after the end of its capture
-	for !committing.released.Load() {
-		runtime.Gosched()
+	pipes := map[*heldCrash]*os.File{}
+	for range 8 {
+		c := n.hold(t, lost, nil)
+		pipes[c] = n.offer(t, c)
 	}
-	parent := n.hold(t, lost, nil)
-	parentPipe := n.offer(t, parent)
-	close(commit)
-	_, err = parentPipe.Write(wholeCore)
-	must(t, errors.Join(err, parentPipe.Close()))
-	for name, c := range map[string]*heldCrash{"child": child, "parent": parent} {
+	var captures sync.WaitGroup
+	for _, pipe := range pipes {
+		captures.Go(func() {
+			_, _ = pipe.Write(wholeCore) // the outcome shows a refusal
+			pipe.Close()
+		})
+	}
+	captures.Wait()
+	for c := range pipes {
 		if o, err := n.end(t, c.w, c.request, c.outcome).Outcome(); err != nil || !o.Stored {
-			t.Errorf("the %s has the outcome %+v, %v; want a stored core", name, o, err)
+			t.Errorf("a crash has the outcome %+v, %v; want a stored core", o, err)
 		}
 	}
+	if dumps := storagetest.Dumps(t, n.bucket.Bucket); len(dumps) != len(pipes) {
+		t.Errorf("%d dumps are stored, want %d", len(dumps), len(pipes))
+	}
+}
+
+// Otherwise, the cores of a neighbor could leave a workload without direct uploads for an hour.
+func TestDirectUploadWhoseTurnComesTooLateIsNotAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newDirectNode(t)
+		defer counted(t, "busy", 1)()
+		n.stream = func(context.Context) error { return errShort }
+		must(t, n.streaming.Acquire(t.Context(), 1))
+		c := n.hold(t, lost, nil)
+		pipe := n.offer(t, c)
+		synctest.Wait()
+		n.streaming.Release(1)
+		synctest.Wait()
+		n.checkUnchanged(t, n.finish(t, c, pipe, nil), lost, errBusy.Error())
+	})
 }
 
 func TestNoDirectUploadIfItIsTurnedOff(t *testing.T) {
