@@ -15,6 +15,7 @@ import (
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/ipc"
 	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/spool"
 )
 
 // Decide returns the decision for a dump. The kernel holds the crashed process until then.
@@ -40,6 +41,7 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	pod := s.container.AdmissionPod()
 	pod.SettingsUnknown = errors.Is(s.identityErr, identity.ErrUnavailable)
 	pod.ForbidsCores = crash.Meta.ForbidsCores
+	pod.Container = crashedContainer(&crash.Meta, s.container)
 	pod.Spare = crash.Meta.Snapshot && h.opts.Exits != nil && isStanding(pod.Annotations[coredump.SnapshotAnnotation])
 	// Without the mark, as on a full disk, the dump counts as captured without a decision.
 	unmarked := pod.Unconfirmed && h.markProvisional(crash.Entry, pod) != nil
@@ -58,6 +60,14 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 		}
 	}
 	return s.decision.Decision
+}
+
+// crashedContainer returns admission.Pod.Container for the process of a dump.
+func crashedContainer(m *spool.Meta, c identity.Container) string {
+	if m.Snapshot || !c.Verified {
+		return ""
+	}
+	return c.Container
 }
 
 // beginWork starts the work for a dump that is kept. The mounts of a container disappear with its

@@ -115,7 +115,7 @@ func TestRepeatedDumpsDoNotCountAsKept(t *testing.T) {
 		d := a.Admit(web)
 		wantKeep(t, d)
 		d.Done(kept)
-		return location != "" && a.Repeated(d.Workload, location)
+		return location != "" && a.Repeated(d.Workload, "", location)
 	}
 	for i := range 100 {
 		if repeated := crash("a"); repeated != (i >= config.MaxPerLocation) {

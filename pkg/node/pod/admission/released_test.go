@@ -27,7 +27,7 @@ func TestCountersOfReleaseAreLoaded(t *testing.T) {
 		if got := dumps.Counts(feed); got.Kept != 2 || got.Suppressed != 2 {
 			t.Errorf("feed has the counters %+v, want 2 kept and 2 suppressed dumps", got)
 		}
-		if !dumps.Repeated(feed, "heapsnapshot") {
+		if !dumps.Repeated(feed, "", "heapsnapshot") {
 			t.Error("the next heap snapshot of feed counts as the first, want a repeat")
 		}
 
