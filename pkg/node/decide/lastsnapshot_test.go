@@ -81,8 +81,8 @@ func TestStandingSnapshotsLeaveHalfOfTheLimitToCrashes(t *testing.T) {
 				}
 				return n
 			}
-			if snapshots, crashes := kept(true), kept(false); snapshots != want || crashes != 10-want {
-				t.Errorf("kept %d snapshots and then %d crashes, want %d and the rest of 10", snapshots, crashes, want)
+			if snapshots, crashes := kept(true), kept(false); snapshots != want || crashes != max(10-want, 1) {
+				t.Errorf("kept %d snapshots and then %d crashes, want %d and the rest of 10, or the first one", snapshots, crashes, want)
 			}
 		})
 	}
