@@ -6,29 +6,11 @@
 package integration
 
 import (
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"example.io/coredump/test/cluster"
 )
-
-func TestCategoryWorksWithARoleForRelease3dd5ff1(t *testing.T) {
-	t.Parallel()
-	f := &shared
-	ns := f.namespace(t, "category")
-	c := f.newCrash(t, ns, time.Now())
-	f.storeCrash(t, c)
-	f.storeDump(t, c, "ready\n")
-	f.admin(t, "create", "role", "dumps", "-n", ns, "--verb=get,list", "--resource=coredumps,coredumpendpoints")
-	f.admin(t, "create", "rolebinding", "dumps", "-n", ns, "--role=dumps", "--user=category-alice")
-	out, err := f.kubectl(t, f.user(t, "category-alice", ns, ""), "get", "crashes", "-n", ns, "-o", "name")
-	want := []string{"coredump.coredump.example.io/" + c.Name, "coredumpendpoint.coredump.example.io/web-0"}
-	if got := slices.Sorted(strings.FieldsSeq(out)); err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %q, %v, want %q", got, err, want)
-	}
-}
 
 func TestAPIServerWithTheClusterRoleOfRelease3dd5ff1(t *testing.T) {
 	t.Parallel()

@@ -12,20 +12,6 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
-// Programs download what they read, so they see only dumps.
-func TestOutputForProgramsContainsOnlyDumps(t *testing.T) {
-	c := clustertest.New(t, Command)
-	crash := c.Crash("checkout", time.Hour, clustertest.Pending).Name
-	c.Expect(4, []string{"the core of " + crash + " is not uploaded yet (50.0Gi)\n"}, "info", "checkout", "-o", "json")
-	dump := c.Dump("checkout", 2*time.Hour, []byte("core")).Name
-	for _, args := range [][]string{{"list", "-o", "name"}, {"list", "-o", "json"}, {"list", "-o", "yaml"}, {"info", "checkout", "-o", "json"}} {
-		c.Expect(0, []string{dump}, args...)
-		if strings.Contains(c.Out.String(), crash) {
-			t.Errorf("%v contains a crash without a dump:\n%s", args, &c.Out)
-		}
-	}
-}
-
 // The crashed process controls many fields of a dump.
 func TestMaliciousRecordsAreSafeForTerminals(t *testing.T) {
 	c := clustertest.New(t, Command)

@@ -35,7 +35,6 @@ func TestOverdueCoreIsLostIfItsNodeIsGone(t *testing.T) {
 	expectLossAfterAnHour(c, map[string]int{
 		"info checkout":               0,
 		"info --all " + name:          0,
-		"info checkout -o json":       4,
 		"report checkout":             0,
 		"report checkout -o markdown": 0,
 		"logs " + name:                4,

@@ -51,7 +51,7 @@ func TestInfoShowsTheStackWithoutACore(t *testing.T) {
 	crash.Status.Core = clustertest.Limited
 	crash.Status.Repeats = &v1alpha1.CrashRepeats{Count: 12, LastTime: metav1.NewTime(clustertest.Now.Add(-5 * time.Minute))}
 	c.Expect(0, []string{"core: none, the workload reached its hourly limit\n", "Repeated:     12 times until 2026-11-21T04:15:00Z (5m ago)"}, "info", "--all", "checkout")
-	c.Expect(4, []string{"the workload reached its hourly limit\nWith --facts or without --output, info also shows"}, "info", crash.Name, "-o", "json")
+	c.Expect(0, []string{`"kind": "PodCrash"`, "the workload reached its hourly limit"}, "info", crash.Name, "-o", "json")
 }
 
 func TestInfoSaysThatLibrariesCanBeMissing(t *testing.T) {

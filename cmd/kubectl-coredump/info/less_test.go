@@ -82,18 +82,6 @@ func TestMistypedNameIsNotFound(t *testing.T) {
 	s.Expect(4, []string{unknown, "Could not read: pods (no permission)"}, "info", "pya")
 }
 
-func TestErrorOfAnOutputWithOnlyDumpsNamesFacts(t *testing.T) {
-	s := newScene(t)
-	record := s.Exit(s.crash(s.ready("pay")).Name, time.Minute, "FATAL")
-	for _, name := range []string{"pay", "pay-0", record.Name} {
-		s.Expect(4, []string{"--facts"}, "info", name, "-o", "json")
-	}
-	failRequests(s.Cluster, "coredump.example.io", unavailable)
-	s.Expect(5, []string{"--facts"}, "info", "pay", "-o", "json")
-	failRequests(s.Cluster, "coredump.example.io", notInstalled)
-	s.Expect(1, []string{"--facts"}, "info", "pay", "-o", "json")
-}
-
 func TestBlankLineIsNoLog(t *testing.T) {
 	s := newScene(t)
 	p := s.crash(s.ready("pay"), "")

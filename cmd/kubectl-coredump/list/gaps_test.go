@@ -24,7 +24,7 @@ func TestSkippedNamespaceIsNamedOnce(t *testing.T) {
 	}
 	c.Expect(0, nil, "list", "-A")
 	onlyWarning()
-	c.Expect(1, []string{"CoreDumpList", warning}, "list", "-A", "-o", "json")
+	c.Expect(1, []string{`"kind": "List"`, warning}, "list", "-A", "-o", "json")
 	c.Requests = nil
 	watchDuring(c, func() {}, "-A")
 	onlyWarning()

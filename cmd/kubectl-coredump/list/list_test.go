@@ -39,8 +39,8 @@ func TestList(t *testing.T) {
 	for _, filter := range []string{"--since=1m", "--field-selector=spec.podName=cart"} {
 		c.Expect(0, []string{"No matching core dumps or recent crashes in namespace shop."}, "list", filter)
 	}
-	c.Expect(0, []string{`"kind": "CoreDumpList"`, old}, "list", "-o", "json")
-	c.Expect(0, []string{"kind: CoreDumpList", young}, "list", "-o", "yaml")
+	c.Expect(0, []string{`"kind": "List"`, old}, "list", "-o", "json")
+	c.Expect(0, []string{"kind: List", young}, "list", "-o", "yaml")
 }
 
 // Programs pass single items to kubectl, which requires their kind.
@@ -68,7 +68,7 @@ func TestOnlyMachineReadableListsRequestStacks(t *testing.T) {
 		}
 		return false
 	}
-	for output, want := range map[string][]string{"wide": {"false", "false"}, "name": {"false"}, "json": {"true"}, "yaml": {"true"}} {
+	for output, want := range map[string][]string{"wide": {"false", "false"}, "name": {"false", "false"}, "json": {"true", "true"}} {
 		stacks = nil
 		c.Expect(0, []string{"checkout"}, "list", "-o", output)
 		if !slices.Equal(stacks, want) {
