@@ -35,9 +35,10 @@ func TestPluginShowsACrashWithoutADump(t *testing.T) {
 	contains(t, errs, "the core of "+name+" is not uploaded yet (50.0Gi)\nTo wait for it, run kubectl coredump download "+name+" -n "+ns+" --wait\n")
 	_, errs = f.runPlugin(t, 0, alice, dir, "download", "-n", ns, "web-0")
 	contains(t, errs, "warning: pod web-0 crashed again, but the core of "+name+" is not uploaded yet", dump.Name)
-	if out, _ = f.runPlugin(t, 0, bob, dir, "list", "-n", ns); !strings.Contains(out, dump.Name) || strings.Contains(out, name) {
+	if out, errs = f.runPlugin(t, 0, bob, dir, "list", "-n", ns); !strings.Contains(out, dump.Name) || strings.Contains(out, name) {
 		t.Errorf("with the role of a release, list prints\n%s", out)
 	}
+	contains(t, errs, "your role lacks podcrashes")
 
 	expect := follow(t, f.pluginCommand(t.Context(), alice, dir, "list", "-n", ns, "-w"))
 	expect("NAME", "CORE")

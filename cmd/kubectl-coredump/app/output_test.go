@@ -12,6 +12,46 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
+func TestInfoPrintsTheCrashOfItsTextInEachFormat(t *testing.T) {
+	for name, death := range deaths {
+		t.Run(name, func(t *testing.T) {
+			c := clustertest.New(t, Command)
+			const template = "-ojsonpath={.metadata.name}"
+			target := death.add(c)
+			code := c.Run("info", target, "--facts", template)
+			want := c.Out.String()
+			if got := c.Run("info", target, template); got != code || c.Out.String() != want {
+				t.Errorf("info -o prints %q and exits with %d, want %q and %d:\n%s", &c.Out, got, want, code, &c.Err)
+			}
+		})
+	}
+	c := clustertest.New(t, Command)
+	dump := c.Dump("pay-0", time.Hour, []byte("core")).Name
+	const template = "-ojsonpath={.kind} {.metadata.name}"
+	c.Expect(0, []string{"CoreDump " + dump}, "info", "pay-0", template)
+	exit := c.Exit("pay-0", time.Minute, "FATAL").Name
+	c.Expect(0, []string{"PodCrash " + exit}, "info", "pay-0", template)
+}
+
+func TestDownloadOfAListSavesItsDumpsAndNamesTheRest(t *testing.T) {
+	c := clustertest.New(t, Command)
+	exit := c.Exit("pay-0", 3*time.Hour, "FATAL").Name
+	c.Dump("api", 2*time.Hour, []byte("core"))
+	pending := c.Crash("mail", time.Hour/2, clustertest.Pending).Name
+	c.Dump("cart", time.Minute, []byte("core"))
+	c.Expect(0, nil, "list", "-o", "name")
+	names := strings.Fields(c.Out.String())
+	want := []string{exit + " has no core", pending + " is not uploaded yet", "found no dump for 2 of 4 names"}
+	c.Expect(4, want, append([]string{"download", "-o", c.Dir}, names...)...)
+	if got := c.Files(); len(got) != 2 {
+		t.Errorf("download has saved %q, want both dumps", got)
+	}
+	c.Expect(4, want[:2], "download", "-o", c.Dir, exit, pending)
+	if c.Expect(4, want[:1], "download", "-o", "-", names[1], exit); c.Out.Len() > 0 {
+		t.Errorf("download -o - writes %q, want nothing", &c.Out)
+	}
+}
+
 // The crashed process controls many fields of a dump.
 func TestMaliciousRecordsAreSafeForTerminals(t *testing.T) {
 	c := clustertest.New(t, Command)

@@ -13,6 +13,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/util/bytesize"
 )
 
 type (
@@ -33,7 +34,8 @@ var CoreDumpColumns = []Column[dump]{
 	{"Error", errorHelp, Always, func(d dump) any { return Reason(&d.Spec, d.Status.Summary) }},
 	{"Crashed In", "Function that crashed, and its line, or the hang in a snapshot.", Always,
 		func(d dump) any { return crash.CrashedIn(d.Status.Summary) }},
-	{"Size", "Size of the core.", Always, func(d dump) any { return bytes(d.Status.Size) }},
+	{"Size", "Size of the core, and whether it is truncated.", Always,
+		func(d dump) any { return coreSize(d.Status.Size, d.Status.Truncated) }},
 	{"Age", "Time since the crash.", Always, func(d dump) any { return &d.Spec.Process.Time }},
 	{"Node", "Node on which the process ran.", Wide, func(d dump) any { return d.Spec.NodeName }},
 	{"Stored", "Size of the stored, compressed core.", Wide, func(d dump) any { return bytes(d.Status.StoredSize) }},
@@ -116,7 +118,7 @@ func Reason(spec *v1alpha1.CoreDumpSpec, s *v1alpha1.CrashSummary) string {
 func core(c podCrash) any {
 	switch s := c.Status.Core; {
 	case s.State == v1alpha1.CoreStored:
-		return bytes(s.Size)
+		return coreSize(s.Size, crash.IsTruncated(c))
 	case s.State == v1alpha1.CorePending:
 		return "pending"
 	case s.Reason == "":
@@ -124,6 +126,13 @@ func core(c podCrash) any {
 	default:
 		return "none: " + s.Reason
 	}
+}
+
+func coreSize(size int64, truncated bool) string {
+	if truncated {
+		return bytesize.Format(size) + " (truncated)"
+	}
+	return bytesize.Format(size)
 }
 
 func containers(e endpoint) any {

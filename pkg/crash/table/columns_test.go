@@ -45,3 +45,17 @@ func TestCrashesSayWhatBecameOfTheCore(t *testing.T) {
 		}
 	}
 }
+
+func TestTablesMarkATruncatedCore(t *testing.T) {
+	d := &v1alpha1.CoreDump{Status: v1alpha1.CoreDumpStatus{Size: 1 << 20, Truncated: true, TruncatedReason: "too large"}}
+	dumps, err1 := New(d, nil, CoreDumpColumns, time.Now())
+	crashes, err2 := New(d.PodCrash(), nil, PodCrashColumns, time.Now())
+	if err1 != nil || err2 != nil {
+		t.Fatal(err1, err2)
+	}
+	for column, table := range map[string]*metav1.Table{"Size": dumps, "Core": crashes} {
+		if got, want := table.Rows[0].Cells[Index(table, column)], "1.0Mi (truncated)"; got != want {
+			t.Errorf("the column %s has %q, want %q", column, got, want)
+		}
+	}
+}

@@ -19,12 +19,17 @@ import (
 // OnlyStored explains Gaps.Counted.
 const OnlyStored = "the numbers count only the stored records; list --group without a pod or a selector has the totals"
 
+// CrashesForbidden explains Gaps.CrashesForbidden.
+const CrashesForbidden = "crashes without a dump are missing: your role lacks podcrashes, which coredump-viewer has"
+
 // Gaps collects what the lists of a session lack. It is not safe for concurrent use.
 type Gaps struct {
 	// Skipped maps each namespace that the server has skipped to a warning that names it.
 	Skipped map[string]string
 	// Counted is true if a part of a group was counted from its records, which gc can have removed.
 	Counted bool
+	// CrashesForbidden is true if a list or a watch has only dumps, for lack of a permission.
+	CrashesForbidden bool
 
 	others rest.WarningHandlerWithContext
 }
@@ -52,6 +57,9 @@ func (g *Gaps) HandleWarningHeaderWithContext(ctx context.Context, code int, age
 func (g *Gaps) Warnings() (lines []string) {
 	for _, namespace := range cli.SortedKeys(g.Skipped) {
 		lines = append(lines, g.Skipped[namespace])
+	}
+	if g.CrashesForbidden {
+		lines = append(lines, CrashesForbidden)
 	}
 	if g.Counted {
 		lines = append(lines, OnlyStored)

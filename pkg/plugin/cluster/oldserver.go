@@ -10,7 +10,6 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
@@ -23,21 +22,7 @@ var laterFields = []string{"status.workload", "status.group", "spec.owner.kind",
 // SplitSelector returns options that servers of release 21d51f4 accept, and a function that checks
 // the rest of the field selector. An invalid selector remains, so that the server explains it.
 func SplitSelector(o metav1.ListOptions) (metav1.ListOptions, func(Record) bool) {
-	all, err := fields.ParseSelector(o.FieldSelector)
-	if err != nil {
-		return o, func(Record) bool { return true }
-	}
-	part := func(later bool) fields.Selector {
-		selector, _ := all.Transform(func(field, value string) (string, string, error) { // cannot fail
-			if slices.Contains(laterFields, field) != later {
-				return "", "", nil // removes the term
-			}
-			return field, value, nil
-		})
-		return selector
-	}
-	rest := part(true)
-	o.FieldSelector = part(false).String()
+	rest, o := splitFields(o, laterFields...)
 	return o, func(r Record) bool { return rest.Matches(v1alpha1.SelectableCrashFields(r.PodCrash)) }
 }
 
