@@ -26,7 +26,8 @@ const (
 )
 
 // Write writes a core that contains the notes of the core r, which has size bytes, and of its
-// memory only the selected pages. The core must be for a 64-bit little-endian machine.
+// memory only the selected pages. It masks the values of the environment. The core must be for a
+// 64-bit little-endian machine.
 func Write(w io.Writer, r io.ReaderAt, size int64, pages Pages) error {
 	core, err := corefile.Open(r, size)
 	if err != nil {
@@ -52,7 +53,11 @@ func Write(w io.Writer, r io.ReaderAt, size int64, pages Pages) error {
 			return errors.New("the core is damaged: its segments overlap")
 		}
 	}
-	return writeSegments(w, r, core.Header().Machine, segments)
+	startStrings, err := core.RemainingStartStrings()
+	if err != nil {
+		return fmt.Errorf("find the environment: %w", err)
+	}
+	return writeSegments(w, newMaskedFile(r, startStrings), core.Header().Machine, segments)
 }
 
 // split returns a segment as several: those with selected pages, the missing ones between them,
