@@ -140,6 +140,7 @@ func (f *fixture) deploy(t *testing.T, m mode) {
 func TestFileModeUploadsDumpsOfPodsWithMount(t *testing.T) {
 	shared.deploy(t, file)
 	testCrashes(t, file)
+	t.Run("opt-out", testOptOutInTheDumpDirectory)
 	// The kubelet creates the directories that pods mount. The node handler removes them later.
 	left, _ := filepath.Glob(watched + "/[^.]*")
 	for _, d := range left {
@@ -188,5 +189,6 @@ func TestSocketModeCapturesEveryCrash(t *testing.T) {
 // testAlone contains tests that the crashes of other tests would mislead.
 func testAlone(t *testing.T, m mode) {
 	t.Run("crash of a host process goes to the previous core handler", func(t *testing.T) { testCrashOfHost(t, m) })
+	t.Run("hard limit of 0", func(t *testing.T) { testHardLimitOfZero(t, m) })
 	t.Run("container is killed during a snapshot", func(t *testing.T) { testKilledDuringSnapshot(t, m) })
 }
