@@ -166,7 +166,7 @@ func (f *fixture) authorize(ctx context.Context, a authorizer.Attributes) (autho
 	for _, g := range *f.grants.Load() {
 		if g.user == a.GetUser().GetName() && g.verb == a.GetVerb() && g.resource == resource &&
 			(g.namespace == "" || g.namespace == a.GetNamespace()) && (g.name == "" || g.name == a.GetName()) {
-			return authorizer.DecisionAllow, "", nil
+			return authorizer.DecisionAllow, "RBAC: allowed by a grant", nil
 		}
 	}
 	return authorizer.DecisionNoOpinion, "", nil

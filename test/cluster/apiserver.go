@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -36,7 +37,8 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 	c.Server = "https://" + address + ":" + port
 	args := []string{
 		"--etcd-servers=" + etcd, "--bind-address=" + address, "--advertise-address=" + address, "--secure-port=" + port,
-		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=" + serviceRange, "--authorization-mode=Node,RBAC",
+		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=" + serviceRange,
+		"--authorization-mode=" + cmp.Or(c.AuthorizationMode, "Node,RBAC"),
 		"--client-ca-file=" + c.ca.File, "--tls-cert-file=" + serving.Cert, "--tls-private-key-file=" + serving.Key,
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + c.tokens.Cert,
 		"--service-account-signing-key-file=" + c.tokens.Key,
@@ -44,6 +46,10 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 		"--requestheader-extra-headers-prefix=X-Remote-Extra-", "--requestheader-group-headers=X-Remote-Group",
 		"--requestheader-username-headers=X-Remote-User",
 		"--proxy-client-cert-file=" + proxy.Cert, "--proxy-client-key-file=" + proxy.Key,
+	}
+	if c.Webhook != "" {
+		args = append(args, "--authentication-token-webhook-version=v1", "--authentication-token-webhook-config-file="+c.Webhook,
+			"--authorization-webhook-version=v1", "--authorization-webhook-config-file="+c.Webhook)
 	}
 	if !c.UnsafeFrontProxy {
 		args = append(args, "--requestheader-allowed-names=front-proxy-client")
