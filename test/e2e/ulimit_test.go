@@ -29,10 +29,11 @@ const (
 )
 
 // startWallet runs Debian's sh and sleep with a secret, after the command limit.
-func (f *fixture) startWallet(t *testing.T, m mode, ns, limit string) (pod *corev1.Pod, sleep int) {
+func (f *fixture) startWallet(t *testing.T, m mode, ns, limit string, annotations map[string]string) (pod *corev1.Pod, sleep int) {
 	t.Helper()
 	f.load(t, shellImage)
 	pod = crashing(ns, "wallet", "sh", "-c", limit+"; "+walletScript)
+	pod.Annotations = annotations
 	pod.Spec.Containers[0].Image = shellImage
 	pod = f.create(t, m, pod)
 	await(t, func(context.Context) (err error) {
@@ -57,14 +58,13 @@ func testHardLimitOfZero(t *testing.T, m mode) {
 	ns := f.namespace(t, string(m.mode)+"-ulimit")
 	user := f.user(t, ns)
 	f.admin(t, "create", "rolebinding", "-n", ns, "edit", "--clusterrole=edit", "--user="+ns+"-developer")
-	pod, sleep := f.startWallet(t, m, ns, "ulimit -c 0")
+	pod, sleep := f.startWallet(t, m, ns, "ulimit -c 0", nil)
 	f.awaitPod(t, ns, pod.Name, podRunning)
 	says := func(args ...string) {
 		t.Helper()
 		out, errs, code := f.runPlugin(t, user, append(args, "-n", ns)...)
-		t.Logf("%s exits with %d:\n%s%s", args, code, out, errs)
 		if text := strings.Join(strings.Fields(out+errs), " "); !strings.Contains(text, "ulimit -c 0") || !strings.Contains(text, advice) {
-			t.Errorf("%s does not name the limit and the annotation", args)
+			t.Errorf("%s exits with %d and prints %q, want the limit and the annotation", args, code, text)
 		}
 	}
 	says("snapshot", pod.Name)
@@ -89,10 +89,8 @@ func testHardLimitOfZero(t *testing.T, m mode) {
 	for name, limit := range map[string]string{"annotated": "ulimit -c 0", "soft": "ulimit -S -c 0", "small": "ulimit -c 16"} {
 		ns := f.namespace(t, string(m.mode)+"-ulimit-"+name)
 		user := f.user(t, ns)
-		pod, sleep := f.startWallet(t, m, ns, limit)
-		if name == "annotated" {
-			f.admin(t, "annotate", "pod", "-n", ns, pod.Name, advice)
-		}
+		annotations := map[string]map[string]string{"annotated": {admission.KeyCapture: admission.Enabled}}
+		pod, sleep := f.startWallet(t, m, ns, limit, annotations[name])
 		f.awaitPod(t, ns, pod.Name, podRunning)
 		required.NoError(t, syscall.Kill(sleep, syscall.SIGSEGV))
 		core := f.download(t, user, f.awaitDumps(t, user, pod, 1)[0])
@@ -105,16 +103,12 @@ func testHardLimitOfZero(t *testing.T, m mode) {
 func testOptOutInTheDumpDirectory(t *testing.T) {
 	f := &shared
 	bank, shop := f.namespace(t, "file-bank"), f.namespace(t, "file-shop")
-	pods := map[string]*corev1.Pod{}
-	var processes []int
-	for _, ns := range []string{bank, shop} {
-		pod, sleep := f.startWallet(t, file, ns, "ulimit -c unlimited")
-		pods[ns] = pod
-		processes = append(processes, sleep)
-	}
 	f.admin(t, "label", "namespace", bank, admission.KeyCapture+"=disabled")
-	for _, pid := range processes {
-		required.NoError(t, syscall.Kill(pid, syscall.SIGSEGV))
+	pods := map[string]*corev1.Pod{}
+	for _, ns := range []string{bank, shop} {
+		pod, sleep := f.startWallet(t, file, ns, "ulimit -c unlimited", nil)
+		pods[ns] = pod
+		required.NoError(t, syscall.Kill(sleep, syscall.SIGSEGV))
 	}
 	user := f.user(t, shop)
 	f.download(t, user, f.awaitDumps(t, user, pods[shop], 1)[0])

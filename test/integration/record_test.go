@@ -78,7 +78,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	h.Kill()
 	resume()
 	direct.end(t)
-	r.crash(t, "checkout", simulated{})
+	r.crash(t, "checkout", simulated{forbidsCores: true})
 	r.crash(t, "web-0", simulated{cut: 80_000, kill: true})
 	for pattern, want := range map[string]int{
 		".spool/ready/*/core": 3, ".spool/incoming/*/core": 1, r.namespace + "/web-0/app/core-*": 1,
@@ -90,7 +90,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	}
 	for files, field := range map[string]string{
 		"node/.spool/ready/*/meta.json": `"logDir":"recorded_checkout_`, "node/.spool/pods.json": `"claimsCores":true`,
-		"bucket/_gc/*.json": `"appliedTotal":`,
+		"bucket/_gc/*.json": `"appliedTotal":`, "node/.spool/*/*/meta.json": `"forbidsCores":true`,
 	} {
 		if content := shell(t, data, "", "cat "+files); !strings.Contains(content, field) {
 			t.Errorf("%s lacks %s:\n%s", files, field, content)

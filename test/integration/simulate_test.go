@@ -33,6 +33,8 @@ type simulated struct {
 	cut int
 	// kill ends corepipe with SIGKILL instead of the end of the core.
 	kill bool
+	// forbidsCores gives the process a hard limit of 0 for cores.
+	forbidsCores bool
 	// logDir is the pod's directory in /var/log/pods. crash sets it.
 	logDir string
 }
@@ -62,6 +64,9 @@ func (r *recording) corepipe(t *testing.T, process *os.Process, pidfd *os.File, 
 func (r *recording) crash(t *testing.T, pod string, c simulated) {
 	t.Helper()
 	process, pidfd := r.process(t, pod, r.tiny())
+	if c.forbidsCores {
+		required.NoError(t, unix.Prlimit(process.Pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil))
+	}
 	core, err := os.ReadFile(r.core)
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,37 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build integration
+
+package integration
+
+import (
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"example.io/coredump/test/released"
+	"example.io/coredump/test/required"
+)
+
+// The node handler is down during the crash. Release 0.11.0 ignores the limit, as after a rollback.
+func TestHardLimitOfZeroAppliesToAWaitingCore(t *testing.T) {
+	if unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{Max: unix.RLIM_INFINITY}) != nil { // sudo sets it to 0
+		required.Missing(t, "the node handler needs a hard limit for cores above 0")
+	}
+	for name, want := range map[string]string{"current": "Missing ulimit", "61fdffa7": "Stored "} {
+		t.Run(name, func(t *testing.T) {
+			r := newRecording(t, "ulimit-"+name)
+			r.start(t, shared.store.URL()).Kill()
+			r.crash(t, "checkout", simulated{forbidsCores: true})
+			if name != "current" {
+				r.bin = released.Programs(t, name)
+			}
+			r.drainedEntries(t, r.start(t, shared.store.URL()))
+			const states = "jsonpath={range .items[*]}{.status.core.state} {.status.core.reason}{end}"
+			if got := shared.admin(t, "get", "podcrashes", "-n", r.namespace, "-o", states); got != want {
+				t.Errorf("the record has the core %q, want %q", got, want)
+			}
+		})
+	}
+}
