@@ -1,0 +1,69 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// RunningCluster is a cluster in which gc has used the bucket within RemovalDelay.
+type RunningCluster struct {
+	UID     string
+	LastRun time.Time
+	// Policy contains the limits of that run, including the earlier ones that still apply.
+	Policy Policy
+}
+
+// ReadClusters returns the running clusters except that of s, sorted by UID. A run that does not
+// know its cluster is none of them. p is the configured policy, and inv the result of Scan.
+//
+// If s has no limits or no cluster, ReadClusters gives it the limits of the last run of any gc. That
+// protects the dumps in a rebuilt cluster, and in a run without access to kube-apiserver.
+func (s *State) ReadClusters(
+	ctx context.Context, p Policy, inv *Inventory, now time.Time,
+) (running []RunningCluster, _ error) {
+	inherits := !s.hasLimits() || s.cluster == ""
+	oldest := s.Ages.LastRun.Add(-RemovalDelay) // earlier states belong to clusters that had stopped
+	if oldest.After(now.Add(-RemovalDelay)) {
+		oldest = now.Add(-RemovalDelay)
+	}
+	for _, uid := range slices.Sorted(maps.Keys(inv.states)) {
+		if uid == s.cluster || inv.states[uid].Before(oldest) {
+			continue
+		}
+		other, err := LoadState(ctx, s.bucket, uid)
+		if err := inv.CheckState(ctx, uid, err, now); err != nil {
+			return nil, err
+		}
+		if inherits && other.Ages.LastRun.After(s.Ages.LastRun) {
+			s.Applied = other.Applied
+			s.Lowered = other.Lowered
+		}
+		if uid != "" && other.hasLimits() {
+			limits := other.Lowered.waiting(p, now).Apply(other.lastPolicy(p))
+			running = append(running, RunningCluster{UID: uid, LastRun: other.Ages.LastRun, Policy: limits})
+		}
+	}
+	if p.AgesUnknown {
+		now = s.Ages.LastRun // the last time that is known to be right
+	}
+	return slices.DeleteFunc(running, func(c RunningCluster) bool { return now.Sub(c.LastRun) >= RemovalDelay }), nil
+}
+
+// CheckState returns nil if a run can continue after LoadState has returned err for a cluster. A
+// run without the state would remove what its limits keep. So it continues only if the store refuses
+// a state that does not exist, or that has not been written for RemovalDelay.
+func (inv *Inventory) CheckState(ctx context.Context, clusterUID string, err error, now time.Time) error {
+	if err == nil || !isRefusal(ctx, err) {
+		return err
+	}
+	if now.Sub(inv.states[clusterUID]) < RemovalDelay {
+		return fmt.Errorf("%w; allow gc to read %s, or delete that object", err, StateKey(clusterUID))
+	}
+	return nil
+}
