@@ -6,6 +6,7 @@ package status
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -268,6 +269,16 @@ func TestAPI(t *testing.T) {
 	})
 }
 
+// logOfGC returns a log that gc has written.
+func logOfGC(t *testing.T, name string) string {
+	t.Helper()
+	log, err := os.ReadFile("testdata/gc-" + name + ".txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSpace(string(log))
+}
+
 func TestGC(t *testing.T) {
 	runCases(t, map[string]func(*fixture){
 		"has not run yet": func(f *fixture) {
@@ -286,6 +297,14 @@ func TestGC(t *testing.T) {
 			f.expect(1, "has a problem", "job/first: exit code 1", "list: access denied", "gcfailing")
 			f.addPod(f.addJob("second", time.Minute), "second-x", "node-1")
 			f.expect(0, "!denied")
+		},
+		"lowered limit": func(f *fixture) {
+			f.addFailedJob(5*time.Minute, logOfGC(f.t, "lowered"))
+			f.expect(1, "job/first: exit code 1", `confirm it with --force" namespace="b" limits=."maxAge=3d18h instead of 90d"`, "gcfailing")
+		},
+		"another cluster": func(f *fixture) {
+			f.addFailedJob(5*time.Minute, logOfGC(f.t, "another-cluster"))
+			f.expect(1, `delete its state from the store, and then use --force" clusterUID="aaaa.* state="_gc/aaaa`)
 		},
 		"failure before the last success": func(f *fixture) {
 			f.addFailedJob(time.Hour, "Error: access denied")
