@@ -104,11 +104,25 @@ func TestChartAcceptsRetentionOfGC(t *testing.T) {
 			t.Errorf("policy for %s = %q, want it to begin with namespaces:", namespaces, got)
 		}
 	}
-	if got := gcPolicy(t, ""); got != "" {
-		t.Errorf("policy without a value = %q, want an empty file", got)
+	if got := gcPolicy(t, ""); strings.TrimSpace(got) != "namespaces: {}" {
+		t.Errorf("policy for null = %q, want no namespaces", got)
 	}
 	if args := pod(t, render(t, "--set=retention.maxAge=1d12h"), "gc").Spec.Containers[0].Args; !slices.Contains(args, "--max-age=1d12h") {
 		t.Errorf("gc runs with %q", args)
+	}
+}
+
+func TestCopyOfTheDefaultValuesKeepsAHold(t *testing.T) {
+	t.Parallel()
+	defaults := "--values=" + filepath.Join(chart, "values.yaml")
+	for _, args := range [][]string{
+		{"--values=" + retentionFile(t, "{pay: {maxAge: 90d}}"), defaults},
+		{defaults, "--set=retention.namespaces.pay.maxAge=90d"},
+	} {
+		got := get[*corev1.ConfigMap](t, render(t, args...), "coredump-gc-policy").Data["gc-policy.yaml"]
+		if want := "  pay:\n    maxAge: 90d"; !strings.Contains(got, want) {
+			t.Errorf("policy with %q = %q, want it to contain %q", args, got, want)
+		}
 	}
 }
 

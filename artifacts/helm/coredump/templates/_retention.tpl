@@ -2,9 +2,6 @@
 The file for --config of gc. Helm replaces names without quotes: no by false, and 1e3 by 1000. Their
 limits would apply to another namespace. These results are therefore rejected, unless the name
 contains its quotes. Whole numbers are usually meant as written, so NOTES.txt only warns of them.
-
-Without the value, the file is empty. gc then postpones what the limits of earlier runs would have
-kept, so an upgrade that forgets the value removes nothing at once. The value {} is the consent.
 */}}
 {{- define "coredump.gcPolicy" -}}
 {{- $namespaces := dict }}
@@ -18,9 +15,7 @@ kept, so an upgrade that forgets the value removes nothing at once. The value {}
 {{- end }}
 {{- $_ := set $namespaces (trimAll `"` $name) $limits }}
 {{- end }}
-{{- if kindIs "map" .Values.retention.namespaces }}
 {{- toYaml (dict "namespaces" $namespaces) }}
-{{- end }}
 {{- end }}
 
 {{/*
