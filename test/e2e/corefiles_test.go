@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -85,7 +86,8 @@ func TestWayOfCoreFiles(t *testing.T) {
 	f.checkKeysAreDocumented(t)
 }
 
-// prune makes the dumps of a namespace two days old, and runs the CronJob with limits for them.
+// prune makes the dumps of a namespace two days old, and runs the CronJob with limits for them,
+// which --force confirms.
 func (f *fixture) prune(t *testing.T, namespace, limits string) {
 	t.Helper()
 	objects, err := filepath.Glob(filepath.Join(f.store.Data(), namespace, "*/*/*"))
@@ -98,7 +100,10 @@ func (f *fixture) prune(t *testing.T, namespace, limits string) {
 	}
 	setPolicy(namespace + ": {" + limits + "}")
 	defer setPolicy("")
-	f.admin(t, "create", "job", namespace, system, "--from=cronjob/coredump-gc")
+	job := filepath.Join(t.TempDir(), "job.json")
+	manifest := f.admin(t, "create", "job", namespace, system, "--from=cronjob/coredump-gc", "--dry-run=client", "--output=json")
+	required.NoError(t, os.WriteFile(job, []byte(strings.Replace(manifest, `"args": [`, `"args": ["--force",`, 1)), 0o600))
+	f.admin(t, "create", system, "--filename="+job)
 	f.admin(t, "wait", "job/"+namespace, system, "--for=condition=Complete", "--timeout="+waitTimeout.String())
 }
 

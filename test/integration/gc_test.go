@@ -37,7 +37,7 @@ func TestGCRemovesOnlySelectedDumps(t *testing.T) {
 	shell(t, f.store.Data(), "", "mkdir -p reports/2020 && echo kept > "+foreign)
 	gc := func(args ...string) string {
 		t.Helper()
-		out, err := f.system.GC(t.Context(), append(args, "--gone-namespace-grace=1h")...)
+		out, err := f.system.GC(t.Context(), append(args, "--gone-namespace-grace=1h", "--max-delete-percent=100")...)
 		if err != nil {
 			t.Fatalf("gc failed: %v\n%s", err, out)
 		}

@@ -42,7 +42,11 @@ func TestHelmUpgradeThatForgetsAHoldKeepsItsDumps(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			store := t.TempDir()
 			defer f.mustHelm(t, "uninstall", "coredump", "--no-hooks")
-			for _, args := range first {
+			putDumps(t, store, "shop", "web", 1, 1, time.Hour)
+			for i, args := range first {
+				if i > 0 {
+					f.gcOfCronJob(t, last, store, "exitCode=0") // saves the limits of the release
+				}
 				f.mustHelm(t, args...)
 			}
 			putDumps(t, store, "hold", "expired", 1, 1, 60*24*time.Hour)
@@ -51,14 +55,17 @@ func TestHelmUpgradeThatForgetsAHoldKeepsItsDumps(t *testing.T) {
 				t.Errorf("with the default values, gc logs %q, want no warning", warnings)
 			}
 
+			required.NoError(t, os.RemoveAll(filepath.Join(store, "shop")))
 			putDumps(t, store, "hold", "held", 3, 1, 60*24*time.Hour)
 			f.mustHelm(t, "upgrade", "coredump", chart, "--reuse-values", hold)
 			f.gcOfCronJob(t, f.bin, store, "exitCode=0", " kept=3 ")
 			f.mustHelm(t, "upgrade", "coredump", chart, values)
-			f.gcOfCronJob(t, f.bin, store, "exitCode=1", " removed=0 ", " postponed=3 ", "has become empty")
+			f.gcOfCronJob(t, f.bin, store, "exitCode=1", " removed=0 ", " kept=3 ", "maxAge=30d instead of 0")
 			f.mustHelm(t, "upgrade", "coredump", chart, "--reuse-values", hold)
 			f.gcOfCronJob(t, f.bin, store, "exitCode=0", " kept=3 ")
 			f.mustHelm(t, "upgrade", "coredump", chart, values, "--values="+noLimits)
+			f.gcOfCronJob(t, f.bin, store, "exitCode=1", " kept=3 ")
+			f.mustHelm(t, "upgrade", "coredump", chart, values, "--set=gc.extraArgs={--force}")
 			f.gcOfCronJob(t, f.bin, store, "exitCode=0", " removed=3 ")
 		})
 	}
@@ -69,7 +76,7 @@ func TestHelmUpgradeThatForgetsAHoldKeepsItsDumps(t *testing.T) {
 		f.mustHelm(t, "install", "coredump", last+"/chart", values, hold)
 		f.gcOfCronJob(t, last, store, "exitCode=0", " kept=3 ")
 		f.mustHelm(t, "upgrade", "coredump", chart, values)
-		f.gcOfCronJob(t, f.bin, store, "exitCode=1", " removed=0 ", " postponed=3 ")
+		f.gcOfCronJob(t, f.bin, store, "exitCode=1", " removed=0 ", " kept=3 ")
 	})
 }
 

@@ -41,19 +41,14 @@ const (
 // The results are those of the programs of the releases that accept the file. Release 21d51f4
 // rejects many of them.
 func TestPolicyFilesOfReleasesKeepTheirMeaning(t *testing.T) {
-	const missing = "the field namespaces is missing"
 	for _, c := range []struct{ file, namespace, kept, warning string }{
 		{file: "namespaces: {}", kept: withinMonth},
 		{file: "namespaces:", kept: withinMonth},
 		{file: "", kept: withinMonth},
-		{file: "{}", kept: withinMonth, warning: missing},
-		{file: "---\nnull\n", kept: withinMonth, warning: missing},
-		{file: "# namespaces: {shop: {maxAge: 90d}}", kept: withinMonth, warning: missing},
+		{file: "{}", kept: withinMonth},
+		{file: "---\nnull\n", kept: withinMonth},
+		{file: "# namespaces: {shop: {maxAge: 90d}}", kept: withinMonth},
 		{file: "namespaces: {shop: {maxAge: 90d}}", kept: "3h 48h 240h 960h"},
-		{file: "namespaces: {shop: {maxAge: 90d}}\n---\nnamespaces: {shop: {maxAge: 1d}}", kept: "3h 48h 240h 960h", warning: "only the first"},
-		{file: "namespaces: {shop: {maxAge: 90d}}\n---\n{", kept: "3h 48h 240h 960h", warning: "only the first"},
-		{file: "namespaces: {shop: {maxAge: null}}", kept: withinMonth, warning: "shop.maxAge has no value"},
-		{file: "namespaces: {shop: {keepLast: , maxBytes: ~, maxPerContainer: 2}}", kept: "3h 48h", warning: "shop.maxBytes has no value"},
 		{file: "namespaces: {shop: {maxAge: 0}}", kept: allAges},
 		{file: "namespaces: {shop: {maxAge: 0.0}}", kept: allAges},
 		{file: "namespaces: {shop: {maxAge: 1h, keepLast: 1.0}}", kept: "3h"},
@@ -110,6 +105,21 @@ func TestGCRejectsLimitsWithLikelyWrongUnit(t *testing.T) {
 	for _, flag := range []string{"--max-bytes=100Ki", "--max-bytes-per-namespace=500m", "--max-age=1y6m"} {
 		s := newStore(t, "shop")
 		s.gc(2, "", flag)
+		s.keeps("shop", allAges)
+	}
+}
+
+// Releases up to 0.11.0 ignored a part of these files, and removed the dumps that it would have kept.
+func TestGCRejectsPolicyFilesThatDropALimit(t *testing.T) {
+	for _, content := range []string{
+		"namespaces: {other: {maxAge: 90d}}\n---\nnamespaces: {shop: {maxAge: 0}}",
+		"namespaces: {shop: {maxAge: null}}",
+		"namespaces: {shop: {keepLast: , maxBytes: ~, maxPerContainer: 2}}",
+	} {
+		file := filepath.Join(t.TempDir(), "policy.yaml")
+		required.NoError(t, os.WriteFile(file, []byte(content), 0o600))
+		s := newStore(t, "shop")
+		s.gc(2, "", "--max-age=30d", "--config="+file)
 		s.keeps("shop", allAges)
 	}
 }

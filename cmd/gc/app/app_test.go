@@ -65,7 +65,7 @@ func TestDryRunPrintsPlanAndRemovesNothing(t *testing.T) {
 	before := e.files()
 
 	code := e.run("--dry-run", "--max-age=30d", "--max-per-container=3", "--max-bytes-per-namespace=10Mi", "--gone-namespace-grace=7d")
-	if code != exitDone {
+	if code != exitIncomplete { // the limits are new
 		t.Errorf("exit code %d\n%s", code, e.log)
 	}
 	if got := e.files(); !maps.Equal(got, before) {

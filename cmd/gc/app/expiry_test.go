@@ -79,15 +79,16 @@ func TestExpiryByANewLimitIsPostponed(t *testing.T) {
 	}
 }
 
-func TestLoweredLimitOfANamespaceWaitsForThreeDays(t *testing.T) {
+// The limit waits for three days, and then the removal of most logs does.
+func TestLoweredLimitOfANamespaceIsNotTrusted(t *testing.T) {
 	e := outage(t, 14)
 	e.runBefore(3, "--max-age=20d")
 	lowered := []string{"--max-age=20d", policyFile(t, "namespaces: {shop: {maxAge: 14d}}")}
-	for days := range retention.RemovalDelay / day {
+	for days := range 2 * retention.RemovalDelay / day {
 		e.now = now.Add(days * day)
 		e.wantPostponed(lowered...)
 	}
-	e.now = now.Add(retention.RemovalDelay)
+	e.now = now.Add(2 * retention.RemovalDelay)
 	e.want(e.run(lowered...), exitDone)
 	e.wantLogs(4, 5, 6, 7, 8)
 }

@@ -247,35 +247,3 @@ func TestCrashLoopKeepsTheOnlyCoreOfABug(t *testing.T) {
 		}},
 	})
 }
-
-func TestOnlyAnEmptyPolicyFileProtectsAHold(t *testing.T) {
-	const hold = `namespaces: {hold: {maxAge: "0"}, payments: {maxAge: 90d}}`
-	changeTo := func(policy string) func(*story) {
-		return func(s *story) {
-			s.series("held", 3, 1, 1500, 1400, "hold/svc?-0/app")
-			s.series("others", 8, 1, 90, 9, teams)
-			s.policy = hold
-			s.gc()
-			s.policy = policy
-		}
-	}
-	runStories(t, []storyTest{
-		{name: "no namespaces", kept: kept{"held": 0}, steps: changeTo("namespaces: {}")},
-		{name: "one of two namespaces", kept: kept{"held": 0}, steps: changeTo("namespaces: {payments: {maxAge: 90d}}")},
-		{name: "a dump expires days after the hold", kept: kept{"expired": 0}, steps: func(s *story) {
-			changeTo("namespaces: {}")(s)
-			s.threeDays()
-			s.one("expired", 1, 722, "hold/db-0/db")
-		}},
-		{name: "the saved limits are damaged", kept: kept{"held": 3, "expired": 0}, steps: func(s *story) {
-			changeTo(hold)(s)
-			for key := range s.files() {
-				if strings.HasPrefix(key, "_gc/limits-") {
-					s.put(key, "{", 0)
-				}
-			}
-			s.one("expired", 1, 722, database)
-		}},
-		{name: "an empty file", code: exitIncomplete, kept: kept{"held": 3}, steps: changeTo("")},
-	})
-}

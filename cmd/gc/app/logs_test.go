@@ -86,7 +86,7 @@ func TestLogExpiresLikeADumpOfItsNamespace(t *testing.T) {
 		e.storeTime = now
 		e.want(e.run(flags...), exitDone)
 		e.contains(e.log, "removedLogs=2 failedLogs=0 keptLogs=2")
-		e.want(e.run("--max-age=7d", policyFile(t, "")), exitDone) // the file was emptied by mistake
+		e.want(e.run("--max-age=7d", policyFile(t, "")), exitIncomplete) // the file was emptied by mistake
 		e.wantLogs(2, 9)
 		e.wantRecords("shop", 2)
 	})
@@ -213,9 +213,8 @@ func TestDelayOfReleaseContinues(t *testing.T) {
 		e.exits("shop", 1, age+2)
 	}
 	e.want(e.run("--max-age=1d"), exitIncomplete)
-	const state = "_gc/no-cluster.json"
-	e.contains(e.files()[state], "heldRecordRemovals")
-	e.put(state, strings.NewReplacer("heldRecordRemovals", "heldRemovals", "appliedAges", "unknown").Replace(e.files()[state]), 0)
+	e.contains(e.files()[stateKey], "heldRecordRemovals")
+	e.put(stateKey, strings.NewReplacer("heldRecordRemovals", "heldRemovals", "appliedAges", "unknown").Replace(e.files()[stateKey]), 0)
 	e.now = now.Add(retention.RemovalDelay)
 	e.want(e.run("--max-age=1d"), exitDone)
 	e.wantLogs()

@@ -41,31 +41,34 @@ func TestLimitsApplyToNamespaceAsWritten(t *testing.T) {
 
 func TestAmbiguousPolicyFileRemovesNothing(t *testing.T) {
 	for content, want := range map[string]string{
-		"namespaces: {null: {maxAge: 90d}}":                               `put the name in quotes: "null"`,
-		"namespaces: {a: {maxAge: 90d}, a: {maxAge: 1d}}":                 `"a" already defined`,
-		"namespaces: {a: {maxAge: 90d, maxage: 1d}}":                      "maxAge is set twice",
-		"namespaces: {a: {maxAge: 90d, maxAge: 1d}}":                      `"maxAge" already defined`,
-		`namespaces: {a: {maxAge: ""}}`:                                   "must be a duration",
-		"namespaces: {a: {maxBytes: .inf}}":                               `".inf": must be`,
-		"namespaces: {a: {maxAge: [90d]}}":                                "must be a duration",
-		"namespaces: {a: {maxDays: 90}}":                                  `unknown field "maxDays", must be one of: maxAge, keepLast`,
-		"namespaces: {a: 90d}":                                            "must be a mapping",
-		"namespaces: [a]":                                                 "must be a mapping",
-		"namespaces: {Payments: {maxAge: 90d}}":                           `"Payments": must be the name of a namespace`,
-		"namespaces:\na: {maxAge: 90d}":                                   `unknown field "a"`,
-		"namespaces:\n  a:\n  maxAge: 90d":                                `"maxAge": must be the name of a namespace`,
-		"namespaces: {a: {keepLast: 1.5}}":                                "must be a whole number",
-		"namespaces: {a: {maxBytes: 500}}":                                "must be at least 1Mi",
-		"namespaces: {a: {maxBytes: 500m}}":                               "must be ",
-		"namespaces: {a: {maxBytes: 90d}}":                                "must be ",
-		"namespaces: {a: {maxAge: 90Gi}}":                                 "must be a duration",
-		"namespaces: {a: {maxAge: 90}}":                                   "must be a duration",
-		"namespaces: {a: {maxAge: 1y6m}}":                                 "m means minutes",
-		"namespaces: {a: {maxAge: 90D}}":                                  "must be a duration",
-		"namespaces: {a: &a {<<: *a}}":                                    "contains itself",
-		"namespaces: {a: {maxAge: 90d}":                                   "--config ",
-		"namespaces: {" + strings.Repeat("a", 64) + ": {maxAge: 90d}}":    "at most 63 characters",
-		"namespaces: {a: {maxAge: 90d}}\nnamespaces: {b: {maxAge: 90d}}}": "--config ",
+		"namespaces: {null: {maxAge: 90d}}":                                 `put the name in quotes: "null"`,
+		"namespaces: {a: {maxAge: 90d}, a: {maxAge: 1d}}":                   `"a" already defined`,
+		"namespaces: {a: {maxAge: 90d, maxage: 1d}}":                        "maxAge is set twice",
+		"namespaces: {a: {maxAge: 90d, maxAge: 1d}}":                        `"maxAge" already defined`,
+		`namespaces: {a: {maxAge: ""}}`:                                     "must be a duration",
+		"namespaces: {a: {maxBytes: .inf}}":                                 `".inf": must be`,
+		"namespaces: {a: {maxAge: [90d]}}":                                  "must be a duration",
+		"namespaces: {a: {maxDays: 90}}":                                    `unknown field "maxDays", must be one of: maxAge, keepLast`,
+		"namespaces: {a: 90d}":                                              "must be a mapping",
+		"namespaces: {a: {maxAge: }}":                                       "a.maxAge has no value; remove the field, or write 0",
+		"namespaces: {b: {maxAge: 90d}}\n---\nnamespaces: {a: {maxAge: 0}}": "has several YAML documents",
+		"namespaces: {}\n---\n{":                                            "has several YAML documents",
+		"namespaces: [a]":                                                   "must be a mapping",
+		"namespaces: {Payments: {maxAge: 90d}}":                             `"Payments": must be the name of a namespace`,
+		"namespaces:\na: {maxAge: 90d}":                                     `unknown field "a"`,
+		"namespaces:\n  a:\n  maxAge: 90d":                                  `"maxAge": must be the name of a namespace`,
+		"namespaces: {a: {keepLast: 1.5}}":                                  "must be a whole number",
+		"namespaces: {a: {maxBytes: 500}}":                                  "must be at least 1Mi",
+		"namespaces: {a: {maxBytes: 500m}}":                                 "must be ",
+		"namespaces: {a: {maxBytes: 90d}}":                                  "must be ",
+		"namespaces: {a: {maxAge: 90Gi}}":                                   "must be a duration",
+		"namespaces: {a: {maxAge: 90}}":                                     "must be a duration",
+		"namespaces: {a: {maxAge: 1y6m}}":                                   "m means minutes",
+		"namespaces: {a: {maxAge: 90D}}":                                    "must be a duration",
+		"namespaces: {a: &a {<<: *a}}":                                      "contains itself",
+		"namespaces: {a: {maxAge: 90d}":                                     "--config ",
+		"namespaces: {" + strings.Repeat("a", 64) + ": {maxAge: 90d}}":      "at most 63 characters",
+		"namespaces: {a: {maxAge: 90d}}\nnamespaces: {b: {maxAge: 90d}}}":   "--config ",
 	} {
 		e := newEnvironment(t)
 		e.dump("a/pod/main", 40*day, 10)
@@ -84,6 +87,9 @@ func TestLimitsForNamespacesWithoutDumpsAreLogged(t *testing.T) {
 func TestPolicyFileAcceptsFormsOfYAML(t *testing.T) {
 	long := retention.Limits{MaxAge: 90 * day, KeepLast: 10}
 	for content, want := range map[string]map[string]retention.Limits{
+		"":                                    nil,
+		"# only a comment":                    nil,
+		`namespaces: {a: {keepLast: "4"}}`:    {"a": {MaxAge: day, KeepLast: 4}},
 		"namespaces:":                         {},
 		"---\nnamespaces: {}\n---\n":          {},
 		"Namespaces: {a: {maxage: 90d}}":      {"a": {MaxAge: 90 * day, KeepLast: 3}},
@@ -115,4 +121,10 @@ func FuzzPolicyFile(f *testing.F) {
 			}
 		}
 	})
+}
+
+// runWithPolicy runs gc with a file for --config. The flags can replace --max-age=30d.
+func (e *environment) runWithPolicy(content string, flags ...string) int {
+	e.t.Helper()
+	return e.run(append([]string{"--max-age=30d", policyFile(e.t, content)}, flags...)...)
 }

@@ -67,17 +67,13 @@ func TestThinningNeedsItsFlagAndTheRightTime(t *testing.T) {
 	e.contains(string(metrics), "coredump_gc_thinned_crash_records 27\n")
 }
 
-func TestNamespaceStaysExemptFromThinningIfPolicyFileBecomesEmpty(t *testing.T) {
+func TestNamespaceCanBeExemptFromThinning(t *testing.T) {
 	e := newEnvironment(t, "shop", "forensics")
 	e.loop("shop")
 	e.loop("forensics")
-	file := filepath.Join(t.TempDir(), "policy.yaml")
-	for _, content := range []string{"namespaces: {forensics: {maxRecordsPerGroup: 0}}", ""} {
-		required.NoError(t, os.WriteFile(file, []byte(content), 0o600))
-		for range 2 {
-			e.want(e.run("--max-records-per-group=2", "--config="+file), exitDone)
-		}
-		e.wantRecords("shop", 3)
-		e.wantRecords("forensics", 30)
+	for range 2 {
+		e.want(e.run("--max-records-per-group=2", policyFile(t, "namespaces: {forensics: {maxRecordsPerGroup: 0}}")), exitDone)
 	}
+	e.wantRecords("shop", 3)
+	e.wantRecords("forensics", 30)
 }

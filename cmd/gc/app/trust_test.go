@@ -20,7 +20,7 @@ const (
 	mebibyte = 1 << 20
 	// justExpired is an age just above the limit of usual.
 	justExpired = 30*day + 30*time.Minute
-	stateKey    = "_gc/no-cluster.json"
+	stateKey    = "_gc/kube-system.json"
 )
 
 // usual returns the limits of these tests, followed by flags that can replace them.
@@ -139,9 +139,13 @@ func TestUntrustedLimitsRemoveMostDumpsAfterThreeDays(t *testing.T) {
 	for name, before := range map[string]func(*environment, excess){
 		"no earlier run": func(*environment, excess) {},
 		"only dry runs":  func(e *environment, _ excess) { e.runBefore(3, usual("--dry-run")...) },
-		"lowered flag":   func(e *environment, x excess) { e.runBefore(3, usual(x.higher)...) },
+		"lowered flag": func(e *environment, x excess) {
+			e.runBefore(3, usual(x.higher)...)
+			e.wantRemoved(usual("--force"), exitDone)
+		},
 		"removed own limit": func(e *environment, x excess) {
 			e.runBefore(3, usual(policyFile(t, "namespaces: {shop: {"+x.higherInFile+"}}"))...)
+			e.wantRemoved(usual("--force"), exitDone)
 		},
 		"long pause": func(e *environment, _ excess) {
 			e.runBefore(4, usual()...)
@@ -186,22 +190,6 @@ func TestNoLimitIsTrustedWithAWrongClock(t *testing.T) {
 	})
 }
 
-func TestEmptyPolicyFileDoesNotMakeTheFlagsTrusted(t *testing.T) {
-	forEachExcess(t, func(e *environment, x excess) {
-		e.runBefore(3, usual(policyFile(t, "namespaces: {shop: {"+x.higherInFile+"}}"))...)
-		e.wantDelay(usual(policyFile(t, "")), x.store(e)...)
-	})
-}
-
-// The flag for the count selects the dumps first. The lost limits leave them to --max-bytes.
-func TestLostLimitsDetermineWhetherARemovalIsTrusted(t *testing.T) {
-	e := quietBucket(t)
-	e.runBefore(3, "--max-per-container=1", policyFile(t, "namespaces: {shop: {maxPerContainer: 9}}"))
-	e.dump("shop/jvm/app", 11*day, mebibyte)
-	old := e.dump("shop/jvm/app", 12*day, mebibyte*3/2)
-	e.wantDelay([]string{"--max-per-container=1", "--max-bytes=2Mi", policyFile(t, "")}, old)
-}
-
 // exceedTotal adds dumps to quietBucket, and returns those that --max-bytes=3Mi selects. The last
 // one has most of the bytes.
 func (e *environment) exceedTotal() []storage.Key {
@@ -220,7 +208,7 @@ func TestTotalLimitHasItsOwnThreeDays(t *testing.T) {
 	flags := usual("--max-bytes=3Mi")
 	t.Run("other limits have changed", func(t *testing.T) {
 		e := quietBucket(t)
-		e.runBefore(3, "--max-bytes=3Mi")
+		e.runBefore(3, "--max-bytes=3Mi", "--max-age=20d", "--max-per-container=10", "--max-bytes-per-namespace=1Mi")
 		e.wantRemoved(append(flags, policyFile(t, "namespaces: {shop: {maxBytes: 9Mi}}")), exitDone, e.exceedTotal()...)
 	})
 	for name, before := range map[string]func(*environment){
@@ -339,6 +327,7 @@ func TestRestoreDoesNotEndTheTrustForOtherDumps(t *testing.T) {
 func TestLoweredKeepLastIsNotTrusted(t *testing.T) {
 	e := quietBucket(t)
 	e.runBefore(3, usual("--keep-last=1")...)
+	e.wantRemoved(usual("--force"), exitDone)
 	e.wantDelay(usual(), excesses["age"].store(e)...)
 }
 
@@ -369,8 +358,9 @@ func TestModuleExpiresByATrustedLimit(t *testing.T) {
 func TestPostponedRemovalsDoNotHoldBackTrustedOnes(t *testing.T) {
 	forEachExcess(t, func(e *environment, x excess) {
 		e.runBefore(3, usual()...)
-		e.dump("bank/jvm/app", 10*day, mebibyte*3/2)
-		e.wantRemoved(usual(policyFile(t, "namespaces: {bank: {maxAge: 1d}}")), exitIncomplete, x.store(e)...)
+		e.dump("bank/jvm/app", 40*day, mebibyte*3/2)
+		e.wantRemoved(usual(), exitIncomplete, x.store(e)...)
+		e.contains(e.log, "postponed=1 ")
 	})
 }
 
@@ -378,10 +368,9 @@ func TestDelayContinuesIfTrustedRemovalsLeaveASmallBucket(t *testing.T) {
 	e := newEnvironment(t, "shop", "bank")
 	e.runBefore(3, usual()...)
 	expired := e.dumpLoop("shop/web/app", 15, justExpired)
-	mistaken := e.dumpLoop("bank/web/app", 10, 10*day)
-	flags := usual(policyFile(t, "namespaces: {bank: {maxAge: 1d}}"))
-	e.wantRemoved(flags, exitIncomplete, expired...)
-	e.wantDelay(flags, mistaken...)
+	overdue := e.dumpLoop("bank/web/app", 10, 40*day)
+	e.wantRemoved(usual(), exitIncomplete, expired...)
+	e.wantDelay(usual(), overdue...)
 }
 
 func TestRecordsThatDumpsHaveKeptExpireWithThem(t *testing.T) {
