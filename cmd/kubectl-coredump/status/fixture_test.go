@@ -145,8 +145,8 @@ func (f *fixture) unready(p *corev1.Pod, since time.Duration, lines ...string) {
 	f.Incident.Logs[system+"/"+p.Name+"/main"] = map[string]struct{ Body string }{"current": {log.String()}}
 }
 
-func (f *fixture) exit(p *corev1.Pod, code int32, line string) {
-	f.unready(p, time.Minute, line)
+func (f *fixture) exit(p *corev1.Pod, code int32, lines ...string) {
+	f.unready(p, time.Minute, lines...)
 	p.Status.ContainerStatuses[0].State = corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
 		ContainerID: "containerd://1", ExitCode: code, StartedAt: ago(2 * time.Minute), FinishedAt: ago(time.Minute),
 	}}
@@ -169,13 +169,13 @@ func (f *fixture) addJob(name string, age time.Duration) *batchv1.Job {
 	return job
 }
 
-func (f *fixture) addFailedJob(age time.Duration, line string) {
+func (f *fixture) addFailedJob(age time.Duration, lines ...string) {
 	job := f.addJob("first", age)
 	job.Status.Conditions = []batchv1.JobCondition{{Type: "Failed", Status: "True", LastTransitionTime: ago(age)}}
 	p := f.addPod(job, "first-x", "node-1")
 	p.Spec.RestartPolicy = corev1.RestartPolicyNever
 	p.Status.Phase = corev1.PodFailed
-	f.exit(p, 1, line)
+	f.exit(p, 1, lines...)
 }
 
 func (f *fixture) addStore() *appsv1.StatefulSet {

@@ -269,14 +269,14 @@ func TestAPI(t *testing.T) {
 	})
 }
 
-// logOfGC returns a log that gc has written.
-func logOfGC(t *testing.T, name string) string {
+// logOfGC returns the lines of a log that gc has written.
+func logOfGC(t *testing.T, name string) []string {
 	t.Helper()
 	log, err := os.ReadFile("testdata/gc-" + name + ".txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.TrimSpace(string(log))
+	return strings.Split(strings.TrimSpace(string(log)), "\n")
 }
 
 func TestGC(t *testing.T) {
@@ -299,11 +299,11 @@ func TestGC(t *testing.T) {
 			f.expect(0, "!denied")
 		},
 		"lowered limit": func(f *fixture) {
-			f.addFailedJob(5*time.Minute, logOfGC(f.t, "lowered"))
+			f.addFailedJob(5*time.Minute, logOfGC(t, "lowered")...)
 			f.expect(1, "job/first: exit code 1", `confirm it with --force" namespace="b" limits=."maxAge=3d18h instead of 90d"`, "gcfailing")
 		},
 		"another cluster": func(f *fixture) {
-			f.addFailedJob(5*time.Minute, logOfGC(f.t, "another-cluster"))
+			f.addFailedJob(5*time.Minute, logOfGC(t, "another-cluster")...)
 			f.expect(1, `delete its state from the store, and then use --force" clusterUID="aaaa.* state="_gc/aaaa`)
 		},
 		"failure before the last success": func(f *fixture) {

@@ -74,9 +74,12 @@ func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 		}
 		p.quoteLog(run.Log, run.Record)
 		p.Quotes = filter(p.Quotes, func(text string) bool { return !slices.Contains(p.routine, text) })
+		log := entries(run.Log)
+		// gc continues after errors, and logs the most urgent one last, before its summary.
+		finished := p.w.job && len(log) > 0 && klogHeader.MatchString(log[len(log)-1].text)
 		// The last words lack the middle of a long line, where klog writes the error.
-		r.quoteLast(p.w, entries(run.Log), func(e entry) bool {
-			return e.isError() && e.message().IsQuotedAs(cmp.Or(run.Log.Words.Lines...))
+		r.quoteLast(p.w, log, func(e entry) bool {
+			return e.isError() && (finished || e.message().IsQuotedAs(cmp.Or(run.Log.Words.Lines...)))
 		})
 	case f.run != nil && f.run.Running != nil:
 		// The error can be old, because release 0.7.0 logs that of the store only once.
