@@ -22,8 +22,8 @@ type RunningCluster struct {
 // ReadClusters returns the running clusters except that of s, sorted by UID. A run that does not
 // know its cluster is none of them. p is the configured policy, and inv the result of Scan.
 //
-// If s has no limits or no cluster, ReadClusters gives it the limits of the last run of any gc. That
-// protects the dumps in a rebuilt cluster, and in a run without access to kube-apiserver.
+// If s has no limits or no cluster, ReadClusters copies the limits of the last run of any gc into
+// it. That protects the dumps in a rebuilt cluster, and in a run without access to kube-apiserver.
 func (s *State) ReadClusters(
 	ctx context.Context, p Policy, inv *Inventory, now time.Time,
 ) (running []RunningCluster, _ error) {
@@ -56,8 +56,8 @@ func (s *State) ReadClusters(
 }
 
 // CheckState returns nil if a run can continue after LoadState has returned err for a cluster. A
-// run without the state would remove what its limits keep. So it continues only if the store refuses
-// a state that does not exist, or that has not been written for RemovalDelay.
+// run without the state would remove what its limits keep. So it continues only if the store
+// refuses a state that does not exist, or that has not been written for RemovalDelay.
 func (inv *Inventory) CheckState(ctx context.Context, clusterUID string, err error, now time.Time) error {
 	if err == nil || !isRefusal(ctx, err) {
 		return err

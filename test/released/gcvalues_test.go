@@ -109,7 +109,7 @@ func TestGCRejectsLimitsWithLikelyWrongUnit(t *testing.T) {
 	}
 }
 
-// Releases up to 0.11.0 ignored a part of these files, and removed the dumps that it would have kept.
+// Releases up to 0.11.0 ignored a part of these files, and removed the dumps that it kept.
 func TestGCRejectsPolicyFilesThatDropALimit(t *testing.T) {
 	for _, content := range []string{
 		"namespaces: {other: {maxAge: 90d}}\n---\nnamespaces: {shop: {maxAge: 0}}",
