@@ -52,7 +52,7 @@ func TestInstructionsExcludeAllResourcesFromArgoCD(t *testing.T) {
 func TestRendersWithDocumentedValuesAreEqual(t *testing.T) {
 	t.Parallel()
 	for _, tls := range []string{"tls.certManager=true,tls.existingSecret=", "tls.existingSecret=tls,tls.caBundle=authority"} {
-		values := "--set=" + tls + ",quickStart.enabled=true,quickStart.existingSecret=account," +
+		values := "--set=" + tls + "," + quickStart + ",quickStart.existingSecret=account," +
 			"openshift=true,monitoring.prometheusOperator=true,monitoring.dashboard=true"
 		all := render(t, values)
 		if again := render(t, values); !reflect.DeepEqual(all, again) {
@@ -77,7 +77,7 @@ func TestRendersWithDocumentedValuesAreEqual(t *testing.T) {
 func TestNewPasswordReplacesServer(t *testing.T) {
 	t.Parallel()
 	server := func() corev1.PodTemplateSpec {
-		return get[*appsv1.StatefulSet](t, render(t, "--set=quickStart.enabled=true"), "coredump-quick-start").Spec.Template
+		return get[*appsv1.StatefulSet](t, render(t, "--set="+quickStart), "coredump-quick-start").Spec.Template
 	}
 	if first, second := server(), server(); reflect.DeepEqual(first, second) {
 		t.Error("renders with different passwords have the same pod, so the server would reject the programs")

@@ -221,8 +221,9 @@ func checkConfiguration(t *testing.T, all objects) {
 		t.Errorf("namespace has labels %v", ns.Labels)
 	}
 	config := get[*corev1.ConfigMap](t, all, "coredump")
-	if !strings.HasPrefix(config.Data["COREDUMP_STORE"], "s3://") {
-		t.Errorf("store %q", config.Data["COREDUMP_STORE"])
+	// Anyone can own the bucket of a default. Without the variable, Kubernetes would not expand it.
+	if url, set := config.Data["COREDUMP_STORE"]; url != "" || !set {
+		t.Errorf("the store is %q (set: %t), want an empty value", url, set)
 	}
 	for _, p := range programs {
 		c := pod(t, all, p).Spec.Containers[0]

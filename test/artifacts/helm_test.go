@@ -120,7 +120,7 @@ func TestChartCanBeInstalledFromRegistry(t *testing.T) {
 func TestNotesNameTheIgnoredStore(t *testing.T) {
 	t.Parallel()
 	out, err := helm(t, "install", "coredump", chart, "--dry-run=client",
-		"--set=image.registry=coredump.invalid,quickStart.enabled=true,store.url=s3://coredumps").CombinedOutput()
+		"--set=image.registry=coredump.invalid,store.url=s3://coredumps,"+quickStart).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "coredump-quick-start, not in store.url.") {
 		t.Errorf("helm install returned %v, want success and notes that name the ignored store:\n%s", err, out)
 	}
@@ -128,7 +128,7 @@ func TestNotesNameTheIgnoredStore(t *testing.T) {
 
 func TestChartRequiresValuesOnlyWhereItUsesThem(t *testing.T) {
 	t.Parallel()
-	const valid = "image.registry=coredump.invalid,quickStart.enabled=true,tls.existingSecret=tls,"
+	const valid = "image.registry=coredump.invalid,tls.existingSecret=tls," + quickStart + ","
 	for _, name := range []string{"gc.schedule", "quickStart.image", "quickStart.size", "monitoring.namespace"} {
 		checkRejected(t, map[string]string{valid + name + "=null": name + " is empty"})
 	}
@@ -220,8 +220,8 @@ func TestChartAllowsConnectionsToStore(t *testing.T) {
 		ports []int32 // that are allowed for all addresses, besides those of DNS
 		rule  string  // the further rule
 	}{
-		"quickStart.enabled=true":                                 {ports: []int32{7070}},
-		endpoint + "https://s3.example.com":                       {},
+		quickStart:                          {ports: []int32{7070}},
+		endpoint + "https://s3.example.com": {},
 		endpoint + "https://minio.example.com:9000&region=a":      {ports: []int32{9000}},
 		endpoint + "http%3A%2F%2Fs3.example.com%3a9000":           {ports: []int32{9000}},
 		endpoint + "http://[2001:db8::1]:9000/account":            {ports: []int32{9000}},
@@ -263,7 +263,6 @@ func TestImageOfNodeSetupCanComeFromAMirror(t *testing.T) {
 
 func TestQuickStartTurnsTheDirectUploadOff(t *testing.T) {
 	t.Parallel()
-	const quickStart = "quickStart.enabled=true,store.url="
 	for values, want := range map[string]bool{
 		quickStart: true, quickStart + ",capture.mode=socket": true, "capture.mode=pipe": false,
 	} {
@@ -387,7 +386,7 @@ var (
 func TestAnnotationsOfAServiceAccountReplaceOnlyItsPods(t *testing.T) {
 	t.Parallel()
 	templates := func(annotations string) map[string]string {
-		all := render(t, "--values=helm/presets/aks.yaml", "--set=quickStart.enabled=true", "--set="+annotations)
+		all := render(t, "--values=helm/presets/aks.yaml", "--set="+quickStart, "--set="+annotations)
 		store := get[*appsv1.StatefulSet](t, all, "coredump-quick-start").Spec.Template.Annotations
 		got := map[string]string{"quickStart": store["checksum/service-account"]}
 		for _, program := range programs {

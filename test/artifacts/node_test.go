@@ -116,7 +116,7 @@ func TestNodeComponents(t *testing.T) {
 			spec := pod(t, all, "nodehandler").Spec
 			c := &spec.Containers[0]
 			if got := mounts(&spec, c); !slices.Equal(got, tc.mounts) ||
-				countHostPaths(spec.Volumes) != len(tc.mounts) {
+				countHostPaths(spec.Volumes) != len(tc.mounts)+tc.init { // node-setup mounts /run/coredump
 				t.Errorf("mounts\n%q, want\n%q", got, tc.mounts)
 			}
 			if got := c.SecurityContext.Capabilities.Add; !slices.Equal(got, tc.capabilities) {
@@ -130,7 +130,7 @@ func TestNodeComponents(t *testing.T) {
 					t.Errorf("%s is not in %q", arg, c.Args)
 				}
 			}
-			if c.Args[len(c.Args)-1] != "/var/coredump" {
+			if !slices.Contains(c.Args, "/var/coredump") {
 				t.Errorf("arguments %q", c.Args)
 			}
 			if spec.HostPID != tc.hostPID || len(spec.InitContainers) != tc.init {

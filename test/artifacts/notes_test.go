@@ -52,7 +52,7 @@ func TestNotesWarnWhileTheLimitDoesNotFitTheVolume(t *testing.T) {
 	t.Parallel()
 	const volume = "tls.certManager=true,quickStart.enabled=true,"
 	for values, advice := range map[string]string{
-		volume + "recommended=true":                             "retention.maxBytes=15Gi",
+		volume + "retention.maxBytes=80Gi":                      "retention.maxBytes=15Gi",
 		volume + "retention.maxBytes=0":                         "retention.maxBytes=15Gi",
 		volume + "quickStart.size=64Mi,retention.maxBytes=64Mi": "retention.maxBytes=48Mi",
 		volume + "retention.maxBytes=19G":                       "",
@@ -191,7 +191,7 @@ func TestNotesSayHowToCheckAndRemoveTheInstallation(t *testing.T) {
 		"also deletes the volume of quickStart",
 	}
 	for values, want := range map[string][]string{
-		"quickStart.enabled=true":  all,
+		quickStart:                 all,
 		"quickStart.enabled=false": all[:3],
 		trial:                      all[:3],
 	} {

@@ -22,7 +22,7 @@ import (
 
 func TestNotifyCanReadNeitherLogsNorTheStore(t *testing.T) {
 	t.Parallel()
-	all := render(t, "--show-only=templates/notify.yaml", "--set=quickStart.enabled=true,monitoring.prometheusOperator=true",
+	all := render(t, "--show-only=templates/notify.yaml", "--set="+quickStart+",monitoring.prometheusOperator=true",
 		"--set=notify.alertmanagers={http://a.invalid:9093/x,https://b.invalid},notify.labels={team},notify.secret=mine")
 	p := get[*appsv1.Deployment](t, all, "coredump-notify").Spec.Template
 	checkRestricted(t, p)

@@ -15,7 +15,7 @@ import (
 func allPods(t *testing.T, args ...string) map[string]corev1.PodTemplateSpec {
 	t.Helper()
 	pods := map[string]corev1.PodTemplateSpec{}
-	for _, o := range render(t, append(args, "--set=quickStart.enabled=true")...) {
+	for _, o := range render(t, append(args, "--set="+quickStart)...) {
 		if p := podTemplate(o); p.Spec.Containers != nil {
 			pods[p.Labels["app.kubernetes.io/name"]] = p
 		}

@@ -15,6 +15,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/diff"
 )
 
@@ -26,7 +27,7 @@ func TestPresets(t *testing.T) {
 	for _, preset := range presets {
 		t.Run(filepath.Base(preset), func(t *testing.T) {
 			t.Parallel() // it mostly waits for Helm
-			all := render(t, "--values="+preset, "--set=quickStart.enabled=true")
+			all := render(t, "--values="+preset, "--set="+quickStart)
 			checkFlags(t, all)
 			spec := pod(t, all, "nodehandler").Spec
 			want := filepath.Base(preset) == "docker.yaml" // the socket of cri-dockerd is directly in /run
@@ -49,19 +50,20 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 	for _, p := range programs {
 		irsa += p + `.serviceAccount.annotations.eks\.amazonaws\.com/role-arn=arn:aws:iam::111122223333:role/coredump-` + p + ","
 	}
+	const file = "capture.mode=file,nodehandler.extraArgs={--capture-exits=false}"
 	tested := map[string]bool{}
 	for components, values := range map[string]string{
 		"":                             "",
 		"capture-socket":               "capture.mode=socket",
-		"capture-file":                 "capture.mode=file",
-		"capture-file node-setup":      "capture.mode=file,capture.nodeSetup=true",
+		"capture-file":                 file,
+		"capture-file node-setup":      file + ",capture.nodeSetup=true",
 		"cri-o":                        "capture.runtimeSocket=/run/crio/crio.sock",
 		"cri-dockerd":                  "capture.runtimeSocket=/run/cri-dockerd.sock",
 		"docker-logs":                  "capture.dockerLogs=/var/lib/docker/containers",
 		"mount-propagation":            "capture.mountPropagation=true",
 		"collect-volumes":              "capture.collectVolumes=true",
-		"capture-file collect-volumes": "capture.mode=file,capture.collectVolumes=true",
-		"collect-volumes capture-file": "capture.mode=file,capture.collectVolumes=true",
+		"capture-file collect-volumes": file + ",capture.collectVolumes=true",
+		"collect-volumes capture-file": file + ",capture.collectVolumes=true",
 		"selinux":                      "nodehandler.seLinuxOptions.type=spc_t",
 		"suid-dumpable":                "nodehandler.extraArgs={--suid-dumpable=2}",
 		"exits":                        "capture.exits=true",
@@ -80,7 +82,11 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		t.Run(components, func(t *testing.T) {
 			t.Parallel() // it mostly waits for Helm and kustomize
 			got := canonical(t, render(t, "--set="+values, "--set=tls.certManager=true,tls.existingSecret=", "--no-hooks", "--kube-version="+oldest))
-			want := canonical(t, build(t, "overlays/cert-manager", names...))
+			built := build(t, "overlays/cert-manager", names...)
+			if config := get[*corev1.ConfigMap](t, built, "coredump").Data; config["COREDUMP_STORE"] == "" {
+				config["COREDUMP_STORE"] = "s3://coredumps" // as in render
+			}
+			want := canonical(t, built)
 			delete(want, "Namespace "+namespace)
 			maps.DeleteFunc(got, func(name string, _ any) bool { return strings.HasSuffix(name, " coredump-test") })
 			if d := diff.Diff(want, got); d != "" {

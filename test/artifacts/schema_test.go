@@ -129,7 +129,9 @@ var rejectedPath = regexp.MustCompile(`at '/([^']+)'|((?:retention|quickStart|\w
 func renderAccepted(t *testing.T, examples map[string]quantity) objects {
 	t.Helper()
 	for {
-		values := map[string]any{"retention": map[string]any{"namespaces": map[string]any{"b": map[string]any{"maxPerContainer": 0}}}}
+		values := map[string]any{"retention": map[string]any{
+			"maxBytes": "15Gi", "namespaces": map[string]any{"b": map[string]any{"maxPerContainer": 0}},
+		}}
 		for path, q := range examples {
 			fields := strings.Split(path, ".")
 			parent := values
@@ -169,7 +171,7 @@ func TestEmptySectionIsAcceptedOrNamed(t *testing.T) {
 		name := path[strings.LastIndex(path, ".")+1:]
 		checkRejected(t, map[string]string{features + path + "=null": "missing property '" + name + "'"})
 	}
-	render(t, "--set=quickStart.enabled=true,store.secrets=null")
+	render(t, "--set=store.secrets=null,"+quickStart)
 
 	// A section hides those inside it, so each depth needs a run of Helm.
 	byDepth := map[int]string{}

@@ -14,7 +14,7 @@ import (
 func TestHelmDoesNotPrintASecretInTheStoreURL(t *testing.T) {
 	t.Parallel()
 	const url = "://coredumps?endpoint=https://key:SECRET@store.example.com"
-	for _, values := range []string{"quickStart.enabled=true", trial} {
+	for _, values := range []string{quickStart, trial} {
 		if text := notes(t, values+",store.url=s3"+url); strings.Contains(text, "SECRET") {
 			t.Errorf("with %s, the notes contain the secret, want only the name store.url: %s", values, text)
 		}

@@ -13,7 +13,11 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 )
 
-const trial = "quickStart.enabled=true,quickStart.temporary=true,capture.mode=none"
+// These are the values for the store of quickStart, with an emptyDir and with a volume.
+const (
+	trial      = "quickStart.enabled=true,quickStart.temporary=true,capture.mode=none"
+	quickStart = "quickStart.enabled=true,retention.maxBytes=15Gi"
+)
 
 func TestTemporaryStoreIsLargerThanTheLimitsOfGC(t *testing.T) {
 	t.Parallel()
@@ -76,15 +80,15 @@ func TestStepsToAVolumeSetALimitThatFitsIt(t *testing.T) {
 // The volume can be larger than quickStart.size, so that value must not delete dumps.
 func TestChartDoesNotLowerTheLimitsForAVolume(t *testing.T) {
 	t.Parallel()
-	got := programArgs(t, render(t, "--set=quickStart.enabled=true"))
-	if want := programArgs(t, render(t)); !slices.Equal(got, want) {
+	got := programArgs(t, render(t, "--set=quickStart.enabled=true,retention.maxBytes=80Gi"))
+	if want := programArgs(t, render(t, "--set=retention.maxBytes=80Gi")); !slices.Equal(got, want) {
 		t.Errorf("the programs have the arguments %q, want %q", got, want)
 	}
 }
 
 func TestNotesSayThatTheStoreIsTemporary(t *testing.T) {
 	t.Parallel()
-	for values, want := range map[string]bool{trial: true, "quickStart.enabled=true,capture.mode=none": false} {
+	for values, want := range map[string]bool{trial: true, quickStart + ",capture.mode=none": false} {
 		text := notes(t, values)
 		for _, phrase := range []string{"The store is temporary", "kubectl delete statefulset"} {
 			if got := strings.Contains(text, phrase); got != want {

@@ -39,7 +39,6 @@ func TestRestrictedTenantsUseClaims(t *testing.T) {
 	f.claimingNamespace(t, office)
 	f.claimingNamespace(t, lab)
 	users := map[string]string{}
-	f.admin(t, "apply", "-f", filepath.Join(f.repo, "artifacts/examples/claim-policy.yaml"))
 	for _, namespace := range []string{shop, office, lab} {
 		f.admin(t, "apply", "-f", f.claimOf(t, namespace, namespace))
 		users[namespace] = f.user(t, namespace)

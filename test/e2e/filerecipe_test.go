@@ -122,7 +122,7 @@ func (f *fixture) installFileMode(t *testing.T, volume, flags string) {
 	t.Helper()
 	f.quickStartVolume(t, filepath.Join(dir, volume), "")
 	f.mustHelm(t, "install", "coredump", filepath.Join(f.repo, "artifacts/helm/coredump"), "--create-namespace", "--wait",
-		"--set=image.registry="+image.Registry+",quickStart.enabled=true,clusterName=test",
+		"--set=image.registry="+image.Registry+",quickStart.enabled=true,retention.maxBytes=15Gi,clusterName=test",
 		"--set=capture.mode=file,capture.nodeSetup=true,nodehandler.extraArgs={"+flags+"}")
 	f.awaitReady(t)
 }

@@ -107,7 +107,7 @@ func (r rehearsal) checkOwnImagesHaveNoDigests(t *testing.T) {
 		"image.tag=v0.1.0":                 r.registry + "/gc:v0.1.0\n",
 		"image.registry=" + image.Registry: image.Registry + "/gc:" + image.Version + "\n",
 	} {
-		got := r.sh(t, "helm template coredump-*.tgz --set=quickStart.enabled=true,tls.certManager=true,"+value)
+		got := r.sh(t, "helm template coredump-*.tgz --set=quickStart.enabled=true,retention.maxBytes=15Gi,tls.certManager=true,"+value)
 		if !strings.Contains(got, want) {
 			t.Errorf("with %s, the released chart does not use the image %s", value, want)
 		}

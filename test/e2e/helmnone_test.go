@@ -27,7 +27,7 @@ import (
 func (f *fixture) testModeNone(t *testing.T) {
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
 	install := []string{"upgrade", "--install", "coredump", chart, "--timeout=2m",
-		"--set=quickStart.enabled=true,capture.mode=none,recommended=true",
+		"--set=quickStart.enabled=true,retention.maxBytes=15Gi,capture.mode=none,recommended=true",
 		"--set=clusterName=test,apiserver.replicas=1",
 		"--set=image.registry=" + image.Registry + ",nodehandler.extraArgs={" + minFree + "}"}
 	step := stopwatch(t)

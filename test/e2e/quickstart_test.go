@@ -80,7 +80,7 @@ func TestTemporaryStore(t *testing.T) {
 		f.admin(t, "wait", "-n", cluster.SystemNamespace, "--for=create", object, "--timeout=2m")
 		f.admin(t, "wait", "-n", cluster.SystemNamespace, "--for="+condition, object, "--timeout=2m")
 	}
-	f.mustHelm(t, append(install, "--set=quickStart.storageClassName=missing")...)
+	f.mustHelm(t, append(install, "--set=quickStart.storageClassName=missing,retention.maxBytes=15Gi")...)
 	awaitObject("jsonpath={.status.phase}=Pending", "pvc/data-coredump-quick-start-0")
 	install = append(install, "--set=quickStart.temporary=true")
 	_, err := f.cluster.Helm(t.Context(), f.helm, install...)
@@ -166,6 +166,7 @@ func (f *fixture) startQuickStart(t *testing.T, class, accessKey, secretKey stri
 		"--from-literal=AWS_ACCESS_KEY_ID="+accessKey, "--from-literal=AWS_SECRET_ACCESS_KEY="+secretKey)
 	f.apply(t, mustRun(t, f.helm, "template", filepath.Join(f.repo, "artifacts/helm/coredump"), "--namespace="+ns,
 		"--show-only=templates/quick-start.yaml", "--set=tls.certManager=true,image.registry="+image.Registry,
+		"--set=retention.maxBytes=48Mi",
 		"--set=quickStart.enabled=true,quickStart.existingSecret=account,quickStart.size=64Mi,quickStart.storageClassName="+class))
 	f.admin(t, "rollout", "status", "-n", ns, "statefulset/coredump-quick-start", "--timeout="+waitTimeout.String())
 	address := f.admin(t, "get", "pod", "-n", ns, "coredump-quick-start-0", "-o=jsonpath={.status.podIP}")

@@ -58,9 +58,9 @@ func TestPolicyRefusesOnlyAVolumeWithThePathOfAnotherNamespace(t *testing.T) {
 		"the whole directory":     {withPath("/var/coredump/"), true},
 		"a longer name":           {withPath("/var/coredump/payroll"), false},
 		"two slashes":             {withPath("/var/coredump//shop"), false},
-		"the claim of another":    {with("namespace: pay", "namespace: shop"), false},
-		"no claimRef":             {with("claimRef: {namespace: pay, name: coredump}", ""), false},
-		"a claimRef without name": {with("namespace: pay, ", ""), false},
+		"the claim of another":    {with(`namespace: "pay"`, "namespace: shop"), false},
+		"no claimRef":             {with(`claimRef: {namespace: "pay", name: coredump}`, ""), false},
+		"a claimRef without name": {with(`namespace: "pay", `, ""), false},
 	} {
 		err := create(c.manifest)
 		if refused := err != nil && strings.Contains(err.Error(), "the hostPath must be"); refused == c.accepted || c.accepted && err != nil {

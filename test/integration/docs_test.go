@@ -49,7 +49,8 @@ func TestDocumentedCommandsSucceed(t *testing.T) {
 			case b.as == "tenant":
 				f.run(t, document, tenant, work, "HOME=$PWD\n"+commands) // they can write below ~
 			case b.as == "administrator":
-				bare.run(t, document, bare.cluster.Admin, repo, commands)
+				// This cluster has no nodes, so no pod becomes ready.
+				bare.run(t, document, bare.cluster.Admin, repo, strings.ReplaceAll(commands, " --wait ", " "))
 			default:
 				t.Errorf("%s: a shell block without <!-- run as: tenant --> or administrator:\n%s", document, commands)
 			}
