@@ -85,11 +85,7 @@ func TestFileModeRecipe(t *testing.T) {
 func (f *fixture) prepareFileMode(t *testing.T) {
 	t.Helper()
 	f.removeDeployment(t)
-	busybox := imageWith(t, "/bin/busybox")
-	for _, applet := range []string{"sh", "sleep", "chmod", "mkdir", "find", "dd"} {
-		busybox.Files["bin/"+applet] = "/bin/busybox"
-	}
-	required.NoError(t, f.node.LoadImage(t.Context(), "docker.io/library/busybox:1.37", busybox))
+	f.loadBusybox(t)
 	mustRun(t, "install", "--directory", "--mode=755", watched)
 	pattern, err := nodeFile(corePattern)
 	required.NoError(t, err)
@@ -98,6 +94,16 @@ func (f *fixture) prepareFileMode(t *testing.T) {
 		required.NoError(t, setPattern(strings.TrimSpace(pattern)))
 	})
 	f.claimingNamespace(t, shop)
+}
+
+// loadBusybox loads the image of node-setup and of the examples.
+func (f *fixture) loadBusybox(t *testing.T) {
+	t.Helper()
+	busybox := imageWith(t, "/bin/busybox")
+	for _, applet := range []string{"sh", "sleep", "chmod", "mkdir", "find", "dd"} {
+		busybox.Files["bin/"+applet] = "/bin/busybox"
+	}
+	required.NoError(t, f.node.LoadImage(t.Context(), "docker.io/library/busybox:1.37", busybox))
 }
 
 // claimingNamespace creates a namespace with the Pod Security level restricted. Its cleanup also

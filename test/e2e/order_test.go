@@ -38,8 +38,10 @@ var collectingTests = []string{
 // E2E=NAME and SHORT=1 can leave them out.
 var lastTests = []string{
 	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
-	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestHelmChart", "TestRelease", "TestTemporaryStore",
+	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestKustomizeRestoresThePatternOfFileMode",
+	"TestHelmChart", "TestRelease", "TestTemporaryStore",
 	"TestUpgradeFromRelease", "TestFileModeOnANewNode", "TestRestrictedTenantsUseClaims", "TestFileModeRecipe",
+	"TestHelmRestoresThePatternOfFileMode",
 }
 
 // shortTests are the tests of CI, which "make e2e SHORT=1" runs. They follow a core from the kernel

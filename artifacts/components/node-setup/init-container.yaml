@@ -19,6 +19,13 @@ spec:
         - -ec
         - |
           chmod 1777 /var/coredump
+          IFS= read -r earlier < /proc/sys/kernel/core_pattern
+          # Saves the pattern for "nodehandler uninstall", unless it is from this project. A
+          # container cannot restore a socket either.
+          case $earlier in
+          '/var/coredump/core-%e-%t-%p-%s' | '|'*/corepipe-* | @*) ;;
+          *) printf '%s\n' "$earlier" > /run/coredump/core_pattern || true ;;
+          esac
           echo '/var/coredump/core-%e-%t-%p-%s' > /proc/sys/kernel/core_pattern
         securityContext:
           privileged: true
@@ -28,3 +35,10 @@ spec:
         volumeMounts:
         - name: dumps
           mountPath: /var/coredump
+        - name: saved-pattern
+          mountPath: /run/coredump
+      volumes:
+      - name: saved-pattern
+        hostPath:
+          path: /run/coredump
+          type: DirectoryOrCreate

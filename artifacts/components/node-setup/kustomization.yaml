@@ -1,6 +1,7 @@
 # Prepares each node for the component capture-file: all users can write to the dump directory, and
-# the kernel writes cores there (core_pattern). The init container is privileged, and uninstalling
-# does not revert the changes. If possible, configure the nodes directly instead (docs/nodes.md).
+# the kernel writes cores there (core_pattern). The init container is privileged. It saves the
+# earlier pattern, which artifacts/uninstall restores. If possible, configure the nodes directly
+# instead (docs/nodes.md).
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 

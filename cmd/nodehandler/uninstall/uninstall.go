@@ -21,7 +21,8 @@ import (
 )
 
 const long = `uninstall restores the kernel settings of the host from before nodehandler ran with --capture=pipe or socket, and
-removes corepipe and corestack. It waits until nodehandler has stopped. It can be repeated after an interruption.
+removes corepipe and corestack. It also restores the core_pattern that the init container node-setup has replaced for
+--capture=file. It waits until nodehandler has stopped. It can be repeated after an interruption.
 
 Example:
   nodehandler uninstall /var/coredump
@@ -79,7 +80,8 @@ func NewCommand(ctx context.Context) *cobra.Command {
 	fs := cmd.Flags()
 	fs.StringVar(&o.hostDir, "host-dir", "/opt/coredump", "The --host-dir that nodehandler ran with. corepipe and corestack are removed from it.")
 	fs.StringVar(&o.procSys, "proc-sys", "/proc/sys", "Path at which the host's /proc/sys is mounted writable, for changes of core_pattern.")
-	fs.StringVar(&o.socket, "core-socket", "/run/coredump/core.sock", "The --core-socket that nodehandler ran with, which is removed.")
+	fs.StringVar(&o.socket, "core-socket", "/run/coredump/core.sock", "The --core-socket that nodehandler ran with, which is removed. "+
+		"Its directory also contains the core_pattern that node-setup has saved.")
 	fs.StringVar(&o.hostRoot, "host-root", "/", "Directory below which DIRECTORY, --host-dir and --core-socket are mounted. Mount their parent directories, so that they can be removed.")
 	fs.BoolVar(&o.wait, "wait", false, "Only wait for SIGTERM. A DaemonSet needs such a container if it runs uninstall in an init container.")
 	fs.StringVar(&o.awaitDaemonSet, "await-daemonset", "", "Only wait until the DaemonSet NAMESPACE/NAME, which runs uninstall in an init container, has restored all nodes, and print the results.")
@@ -104,6 +106,10 @@ func (o *options) run(ctx context.Context, out io.Writer, dir string) error {
 		if value, ok := report.Written[sysctl]; ok {
 			fmt.Fprintf(out, "Restored %s to %q\n", sysctl, value)
 		}
+	}
+	// After a change from mode file to another one, the original pattern is that of node-setup.
+	if err := o.restoreFilePattern(out, dir); err != nil {
+		return err
 	}
 	socket := filepath.Join(o.hostRoot, o.socket)
 	if err := removeEmpty(socket, filepath.Dir(socket)); err != nil {

@@ -1,4 +1,4 @@
-{{- if has .Values.capture.mode (list "pipe" "socket") }}
+{{- if include "coredump.changesKernel" . }}
 {{- /* Helm waits only for Jobs. This one waits until the DaemonSet has restored all nodes. */}}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

@@ -1,8 +1,12 @@
 {{- $scope := merge (dict "program" "nodehandler") . }}
 {{- $capture := .Values.capture }}
 {{- $parents := list (dir $capture.dumpDir) (dir $capture.hostDir) "/run" | uniq | sortAlpha }}
-{{- /* Only these modes change the kernel settings. The others must be removable without a pod. */}}
-{{- if has $capture.mode (list "pipe" "socket") }}
+{{- /* In mode file, the dump directory stays, because pods do not start without it. */}}
+{{- $file := eq $capture.mode "file" }}
+{{- if $file }}
+{{- $parents = list "/run" }}
+{{- end }}
+{{- if include "coredump.changesKernel" . }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -65,6 +69,13 @@ spec:
           requests: {cpu: 10m, memory: 32Mi}
           limits: {memory: 64Mi}
         securityContext:
+          {{- if $file }}
+          # Like node-setup, because SELinux can deny other containers the kernel settings.
+          privileged: true
+          runAsUser: 0
+          runAsGroup: 0
+          readOnlyRootFilesystem: true
+          {{- else }}
           # The files in the dump directory can belong to any user, for example after a pod has run
           # "chown -R" on it. DAC_OVERRIDE and FOWNER are needed to read and remove them.
           runAsUser: 0
@@ -74,6 +85,7 @@ spec:
           capabilities:
             drop: [ALL]
             add: [DAC_OVERRIDE, FOWNER]
+          {{- end }}
         # The parent directories. A mounted directory cannot be removed itself.
         volumeMounts:
         {{- range $i, $path := $parents }}
