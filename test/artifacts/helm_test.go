@@ -274,6 +274,17 @@ func TestQuickStartTurnsTheDirectUploadOff(t *testing.T) {
 	}
 }
 
+// Helm 4 refuses a variable that occurs twice.
+func TestOwnValueForTheDirectUploadReplacesThatOfQuickStart(t *testing.T) {
+	t.Parallel()
+	const name = "COREDUMP_DIRECT_UPLOAD"
+	env := pod(t, render(t, "--set="+quickStart+",nodehandler.env."+name+"=true"), "nodehandler").Spec.Containers[0].Env
+	got := slices.DeleteFunc(env, func(v corev1.EnvVar) bool { return v.Name != name })
+	if want := []corev1.EnvVar{{Name: name, Value: "true"}}; !slices.Equal(got, want) {
+		t.Errorf("the node handler has %v, want %v", got, want)
+	}
+}
+
 // TestComponentsCorrespondToValues checks the same for kustomize.
 func TestNodeHandlerKnowsOfNodeSetup(t *testing.T) {
 	t.Parallel()
