@@ -117,3 +117,16 @@ func TestEgressAllowsTheUsualPortsOfKubeAPIServer(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultLimitIsRefusedForASmallerVolume(t *testing.T) {
+	t.Parallel()
+	const volume = "image.registry=coredump.invalid,tls.existingSecret=tls,quickStart.enabled=true,"
+	for size, limit := range map[string]string{"20Gi": "15Gi", "2Ti": "1536Gi"} {
+		checkRejected(t, map[string]string{
+			volume + "quickStart.size=" + size: "--set retention.maxBytes=" + limit + ". gc at once removes",
+		})
+	}
+	for _, values := range []string{"retention.maxBytes=80Gi", "retention.maxBytes=0", "quickStart.size=3Ti", trial} {
+		render(t, "--set="+volume+values)
+	}
+}

@@ -46,6 +46,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 		"--requestheader-extra-headers-prefix=X-Remote-Extra-", "--requestheader-group-headers=X-Remote-Group",
 		"--requestheader-username-headers=X-Remote-User",
 		"--proxy-client-cert-file=" + proxy.Cert, "--proxy-client-key-file=" + proxy.Key,
+		"--allow-privileged=true", // as in most clusters, for node-setup
 	}
 	if c.Webhook != "" {
 		args = append(args, "--authentication-token-webhook-version=v1", "--authentication-token-webhook-config-file="+c.Webhook,
@@ -59,7 +60,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		args = append(args, "--allow-privileged=true", "--enable-admission-plugins=NodeRestriction",
+		args = append(args, "--enable-admission-plugins=NodeRestriction",
 			"--feature-gates=ImageVolume=true", // the default since Kubernetes 1.35
 			// There is no kube-proxy, so the aggregator connects directly to the pods of a Service.
 			"--enable-aggregator-routing=true",
