@@ -19,8 +19,9 @@ configMapGenerator:
 - name: coredump
   namespace: coredump-system
   literals:
-  # URL of the store, such as s3://BUCKET/PREFIX?region=…; see docs/reference/store-url.md.
-  - COREDUMP_STORE=s3://coredumps
+  # URL of the store, such as s3://BUCKET/PREFIX?region=…; see docs/reference/store-url.md. Your
+  # overlay must set it, or the programs do not start.
+  - COREDUMP_STORE=
   # Name of the cluster, to distinguish clusters that share a bucket. Each dump contains it, so do
   # not change it later.
   - CLUSTER_NAME=

@@ -6,6 +6,9 @@ resources:
 - ../artifacts/overlays/self-signed
 components:
 - ../artifacts/components/recommended
+# For mode file (docs/nodes.md), add both:
+# - ../artifacts/components/capture-file
+# - ../artifacts/components/node-setup
 configMapGenerator:
 - name: coredump
   namespace: coredump-system

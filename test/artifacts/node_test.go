@@ -151,6 +151,18 @@ func TestNodeComponents(t *testing.T) {
 	}
 }
 
+// Exits need the container runtime, without which status fails.
+func TestCaptureFileTurnsOffTheExitsOfRecommended(t *testing.T) {
+	t.Parallel()
+	for _, components := range [][]string{{"recommended", "capture-file"}, {"capture-file", "recommended"}} {
+		args := pod(t, build(t, "overlays/cert-manager", components...), "nodehandler").Spec.Containers[0].Args
+		cmd := nodehandler.NewCommand(t.Context())
+		if err := cmd.ParseFlags(args); err != nil || cmd.Flag("capture-exits").Value.String() != "false" {
+			t.Errorf("with %q, the node handler has the arguments %q (%v), want exits turned off", components, args, err)
+		}
+	}
+}
+
 // An upgrade must not mount or store anything new in mode file, unless the values ask for exits.
 func TestModeFileRecordsExitsOnlyOnRequest(t *testing.T) {
 	t.Parallel()

@@ -4,11 +4,17 @@
 package artifacts
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+
+	apiserver "example.io/coredump/cmd/apiserver/app"
+	gc "example.io/coredump/cmd/gc/app"
+	nodehandler "example.io/coredump/cmd/nodehandler/app"
 )
 
 func TestHelmDoesNotPrintASecretInTheStoreURL(t *testing.T) {
@@ -31,5 +37,24 @@ func TestClaimIsMountedWithoutTheParametersOfTheURL(t *testing.T) {
 	mounts := pod(t, all, "gc").Spec.Containers[0].VolumeMounts
 	if !slices.ContainsFunc(mounts, func(m corev1.VolumeMount) bool { return m.MountPath == "/store" }) {
 		t.Errorf("gc has the mounts %v, want one at /store", mounts)
+	}
+}
+
+// The base of kustomize has an empty URL.
+func TestProgramsRefuseAnEmptyStore(t *testing.T) {
+	code := 0
+	for _, c := range []struct {
+		cmd  *cobra.Command
+		args []string
+	}{
+		{apiserver.NewCommand(t.Context()), nil},
+		{nodehandler.NewCommand(t.Context()), []string{"--capture=file", t.TempDir()}},
+		{gc.New().Command(&code), nil},
+	} {
+		c.cmd.SetArgs(append(c.args, "--store="))
+		c.cmd.SetErr(io.Discard)
+		if err := c.cmd.ExecuteContext(t.Context()); err == nil || !strings.Contains(err.Error(), "--store") {
+			t.Errorf("%s returns %v, want an error about --store", c.cmd.Name(), err)
+		}
 	}
 }

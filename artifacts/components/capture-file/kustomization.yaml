@@ -8,6 +8,8 @@ patches:
 - target: {kind: DaemonSet, name: coredump-nodehandler}
   patch: |
     - {op: add, path: /spec/template/spec/containers/0/args/0, value: --capture=file}
+    # Overrides the component exits, which needs the mounts that this component removes.
+    - {op: add, path: /spec/template/spec/containers/0/args/-, value: --capture-exits=false}
     # SETUID and SETGID of the base. Those of collect-volumes remain.
     - {op: remove, path: /spec/template/spec/containers/0/securityContext/capabilities/add/4}
     - {op: remove, path: /spec/template/spec/containers/0/securityContext/capabilities/add/3}
