@@ -154,3 +154,16 @@ func TestRecommendedChangesNothingInFileMode(t *testing.T) {
 		t.Errorf("the programs have the arguments %q, want %q", got, want)
 	}
 }
+
+// Without --wait, Helm prints "deployed" even if the images do not exist.
+func TestDocumentedInstallationsWithOwnImagesWait(t *testing.T) {
+	for _, document := range []string{"../README.md", "../docs/install.md", "../docs/nodes.md", chart + "/README.md"} {
+		text, err := os.ReadFile(document)
+		required.NoError(t, err)
+		for _, m := range installCommand.FindAllStringSubmatch(continuedLine.ReplaceAllString(string(text), ""), -1) {
+			if !strings.HasPrefix(m[1], "oci://") && !slices.Contains(strings.Fields(m[2]), "--wait") {
+				t.Errorf("%s has the command %q, want it with --wait", document, m[0])
+			}
+		}
+	}
+}
