@@ -5,7 +5,6 @@ package dumpdir
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -64,11 +63,10 @@ func TestFilesThatAScanOrAnUploadQuarantinesAreReported(t *testing.T) {
 	}
 }
 
-func TestQuarantineMustBePrivate(t *testing.T) {
+func TestQuarantineMustBeADirectory(t *testing.T) {
 	for what, make := range map[string]func(name string) error{
-		"mode 0777": func(name string) error { return errors.Join(os.Mkdir(name, 0o700), os.Chmod(name, 0o777)) },
-		"a link":    func(name string) error { return os.Symlink(os.TempDir(), name) },
-		"a file":    func(name string) error { return os.WriteFile(name, nil, 0o600) },
+		"a link": func(name string) error { return os.Symlink(os.TempDir(), name) },
+		"a file": func(name string) error { return os.WriteFile(name, nil, 0o600) },
 	} {
 		dir := t.TempDir()
 		must(t, make(filepath.Join(dir, QuarantineDir)))

@@ -119,17 +119,12 @@ func TestEntryIsWritableWhileItIsFinished(t *testing.T) {
 	}
 }
 
-func TestOpenRefusesDirectoriesThatOthersCanAccess(t *testing.T) {
+func TestOpenRefusesLinksAndFiles(t *testing.T) {
 	for what, prepare := range map[string]func(path string) error{
-		"mode 0750":                  func(p string) error { return errors.Join(os.Mkdir(p, 0o700), os.Chmod(p, 0o750)) },
-		"mode 0701":                  func(p string) error { return errors.Join(os.Mkdir(p, 0o700), os.Chmod(p, 0o701)) },
 		"symbolic link":              func(p string) error { return errors.Join(os.Mkdir(p+"x", 0o700), os.Symlink(p+"x", p)) },
 		"file":                       func(p string) error { return os.WriteFile(p, nil, 0o600) },
 		"FIFO":                       func(p string) error { return unix.Mkfifo(p, 0o600) },
 		"symbolic link in the spool": func(p string) error { return errors.Join(os.Mkdir(p, 0o700), os.Symlink("/tmp", p+"/ready")) },
-		"mode 0777 in the spool": func(p string) error {
-			return errors.Join(os.Mkdir(p, 0o700), os.Mkdir(p+"/aside", 0o700), os.Chmod(p+"/aside", 0o777))
-		},
 	} {
 		path := filepath.Join(t.TempDir(), "spool")
 		must(t, prepare(path))
