@@ -28,6 +28,10 @@ func (o *options) openExits(s *spool.Spool, p *pods) (*exits.Watcher, crashrecor
 	if err != nil {
 		return nil, nil, err
 	}
+	if o.memory.ledger != nil {
+		ledger.Continue(o.memory.ledger)
+	}
+	o.memory.ledger = ledger
 	w := exits.NewWatcher(identity.Lifecycle{CRI: p.CRI, Kubernetes: p.Kubernetes}, ledger)
 	w.LogDir = o.context.Logs.Root
 	w.DockerLogDir = o.context.Logs.Docker

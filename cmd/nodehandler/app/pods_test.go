@@ -38,7 +38,7 @@ func TestDeletedPodStaysSavedWhileItHasADirectory(t *testing.T) {
 	must(t, err)
 	p, err := o.newPods()
 	must(t, err)
-	p.restore(t.Context(), dir)
+	p.restore(t.Context(), dir, &o.memory)
 
 	ctx, stop := context.WithCancel(t.Context())
 	var running wait.Group

@@ -23,8 +23,8 @@ import (
 // limit in --help.
 const gcPercent = 20
 
-// replacedPause is the pause before the node handler starts again.
-const replacedPause = time.Second
+// minRunTime is the minimum time between two starts of the node handler.
+const minRunTime = time.Second
 
 var fileMode = metrics.Gauge("file_mode",
 	"1 with --capture=file or none, in which the kernel settings do not matter. Otherwise 0.")
@@ -36,14 +36,15 @@ func (o *options) run(ctx context.Context) error {
 		return err
 	}
 	for {
+		mayStart := time.After(minRunTime)
 		err := o.runNodeHandler(ctx)
 		if !errors.Is(err, spool.ErrReplaced) {
 			return err
 		}
-		klog.FromContext(ctx).Info("Opening the dump directory again, because it was replaced or its spool can be used now", "path", o.dir)
+		klog.FromContext(ctx).Info("Opening the dump directory again, because it or its spool has changed", "path", o.dir, "reason", err)
 		select {
 		case <-ctx.Done():
-		case <-time.After(replacedPause):
+		case <-mayStart:
 		}
 	}
 }

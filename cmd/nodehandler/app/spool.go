@@ -4,11 +4,15 @@
 package app
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 
 	"golang.org/x/sys/unix"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/dumpdir"
@@ -33,6 +37,19 @@ func (o *options) openSpool() (*spool.Spool, error) {
 		}
 	}
 	return s, o.capture.Validate()
+}
+
+// watchSpool returns an error as soon as corepipe would replace or refuse the spool, or ctx ends.
+// The scans would notice that later, and no hourly limit applies to corepipe meanwhile.
+func (c *crashes) watchSpool(ctx context.Context, works func()) error {
+	works = sync.OnceFunc(works) // the scans report their errors for the same component
+	return wait.PollUntilContextCancel(ctx, spoolInterval/10, true, func(context.Context) (bool, error) {
+		err := cmp.Or(c.spool.CheckReplaced(), c.spool.CheckWritable())
+		if err == nil {
+			works()
+		}
+		return false, err
+	})
 }
 
 // copiesDumps reports whether the node copies dumps to the spool, from the kernel or from volumes.

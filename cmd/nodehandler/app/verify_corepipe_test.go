@@ -53,6 +53,25 @@ func TestCorePatternIsRestoredIfCorepipeCannotWrite(t *testing.T) {
 	}
 }
 
+// The node handler sees no change if the host's dump directory is renamed.
+func TestCorepipeIsTestedAgainAfterItsError(t *testing.T) {
+	kerneltest.Configure(t, "core.%p", "0")
+	m := newMachine(t, "")
+	m.options.kernel.ProcSys = "/proc/sys"
+	must(t, os.WriteFile(m.options.kernel.Corepipe, []byte(strings.ReplaceAll(confinedCorepipe, "DIR", m.dir)), 0o755))
+	must(t, os.WriteFile(filepath.Join(m.dir, "allowed"), nil, 0o600))
+	setup.Capturing.Set(0)
+	m.start(t)
+	m.eventually(t, "corepipe has passed its test", func() bool {
+		value, err := testutil.GetGaugeMetricValue(setup.Capturing)
+		return err == nil && value == 1
+	})
+	must(t, os.Remove(filepath.Join(m.dir, "allowed")))
+	must(t, os.WriteFile(filepath.Join(m.dir, "host", capture.LogTimeFile), nil, 0o600))
+	m.eventually(t, "an Event is created", func() bool { return m.events.has(reporting.HostSettingsRefused) })
+	m.stop(t)
+}
+
 // The kernel cannot start the corepipe of a node that is a container, because that file exists only
 // in the node. Here, the test crash removes it.
 const nestedCorepipe = `#!/bin/sh

@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"example.io/coredump/pkg/node/dumpdir"
+	"example.io/coredump/pkg/node/spool"
 )
 
 // printRemaining prints the first entries of a directory on the host, if it was not removed.
@@ -41,27 +42,43 @@ func (o *options) printRemaining(out io.Writer, dir string) error {
 	return nil
 }
 
-// removeSpool removes the files of the node handler from the dump directory, except for dumps,
-// quarantined files and crash records that are not stored. It returns the numbers of those that
-// remain.
-func removeSpool(dir string) (left map[string]int, err error) {
-	spool := filepath.Join(dir, dumpdir.SpoolDir)
+// removeSpools removes the files of the node handler from the dump directory. Without purge, it
+// keeps dumps, quarantined files and crash records that are not stored, and returns their numbers.
+func removeSpools(dir string, purge bool) (left map[string]int, err error) {
+	current, quarantine := filepath.Join(dir, dumpdir.SpoolDir), filepath.Join(dir, dumpdir.QuarantineDir)
+	unsafe, err := spool.Unsafe(current)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
 	left = map[string]int{}
+	for _, path := range append(unsafe, current, quarantine) {
+		if purge {
+			err = os.RemoveAll(path)
+		} else if path != quarantine {
+			err = removeUnlessWaiting(path, left)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return left, removeEmpty(quarantine, dir)
+}
+
+// removeUnlessWaiting removes a spool, unless it has dumps or records. It adds those to left.
+func removeUnlessWaiting(path string, left map[string]int) error {
+	waiting := 0
 	for state, what := range map[string]string{"incoming": "dumps", "ready": "dumps", "aside": "dumps", "records": "crash records"} {
-		entries, err := os.ReadDir(filepath.Join(spool, state))
+		entries, err := os.ReadDir(filepath.Join(path, state))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
+			return err
 		}
-		if len(entries) > 0 {
-			left[what] += len(entries)
-		}
+		left[what] += len(entries)
+		waiting += len(entries)
 	}
-	if len(left) == 0 {
-		if err := os.RemoveAll(spool); err != nil {
-			return nil, err
-		}
+	if waiting > 0 {
+		return nil
 	}
-	return left, removeEmpty(filepath.Join(dir, dumpdir.QuarantineDir), dir)
+	return os.RemoveAll(path)
 }
 
 // removeEmpty removes files and empty directories. It ignores directories that contain files or are

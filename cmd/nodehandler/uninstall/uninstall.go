@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -115,14 +114,7 @@ func (o *options) run(ctx context.Context, out io.Writer, dir string) error {
 	if err := removeEmpty(socket, filepath.Dir(socket)); err != nil {
 		return err
 	}
-	if o.purge {
-		for _, name := range []string{dumpdir.SpoolDir, dumpdir.QuarantineDir} {
-			if err := os.RemoveAll(filepath.Join(dumpDir, name)); err != nil {
-				return err
-			}
-		}
-	}
-	left, err := removeSpool(dumpDir)
+	left, err := removeSpools(dumpDir, o.purge)
 	if err != nil {
 		return err
 	}

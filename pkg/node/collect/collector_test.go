@@ -319,6 +319,17 @@ func TestCoreIsNoCrashIfTheKernelDumpsToo(t *testing.T) {
 	})
 }
 
+func TestDumpStaysInItsVolumeWhileTheSpoolIsUnsafe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		must(t, os.Chmod(n.Spool.Path(), 0o777))
+		n.write(t, "coredump.1", core)
+		n.runFor(t, time.Second)
+		n.expect(t, core)
+		n.expectFiles(t, 1)
+	})
+}
+
 func TestOtherFilesStay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)

@@ -144,14 +144,14 @@ func (h *Handler) noteCrash(ctx context.Context, j *job) error {
 }
 
 // released returns the container of a crashed process, and when the kernel has released the
-// process. ok is false for snapshots and outside of containers.
+// process. ok is false for snapshots, outside of containers, and for a dump that may be forged.
 func released(c *publish.Crash) (id cgroup.ID, at time.Time, ok bool) {
 	id, err := cgroup.Parse(c.Meta.Cgroup)
 	at = time.Now()
 	if c.Outcome != nil {
 		at = duration.Later(c.ExactTime(), c.Time().Add(time.Duration(c.Outcome.HoldMicros)*time.Microsecond))
 	}
-	return id, at, err == nil && !c.Meta.Snapshot
+	return id, at, err == nil && !c.Meta.Snapshot && !c.Meta.Untrusted
 }
 
 // lastDump returns the time of the last dump in the container just before its end, or zero. That

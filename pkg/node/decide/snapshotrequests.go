@@ -46,6 +46,9 @@ type SnapshotRequests struct {
 	// EachRun repeats standing requests in each run of their container, and reports requests that
 	// wait for a readiness probe that does not exist.
 	EachRun bool
+	// States contains the last known state of each request, by the pod's UID. It keeps requests
+	// from being repeated in a new spool. It must not be nil.
+	States map[string]snapshotrequest.State
 
 	// tried contains the time of the first attempt to begin the current request of a pod.
 	tried map[string]time.Time
@@ -75,6 +78,7 @@ func (r *SnapshotRequests) handleAll(ctx context.Context) {
 		}
 	}
 	maps.DeleteFunc(r.tried, func(uid string, _ time.Time) bool { return !requested[uid] })
+	maps.DeleteFunc(r.States, func(uid string, _ snapshotrequest.State) bool { return !requested[uid] })
 	// Without the state, the same request can be made again.
 	if err := snapshotrequest.Prune(r.Spool, func(uid string) bool { return requested[uid] }); err != nil {
 		klog.FromContext(ctx).V(2).Info("Failed to remove the states of earlier snapshots", "err", err)
@@ -84,10 +88,7 @@ func (r *SnapshotRequests) handleAll(ctx context.Context) {
 // handle begins the snapshot that a pod requests, or reports how it has ended.
 func (r *SnapshotRequests) handle(ctx context.Context, pod identity.Container) error {
 	value := snapshotrequest.Key(pod.Annotations[coredump.SnapshotAnnotation])
-	state, err := snapshotrequest.Load(r.Spool, pod.PodUID)
-	if err != nil { // damaged by a power failure
-		klog.FromContext(ctx).Error(err, "Failed to load the state of a snapshot; a request may be repeated", "namespace", pod.Namespace, "pod", pod.Pod)
-	}
+	state := r.load(ctx, pod)
 	request, _ := coredump.ParseSnapshotRequest(value) // begin returns the error
 	container, _ := r.Pods.ContainerState(pod.PodUID, request.Container)
 	nextRun := r.EachRun && container.ID != state.ContainerID
@@ -102,6 +103,9 @@ func (r *SnapshotRequests) handle(ctx context.Context, pod identity.Container) e
 			return nil
 		}
 		began, err := r.begin(ctx, pod, value)
+		if began {
+			r.load(ctx, pod)
+		}
 		if began || err == nil {
 			return err
 		}
@@ -120,7 +124,24 @@ func (r *SnapshotRequests) handle(ctx context.Context, pod identity.Container) e
 	}
 	state.Reported = true
 	delete(r.tried, pod.PodUID)
+	r.States[pod.PodUID] = state
 	return state.Save(r.Spool, pod.PodUID)
+}
+
+// load returns the state of a pod's request from the spool, or else from r.States.
+func (r *SnapshotRequests) load(ctx context.Context, pod identity.Container) snapshotrequest.State {
+	state, err := snapshotrequest.Load(r.Spool, pod.PodUID)
+	if known, ok := r.States[pod.PodUID]; ok && state == (snapshotrequest.State{}) {
+		_ = known.Save(r.Spool, pod.PodUID) // the next call tries again
+		return known
+	}
+	if err != nil { // damaged by a power failure
+		klog.FromContext(ctx).Error(err, "Failed to load the state of a snapshot; a request may be repeated", "namespace", pod.Namespace, "pod", pod.Pod)
+	}
+	if state != (snapshotrequest.State{}) {
+		r.States[pod.PodUID] = state
+	}
+	return state
 }
 
 // isStanding reports whether the value of an annotation is CONTAINER,unready without a word.

@@ -61,6 +61,31 @@ func (m SpoolMonitor) Run(ctx context.Context) {
 	}, metricsInterval)
 }
 
+// RecoverUnsafe moves the dumps of replaced spools to the current one, and reports them. It retries
+// until no such spool is left, or ctx ends. It calls recovered when there are new entries.
+func (m SpoolMonitor) RecoverUnsafe(ctx context.Context, recovered func()) {
+	_ = wait.PollUntilContextCancel(ctx, metricsInterval, true, func(ctx context.Context) (bool, error) {
+		paths, err := spool.Unsafe(m.Spool.Path())
+		if m.Spool.CheckReplaced() != nil {
+			return false, nil // it can be one of them
+		}
+		dumps := 0
+		for _, path := range paths {
+			n, failed := m.Spool.RecoverUnsafe(path)
+			dumps += n
+			err = errors.Join(err, failed)
+		}
+		if dumps > 0 || len(paths) > 0 && err == nil {
+			m.Reporter.SpoolReplaced(ctx, m.Spool.Path(), dumps)
+			recovered()
+		}
+		if err != nil && !errors.Is(err, spool.ErrWriting) {
+			klog.FromContext(ctx).Error(err, "[coredump] Failed to recover the dumps of a replaced spool; retrying")
+		}
+		return err == nil, nil
+	})
+}
+
 // Update updates the gauges once.
 func (m SpoolMonitor) Update(ctx context.Context) error {
 	capturesActive.Set(float64(m.Admitter.Active()))

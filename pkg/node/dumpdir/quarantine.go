@@ -26,22 +26,25 @@ const (
 	SpoolDir = ".spool"
 )
 
-// reserved reports whether name is one of these subdirectories, which a Source ignores. They are
-// not valid names of namespaces.
-func reserved(name string) bool { return name == QuarantineDir || name == SpoolDir }
+// reserved reports whether name is one of these subdirectories or a replaced spool, which a Source
+// ignores. They are not valid names of namespaces.
+func reserved(name string) bool {
+	return name == QuarantineDir || name == SpoolDir || spool.IsUnsafe(SpoolDir, name)
+}
 
-// openQuarantine opens the quarantine, and creates it if necessary. It returns an error if other
-// users have access to the directory.
+// openQuarantine opens the quarantine, and creates it if necessary. Any user can own it, because
+// nothing is read from it. It is never replaced, because two node handlers could then run.
 func (r *Root) openQuarantine() (*os.File, error) {
 	name := r.path + "/" + QuarantineDir
 	if err := unix.Mkdirat(int(r.dir.Fd()), QuarantineDir, 0o700); err != nil && err != unix.EEXIST {
 		return nil, fmt.Errorf("create %q: %w", name, err)
 	}
-	fd, err := spool.OpenPrivate(int(r.dir.Fd()), QuarantineDir)
+	dir, err := spool.OpenDir(int(r.dir.Fd()), QuarantineDir)
 	if err != nil {
 		return nil, fmt.Errorf("open %q: %w", name, err)
 	}
-	return os.NewFile(uintptr(fd), name), nil
+	_ = dir.Chmod(0o700) // without CAP_FOWNER, as in mode none, this fails for another owner
+	return dir, nil
 }
 
 // quarantineNote describes a file in quarantine.

@@ -4,6 +4,7 @@
 package dumpdir
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/test/required"
 )
 
 func TestQuarantineKeepsFileWithNote(t *testing.T) {
@@ -74,5 +76,37 @@ func TestQuarantineMustBeADirectory(t *testing.T) {
 			r.Close()
 			t.Errorf("%s: OpenRoot accepts the directory", what)
 		}
+	}
+}
+
+func TestQuarantineOfAnotherOwnerKeepsItsFilesAndItsLock(t *testing.T) {
+	first, dir := openRoot(t)
+	must(t, first.Lock(t.Context(), func() {}))
+	quarantine := filepath.Join(dir, QuarantineDir)
+	write(t, quarantine+"/kept", nil)
+	must(t, os.Chmod(quarantine, 0o777))
+	if required.IsRoot(t, "only root can change an owner") {
+		must(t, os.Chown(quarantine, 1000, 1000))
+	}
+	second, err := OpenRoot(dir)
+	must(t, err)
+	defer second.Close()
+	info, err := os.Stat(quarantine)
+	must(t, err)
+	if _, err := os.Stat(quarantine + "/kept"); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("the quarantine has the mode %v, and its file the error %v; want 0700, and the file", info.Mode(), err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if second.Lock(ctx, cancel) == nil {
+		t.Error("two node handlers have the lock")
+	}
+}
+
+func TestUnsafeSpoolIsNotScanned(t *testing.T) {
+	f := newFixture(t)
+	write(t, filepath.Join(f.dir, ".spool.unsafe-12/ready/entry/core.1"), core(5000))
+	if f.expect(t); len(f.quarantined(t)) != 0 {
+		t.Error("a file of an unsafe spool is quarantined, want it to stay")
 	}
 }

@@ -7,10 +7,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"time"
 
 	"k8s.io/klog/v2"
 
+	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/selfcheck"
 )
 
@@ -27,8 +30,9 @@ const (
 // errUnverified means that the host has its settings again until the next test of corepipe.
 var errUnverified = errors.New("corepipe has not passed its test yet")
 
-// corepipeVerifier checks that corepipe can store dumps, after each change of core_pattern. If it
-// cannot, the original core_pattern is restored, so that the previous core handler gets the dumps.
+// corepipeVerifier checks that corepipe can store dumps, after each change of core_pattern, and
+// after corepipe has logged an error. If it cannot, the original core_pattern is restored, so that
+// the previous core handler gets the dumps.
 //
 // Until corepipe has passed one test, the host keeps its core handler between the tests. Nodes that
 // are containers share the settings with each other and with their machine, and can be deleted at
@@ -41,6 +45,8 @@ type corepipeVerifier struct {
 	failures int    // since the last success
 	err      error  // if corepipe is broken
 	retry    time.Time
+	// logged is the result of lastLogged before the last successful test.
+	logged time.Time
 	// onTrial is true if corepipe has passed no test since it has replaced the handler of the host.
 	onTrial bool
 }
@@ -56,7 +62,8 @@ func (v *corepipeVerifier) broken() error {
 // verify tests corepipe if that is necessary, after the settings have been applied. It returns
 // errUnverified, or an error that wraps selfcheck.ErrFailed if corepipe is broken.
 func (v *corepipeVerifier) verify(ctx context.Context, pattern string, applied Report) error {
-	if v.pattern == pattern && len(applied.Written) == 0 {
+	logged := v.lastLogged()
+	if v.pattern == pattern && len(applied.Written) == 0 && logged.Equal(v.logged) {
 		return nil
 	}
 	if applied.Replaced && v.pattern == "" {
@@ -68,7 +75,7 @@ func (v *corepipeVerifier) verify(ctx context.Context, pattern string, applied R
 	switch {
 	case err == nil:
 		klog.FromContext(ctx).Info("[coredump] Verified that corepipe can store core dumps")
-		*v = corepipeVerifier{capturer: v.capturer, settings: v.settings, pattern: pattern}
+		*v = corepipeVerifier{capturer: v.capturer, settings: v.settings, pattern: pattern, logged: logged}
 		return nil
 	case ctx.Err() != nil, !errors.Is(err, selfcheck.ErrFailed), v.capturer.isCapturing():
 		klog.FromContext(ctx).V(2).Info("Failed to test corepipe; trying again", "err", err)
@@ -88,6 +95,16 @@ func (v *corepipeVerifier) verify(ctx context.Context, pattern string, applied R
 		return cmp.Or(v.restore(applied), errUnverified)
 	}
 	return nil
+}
+
+// lastLogged returns the time at which corepipe has last logged an error, or zero. Only corepipe
+// notices some changes, as when the host's dump directory is renamed.
+func (v *corepipeVerifier) lastLogged() time.Time {
+	info, err := os.Lstat(filepath.Join(v.settings.Dir, capture.LogTimeFile))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // restore restores the original settings, unless they are a guess. Another node on the same kernel

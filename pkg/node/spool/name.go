@@ -26,7 +26,7 @@ var ErrName = errors.New("invalid directory name of a dump")
 func NewName(m *Meta) string {
 	var random [6]byte
 	_, _ = rand.Read(random[:]) // never fails, see crypto/rand
-	if m.Collected != nil {
+	if m.Collected != nil && !m.Untrusted {
 		sum := sha256.Sum256([]byte(m.Collected.Version))
 		copy(random[:], sum[:])
 	}
@@ -36,11 +36,11 @@ func NewName(m *Meta) string {
 // podHash returns the hash of the pod for the name of an entry. All processes without a known pod
 // have the same value.
 func podHash(m *Meta) string {
-	if m.Collected != nil {
+	if m.Collected != nil && !m.Untrusted {
 		return hashUID(m.Collected.PodUID)
 	}
 	id, err := cgroup.Parse(m.Cgroup)
-	if err != nil || !m.Verified {
+	if err != nil || !m.Verified || m.Untrusted {
 		return "none"
 	}
 	return hashUID(id.PodUID)

@@ -40,5 +40,24 @@ func CheckReplaced(path string, dir *os.File) error {
 	return nil
 }
 
-// CheckReplaced returns ErrReplaced if the open spool is no longer at its path.
-func (s *Spool) CheckReplaced() error { return CheckReplaced(s.ReadyPath(), s.ready) }
+// CheckReplaced returns ErrReplaced if the open spool is no longer at its path, or if Open would
+// replace or refuse it. Like Open, it restores the mode of directories that others can only read.
+func (s *Spool) CheckReplaced() error {
+	err := checkPrivate(unix.AT_FDCWD, s.path)
+	for _, name := range allDirs {
+		err = errors.Join(err, checkPrivate(int(s.dir.Fd()), name))
+	}
+	if errors.Is(err, ErrUnsafe) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w: %w", ErrReplaced, err)
+	}
+	return CheckReplaced(s.ReadyPath(), s.ready)
+}
+
+// CheckWritable returns an error if no entry can be created because the file system is read-only,
+// as after a failure of the disk, or because the directory is immutable. It writes nothing.
+func (s *Spool) CheckWritable() error {
+	if err := unix.Access(descriptorPath(s.dir)+"/"+incomingDir, unix.W_OK); err == unix.EROFS || err == unix.EPERM {
+		return fmt.Errorf("write to the directory for dumps %s: %w", s.path, err)
+	}
+	return nil
+}

@@ -41,7 +41,7 @@ func (s *Spool) Create(name string) (*Writer, error) {
 	}
 	e.name = name
 	if err = flock(e.dir, unix.LOCK_EX|unix.LOCK_NB); err == nil {
-		err = s.rename(incomingDir+"/"+hidden, incomingDir+"/"+name)
+		err = rename(int(s.dir.Fd()), incomingDir+"/"+hidden, incomingDir+"/"+name)
 	}
 	if err != nil {
 		_ = s.root.Remove(incomingDir + "/" + hidden)
@@ -117,11 +117,12 @@ func (s *Spool) publish(e *Entry) error {
 }
 
 // move moves an entry to another directory.
-func (s *Spool) move(from, to, name string) error { return s.rename(from+"/"+name, to+"/"+name) }
+func (s *Spool) move(from, to, name string) error {
+	return rename(int(s.dir.Fd()), from+"/"+name, to+"/"+name)
+}
 
-// rename renames a directory. It does not replace an existing one.
-func (s *Spool) rename(from, to string) error {
-	fd := int(s.dir.Fd())
+// rename renames a directory below fd. It does not replace an existing one.
+func rename(fd int, from, to string) error {
 	err := unix.Renameat2(fd, from, fd, to, unix.RENAME_NOREPLACE)
 	if err == unix.EINVAL { // the file system lacks RENAME_NOREPLACE; rename(2) only replaces empty directories
 		err = unix.Renameat(fd, from, fd, to)

@@ -8,8 +8,9 @@
 // The node handler lets a small child process crash; see Test. corepipe recognizes the child with
 // IsTest, and reports success with Pass instead of capturing a dump.
 //
-// The test follows each change of core_pattern, and creates no dump, Event or metric. After six
-// failures in a row, the node handler restores the original core_pattern.
+// The test follows each change of core_pattern and each error of corepipe, and creates no dump,
+// Event or metric. After six failures in a row, the node handler restores the original
+// core_pattern.
 package selfcheck
 
 import (

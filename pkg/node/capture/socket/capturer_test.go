@@ -142,3 +142,16 @@ func TestP17_CrashIsRejectedIfTheSpoolIsFull(t *testing.T) {
 		t.Errorf("errors %q, %d requests", errs, len(h.ended))
 	}
 }
+
+func TestCrashAfterTheSpoolBecameUnsafeGoesToANewOne(t *testing.T) {
+	capturer, _ := newCapturer(t, capture.Decision{Action: capture.Keep})
+	must(t, os.Chmod(capturer.Spool.Path(), 0o777))
+	crash, _ := newConn(t)
+	capturer.Handle(t.Context(), crash)
+	next, err := spool.Open(capturer.Spool.Path())
+	must(t, err)
+	defer next.Close()
+	if _, m, o := entry(t, next); m.Untrusted || o.Size != coreSize || o.Answered {
+		t.Errorf("the crash is %+v with %+v, want a trusted, whole core without a decision", m, o)
+	}
+}

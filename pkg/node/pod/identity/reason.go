@@ -20,10 +20,12 @@ const (
 	// ReasonPrivileged means that only root may read the memory of the process, because it has
 	// changed its user or privileges.
 	ReasonPrivileged Reason = "privileged"
+	// ReasonUnsafeSpool means that others could write to the spool while the dump was in it.
+	ReasonUnsafeSpool Reason = "unsafe-spool"
 )
 
 // Reasons contains all reasons.
-var Reasons = []Reason{ReasonExited, ReasonNoContainer, ReasonContradiction, ReasonUnavailable, ReasonPrivileged}
+var Reasons = []Reason{ReasonExited, ReasonNoContainer, ReasonContradiction, ReasonUnavailable, ReasonPrivileged, ReasonUnsafeSpool}
 
 // Error returns the text of ErrUnidentified. The error that wraps the reason describes the details.
 func (Reason) Error() string { return ErrUnidentified.Error() }

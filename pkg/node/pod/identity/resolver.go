@@ -100,7 +100,10 @@ type Attempt func(ctx context.Context, m *spool.Meta) (Container, error)
 // whether the pod has opted out. After other errors, the caller retries later.
 func (r *Resolver) ResolveEntry(ctx context.Context, e *spool.Entry, m *spool.Meta, attempt Attempt) (Container, error) {
 	c, err := r.resolveEntry(ctx, e, m, attempt)
-	if err == nil && m.Privileged() {
+	switch {
+	case m.Untrusted && (err == nil || errors.Is(err, ErrUnidentified)):
+		err = fmt.Errorf("%w: other users could write to the spool, as after chown -R in a pod", ReasonUnsafeSpool)
+	case err == nil && m.Privileged():
 		err = fmt.Errorf("%w: the process has changed its user or privileges (setuid), so only root may read its memory",
 			ReasonPrivileged)
 	}

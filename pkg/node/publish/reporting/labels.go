@@ -62,7 +62,7 @@ func (s *limitedSet) add(value string) (contains, added bool) {
 func namespaceLabel(c *publish.Crash) string {
 	namespace := c.Container.Namespace
 	switch {
-	case !c.Container.Verified && c.Meta.Privileged():
+	case !c.Container.Verified && c.Meta.Privileged() && !c.Meta.Untrusted:
 		return privileged
 	case !c.Container.Verified:
 		return unknown
