@@ -62,6 +62,9 @@ changed for --settle. Files that match the template but are not cores are moved 
 devices and all other files are ignored. If the namespace or the pod in the path of a dump has opted out, the dump is
 removed without an upload. Only one node handler at a time can use a directory.
 
+In mode file, a core directly in DIRECTORY is an unidentified dump if a pod had mounted all of DIRECTORY as a writable
+hostPath within a minute of its last change. If such a pod has opted out, the core is moved to DIRECTORY/.aside.
+
 In mode file, if all users can write to DIRECTORY, nodehandler copies its permissions to directories that root owns with
 0755: at its start to each empty <namespace>/<pod>/<container>, and at any time to <namespace> and
 <namespace>/<pod>/<container> if the namespace has a pod on this node. With COREDUMP_NODE_SETUP=true in its environment,

@@ -24,6 +24,8 @@ type Dump struct {
 	state  state
 	// core describes the file. Uploads complete copies of its record.
 	core upload.Core
+	// stray is true for a stray core; see stray.go.
+	stray bool
 
 	mu sync.Mutex
 	// held is the open file between Hold and Release, and otherwise nil.
@@ -31,7 +33,7 @@ type Dump struct {
 }
 
 func (s *Source) newDump(f *File, i inspection) *Dump {
-	return &Dump{source: s, path: f.path, state: stateOf(&f.stat), core: s.opts.Rules.core(f, i)}
+	return &Dump{source: s, path: f.path, state: stateOf(&f.stat), core: s.opts.Rules.core(f, i), stray: i.stray}
 }
 
 // maxSearched limits the files and directories that a search in the directory of one pod reads.
@@ -120,7 +122,14 @@ func (d *Dump) Open() (*upload.Opened, error) {
 	quarantine := func(reason upload.QuarantineReason, problem string) error {
 		return d.source.moveAndReport(f, reason, problem)
 	}
-	identify := func(ctx context.Context, record *v1alpha1.CoreDump) error { return d.source.identify(ctx, f, record) }
+	identify := func(ctx context.Context, record *v1alpha1.CoreDump) error {
+		if d.stray {
+			if err := d.source.checkStray(ctx, f); err != nil {
+				return err
+			}
+		}
+		return d.source.identify(ctx, f, record)
+	}
 	return &upload.Opened{Core: core, File: f, Identify: identify, Quarantine: quarantine}, nil
 }
 

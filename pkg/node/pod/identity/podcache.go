@@ -118,6 +118,7 @@ func (c *podCache) addFetched(p *pod) {
 // put adds or replaces a pod, which is immutable from then on.
 func (c *podCache) put(p *pod) {
 	p.ClaimsCores = p.ClaimsCores || p.mountsClaimAt(c.dumpDir) // a pod from the file has no mounts
+	p.MountsDumpDir = p.MountsDumpDir || p.mountsWhole(c.dumpDir)
 	if old := c.pods[p.UID]; old != nil {
 		p.follow(old)
 		p.NS = cmp.Or(p.NS, old.NS)

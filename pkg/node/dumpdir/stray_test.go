@@ -1,0 +1,122 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package dumpdir
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"example.io/coredump/pkg/node/pod/admission"
+	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/publish/upload"
+)
+
+// wholeMounts describes the pods that have mounted the whole directory for an hour.
+type wholeMounts struct {
+	pods     []identity.Container
+	unlisted bool
+	err      error
+}
+
+func (m *wholeMounts) MountedWhole(t time.Time) (mounted, known bool) {
+	return len(m.pods) > 0 && time.Since(t) < time.Hour, !m.unlisted
+}
+
+func (m *wholeMounts) WholeMounts(context.Context, time.Time) ([]identity.Container, error) {
+	return m.pods, m.err
+}
+
+// newStrayFixture returns a source in mode file, on a node with a pod that mounts its directory.
+func newStrayFixture(t *testing.T) (*fixture, *wholeMounts, *reports) {
+	f, mounts, events := newFixture(t), &wholeMounts{pods: []identity.Container{{Namespace: "shop"}}}, &reports{}
+	f.opts.ModeFile, f.opts.Rules.ByContent, f.opts.Rules.HeapDumps, f.opts.Settle = true, true, true, 0
+	f.opts.Mounts, f.opts.Reporter = mounts, events
+	f.opts.OptOuts = admission.New(admission.Config{Capture: false}) // the default does not count
+	return f, mounts, events
+}
+
+// placeOf returns the namespace for which a file is uploaded, or else "stays" or "quarantine".
+func (f *fixture) placeOf(t *testing.T, name string) string {
+	t.Helper()
+	f.scanOnce(t) // a compressed file is finished at the second look
+	if d := f.scanOnce(t)[name]; d != nil {
+		o, err := d.Open()
+		must(t, err)
+		defer o.File.Close()
+		if err := o.Identify(t.Context(), o.Record); err == nil {
+			return o.Record.Namespace
+		}
+	}
+	if _, err := os.Stat(filepath.Join(f.dir, name)); err == nil {
+		return "stays"
+	}
+	if len(f.quarantined(t)) == 1 {
+		return "quarantine"
+	}
+	return "gone"
+}
+
+func TestCoreOfAPodThatMountsTheWholeDirectory(t *testing.T) {
+	const named, other = "core.1", "core.app.sig11.7.1700000000"
+	optedOut := identity.Container{Namespace: "pay", NamespaceLabels: map[string]string{admission.KeyCapture: admission.Disabled}}
+	optOut := func(_ *Options, m *wholeMounts) { m.pods = append(m.pods, optedOut) }
+	for what, c := range map[string]struct {
+		name   string
+		data   []byte // a core by default
+		age    time.Duration
+		change func(*Options, *wholeMounts)
+		want   string
+	}{
+		"template":             {name: named, want: "_unknown"},
+		"compressed":           {name: named + ".gz", data: zipped(t, core(5000)), want: "_unknown"},
+		"another name":         {name: other, want: "_unknown"},
+		"before the pod":       {name: other, age: 2 * time.Hour, want: "stays"},
+		"template, before":     {name: named, age: 2 * time.Hour, want: "quarantine"},
+		"not a core":           {name: "core-site.xml", data: []byte("<configuration/>"), want: "stays"},
+		"heap dump":            {name: "core.hprof", data: []byte("JAVA PROFILE 1.0.2\x00"), want: "stays"},
+		"no name of a core":    {name: "dump.1", want: "stays"},
+		"in a directory":       {name: "cores/" + named, want: "quarantine"},
+		"template is set":      {name: other, change: func(o *Options, _ *wholeMounts) { o.Rules.ByContent = false }, want: "stays"},
+		"no such pod":          {name: named, change: func(_ *Options, m *wholeMounts) { m.pods = nil }, want: "quarantine"},
+		"pods are not listed":  {name: named, change: func(_ *Options, m *wholeMounts) { m.pods, m.unlisted = nil, true }, want: "stays"},
+		"settings are unknown": {name: named, change: func(_ *Options, m *wholeMounts) { m.err = errors.New("down") }, want: "stays"},
+		"one has opted out":    {name: named, change: optOut, want: "quarantine"},
+		"mode pipe":            {name: other, change: func(o *Options, _ *wholeMounts) { o.ModeFile = false }, want: "stays"},
+		"without Kubernetes":   {name: named, change: func(o *Options, _ *wholeMounts) { o.Mounts = nil }, want: "quarantine"},
+		"defaults": {name: named, want: "old", change: func(o *Options, _ *wholeMounts) {
+			o.Rules.Defaults = PathIdentity{"old", "n1", "unknown"}
+		}},
+		"upload-unidentified": {name: named, want: "_unknown", change: func(o *Options, m *wholeMounts) {
+			o.Rules.Unidentified = true
+			optOut(o, m)
+		}},
+	} {
+		f, mounts, _ := newStrayFixture(t)
+		if c.change != nil {
+			c.change(&f.opts, mounts)
+		}
+		if c.data == nil {
+			c.data = core(5000)
+		}
+		write(t, filepath.Join(f.dir, c.name), c.data)
+		must(t, os.Chtimes(filepath.Join(f.dir, c.name), time.Time{}, time.Now().Add(-c.age)))
+		if got := f.placeOf(t, c.name); got != c.want {
+			t.Errorf("%s: the place of %s is %s, want %s", what, c.name, got, c.want)
+		}
+	}
+}
+
+func TestEventSaysWhereAStrayCoreIs(t *testing.T) {
+	f, _, events := newStrayFixture(t)
+	write(t, filepath.Join(f.dir, "core.1"), core(5000))
+	f.placeOf(t, "core.1")
+	if want := (reports{"_unknown/ in the store " + string(upload.QuarantineUnidentified)}); !slices.Equal(*events, want) {
+		t.Errorf("the reports are %q, want %q", *events, want)
+	}
+}
