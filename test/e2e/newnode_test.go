@@ -54,19 +54,6 @@ func TestFileModeOnANewNode(t *testing.T) {
 		}
 		f.awaitStatus(t, 0, works, "Only a test crash proves")
 	})
-	t.Run("a pod mounts the whole directory", func(t *testing.T) {
-		flat := example("flat")
-		flat.Spec.RestartPolicy = corev1.RestartPolicyNever
-		flat.Spec.Containers[0].VolumeMounts[0].SubPathExpr = ""
-		flat.Spec.Containers[0].Command = crashAtStart
-		f.awaitEnd(t, f.create(t, mode{}, flat))
-		f.awaitStatus(t, 0, works, "CoreDumpFileQuarantined", "A file went to /var/coredump/.aside (unidentified).")
-		out, message, _ := f.runPlugin(t, f.cluster.Admin, "info", flat.Name, "-n", shop)
-		t.Log("\n" + out + message)
-		if !strings.Contains(out, "subPathExpr") {
-			t.Error("want that info names subPathExpr")
-		}
-	})
 	t.Run("a core has another name and place", func(t *testing.T) {
 		name := filepath.Join(watched, "core.web.7.1799068616")
 		required.NoError(t, os.WriteFile(name, corefiletest.Samples()[0].Core, 0o600))
@@ -74,6 +61,19 @@ func TestFileModeOnANewNode(t *testing.T) {
 			t.Error("status names the file, want that only the node handler's log does")
 		}
 		required.NoError(t, os.Remove(name)) // it has stayed
+	})
+	t.Run("a pod mounts the whole directory", func(t *testing.T) {
+		flat := example("flat")
+		flat.Spec.RestartPolicy = corev1.RestartPolicyNever
+		flat.Spec.Containers[0].VolumeMounts[0].SubPathExpr = ""
+		flat.Spec.Containers[0].Command = crashAtStart
+		f.awaitEnd(t, f.create(t, mode{}, flat))
+		f.awaitStatus(t, 0, works, "CoreDumpFileQuarantined", "A file went to _unknown/ in the store (unidentified).")
+		out, message, _ := f.runPlugin(t, f.cluster.Admin, "info", flat.Name, "-n", shop)
+		t.Log("\n" + out + message)
+		if !strings.Contains(out, "subPathExpr") {
+			t.Error("want that info names subPathExpr")
+		}
 	})
 	t.Run("the limit of the spool does not apply", func(t *testing.T) {
 		handler, err := f.handlerPod(t.Context())
