@@ -100,7 +100,7 @@ func (f *fixture) prepareFileMode(t *testing.T) {
 func (f *fixture) loadBusybox(t *testing.T) {
 	t.Helper()
 	busybox := imageWith(t, "/bin/busybox")
-	for _, applet := range []string{"sh", "sleep", "chmod", "mkdir", "find", "dd"} {
+	for _, applet := range []string{"sh", "sleep", "seq", "chown", "chmod", "mkdir", "find", "dd"} {
 		busybox.Files["bin/"+applet] = "/bin/busybox"
 	}
 	required.NoError(t, f.node.LoadImage(t.Context(), "docker.io/library/busybox:1.37", busybox))

@@ -41,7 +41,7 @@ var lastTests = []string{
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestKustomizeRestoresThePatternOfFileMode",
 	"TestHelmChart", "TestRelease", "TestTemporaryStore",
 	"TestUpgradeFromRelease", "TestFileModeOnANewNode", "TestRestrictedTenantsUseClaims", "TestFileModeRecipe",
-	"TestHelmRestoresThePatternOfFileMode",
+	"TestHelmRestoresThePatternOfFileMode", "TestNeighborsCostNoCore",
 }
 
 // shortTests are the tests of CI, which "make e2e SHORT=1" runs. They follow a core from the kernel
