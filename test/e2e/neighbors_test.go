@@ -37,7 +37,7 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 	f.mustHelm(t, "install", "coredump", filepath.Join(f.repo, "artifacts/helm/coredump"), "--create-namespace", "--wait",
 		"--set=image.registry="+image.Registry+",quickStart.enabled=true,clusterName=test",
 		fmt.Sprintf("--set=capture.mode=%s,capture.nodeSetup=%t", m.mode, m.mode == file.mode),
-		"--set=nodehandler.extraArgs={"+minFree+",--max-per-stack-per-hour=0,"+exactHourlyLimits+"}")
+		"--set=nodehandler.extraArgs={"+minFree+",--max-per-stack-per-hour=99,"+exactHourlyLimits+"}")
 	f.awaitReady(t)
 	f.admin(t, "wait", "--for=condition=Available", "apiservice/v1alpha1.coredump.example.io", "--timeout=2m")
 	noisy, other := f.namespace(t, "neighbor"), f.namespace(t, "other")
@@ -49,7 +49,8 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 	d := f.awaitDump(t, m, user, f.create(t, m, crashing(other, "next", "/crash", "-m", "8")))
 	checkCore(t, f.download(t, user, d), 8, 1)
 	await(t, func(context.Context) error {
-		events := f.admin(t, "get", "events", "-n", "default", "--field-selector=reason=CoreDumpHostSettingsChanged", "-o=jsonpath={..message}")
+		events := f.admin(t, "get", "events", "-n", "default",
+			"--field-selector=reason=CoreDumpHostSettingsChanged", "-o=jsonpath={..message}")
 		if left, _ := filepath.Glob(watched + "/.spool.*"); left != nil || !strings.Contains(events, "chown -R") {
 			return fmt.Errorf("%q are left, and the Events are %q; want nothing, and an Event about chown -R", left, events)
 		}

@@ -41,7 +41,8 @@ func (o *options) run(ctx context.Context) error {
 		if !errors.Is(err, spool.ErrReplaced) {
 			return err
 		}
-		klog.FromContext(ctx).Info("Opening the dump directory again, because it or its spool has changed", "path", o.dir, "reason", err)
+		klog.FromContext(ctx).Info("Opening the dump directory again, because it or its spool has changed",
+			"path", o.dir, "reason", err)
 		select {
 		case <-ctx.Done():
 		case <-mayStart:

@@ -51,8 +51,10 @@ func TestStateInMemoryOutlivesTheSpool(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, dumpdir.SpoolDir)
 	must(t, os.Mkdir(path, 0o700))
-	must(t, os.WriteFile(path+"/pods.json", []byte(`{"version": 1, "pods": [{"namespace": "shop", "name": "gone", "uid": "u1"}]}`), 0o600))
-	o, err := parse(t, "--store=file:///x", "--cgroup-root=", "--capture-exits", "--node-name=n1", "--kubeconfig="+serveObjects(t, nil), dir)
+	must(t, os.WriteFile(path+"/pods.json",
+		[]byte(`{"version": 1, "pods": [{"namespace": "shop", "name": "gone", "uid": "u1"}]}`), 0o600))
+	o, err := parse(t, "--store=file:///x", "--cgroup-root=", "--capture-exits", "--node-name=n1",
+		"--kubeconfig="+serveObjects(t, nil), dir)
 	must(t, err)
 	start := func() *crashes {
 		p, err := o.newPods()

@@ -136,7 +136,8 @@ func (r *SnapshotRequests) load(ctx context.Context, pod identity.Container) sna
 		return known
 	}
 	if err != nil { // damaged by a power failure
-		klog.FromContext(ctx).Error(err, "Failed to load the state of a snapshot; a request may be repeated", "namespace", pod.Namespace, "pod", pod.Pod)
+		klog.FromContext(ctx).Error(err, "Failed to load the state of a snapshot; a request may be repeated",
+			"namespace", pod.Namespace, "pod", pod.Pod)
 	}
 	if state != (snapshotrequest.State{}) {
 		r.States[pod.PodUID] = state

@@ -50,7 +50,8 @@ func TestDumpOfAnUnsafeSpoolIsForAdministrators(t *testing.T) {
 			f.replaceSpool(t)
 			r, err := f.identified(t)
 			must(t, err)
-			if r.Namespace != storage.UnknownNamespace || r.Status.Truncated || c.file != nil && string(r.Spec.Capture.Format) != c.file.Format {
+			if r.Namespace != storage.UnknownNamespace || r.Status.Truncated ||
+				c.file != nil && string(r.Spec.Capture.Format) != c.file.Format {
 				t.Errorf("the dump is %+v, want a whole one below _unknown/, with its format", r)
 			}
 			for _, report := range f.reports {

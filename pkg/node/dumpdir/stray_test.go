@@ -64,7 +64,8 @@ func (f *fixture) placeOf(t *testing.T, name string) string {
 
 func TestCoreOfAPodThatMountsTheWholeDirectory(t *testing.T) {
 	const named, other = "core.1", "core.app.sig11.7.1700000000"
-	optedOut := identity.Container{Namespace: "pay", NamespaceLabels: map[string]string{admission.KeyCapture: admission.Disabled}}
+	optedOut := identity.Container{Namespace: "pay",
+		NamespaceLabels: map[string]string{admission.KeyCapture: admission.Disabled}}
 	optOut := func(_ *Options, m *wholeMounts) { m.pods = append(m.pods, optedOut) }
 	for what, c := range map[string]struct {
 		name   string
@@ -73,22 +74,25 @@ func TestCoreOfAPodThatMountsTheWholeDirectory(t *testing.T) {
 		change func(*Options, *wholeMounts)
 		want   string
 	}{
-		"template":             {name: named, want: "_unknown"},
-		"compressed":           {name: named + ".gz", data: zipped(t, core(5000)), want: "_unknown"},
-		"another name":         {name: other, want: "_unknown"},
-		"before the pod":       {name: other, age: 2 * time.Hour, want: "stays"},
-		"template, before":     {name: named, age: 2 * time.Hour, want: "quarantine"},
-		"not a core":           {name: "core-site.xml", data: []byte("<configuration/>"), want: "stays"},
-		"heap dump":            {name: "core.hprof", data: []byte("JAVA PROFILE 1.0.2\x00"), want: "stays"},
-		"no name of a core":    {name: "dump.1", want: "stays"},
-		"in a directory":       {name: "cores/" + named, want: "quarantine"},
-		"template is set":      {name: other, change: func(o *Options, _ *wholeMounts) { o.Rules.ByContent = false }, want: "stays"},
-		"no such pod":          {name: named, change: func(_ *Options, m *wholeMounts) { m.pods = nil }, want: "quarantine"},
-		"pods are not listed":  {name: named, change: func(_ *Options, m *wholeMounts) { m.pods, m.unlisted = nil, true }, want: "stays"},
-		"settings are unknown": {name: named, change: func(_ *Options, m *wholeMounts) { m.err = errors.New("down") }, want: "stays"},
-		"one has opted out":    {name: named, change: optOut, want: "quarantine"},
-		"mode pipe":            {name: other, change: func(o *Options, _ *wholeMounts) { o.ModeFile = false }, want: "stays"},
-		"without Kubernetes":   {name: named, change: func(o *Options, _ *wholeMounts) { o.Mounts = nil }, want: "quarantine"},
+		"template":          {name: named, want: "_unknown"},
+		"compressed":        {name: named + ".gz", data: zipped(t, core(5000)), want: "_unknown"},
+		"another name":      {name: other, want: "_unknown"},
+		"before the pod":    {name: other, age: 2 * time.Hour, want: "stays"},
+		"template, before":  {name: named, age: 2 * time.Hour, want: "quarantine"},
+		"not a core":        {name: "core-site.xml", data: []byte("<configuration/>"), want: "stays"},
+		"heap dump":         {name: "core.hprof", data: []byte("JAVA PROFILE 1.0.2\x00"), want: "stays"},
+		"no name of a core": {name: "dump.1", want: "stays"},
+		"in a directory":    {name: "cores/" + named, want: "quarantine"},
+		"template is set": {name: other,
+			change: func(o *Options, _ *wholeMounts) { o.Rules.ByContent = false }, want: "stays"},
+		"no such pod": {name: named, change: func(_ *Options, m *wholeMounts) { m.pods = nil }, want: "quarantine"},
+		"pods are not listed": {name: named,
+			change: func(_ *Options, m *wholeMounts) { m.pods, m.unlisted = nil, true }, want: "stays"},
+		"settings are unknown": {name: named,
+			change: func(_ *Options, m *wholeMounts) { m.err = errors.New("down") }, want: "stays"},
+		"one has opted out":  {name: named, change: optOut, want: "quarantine"},
+		"mode pipe":          {name: other, change: func(o *Options, _ *wholeMounts) { o.ModeFile = false }, want: "stays"},
+		"without Kubernetes": {name: named, change: func(o *Options, _ *wholeMounts) { o.Mounts = nil }, want: "quarantine"},
 		"defaults": {name: named, want: "old", change: func(o *Options, _ *wholeMounts) {
 			o.Rules.Defaults = PathIdentity{"old", "n1", "unknown"}
 		}},

@@ -91,7 +91,8 @@ func TestReadableSpoolKeepsEverything(t *testing.T) {
 		s := open(t)
 		add(t, s, meta(), "core", Outcome{Size: 4})
 		dirs := []string{s.ReadyPath(), s.Path()}
-		for who, use := range map[string]func(){"Open": func() { reopen(t, s) }, "CheckReplaced": func() { must(t, s.CheckReplaced()) }} {
+		for who, use := range map[string]func(){"Open": func() { reopen(t, s) },
+			"CheckReplaced": func() { must(t, s.CheckReplaced()) }} {
 			for _, dir := range dirs {
 				must(t, os.Chmod(dir, mode))
 			}
@@ -146,7 +147,8 @@ func TestRunningSpoolNoticesWhatOpenRefuses(t *testing.T) {
 		dir := filepath.Join(s.Path(), name)
 		must(t, errors.Join(os.Rename(dir, dir+".moved"), os.Symlink(dir+".moved", dir)))
 		if _, err := Open(s.Path()); !errors.Is(err, ErrUnsafe) || !errors.Is(s.CheckReplaced(), ErrReplaced) {
-			t.Errorf("with a link at %s, Open = %v and CheckReplaced = %v; want ErrUnsafe and ErrReplaced", dir, err, s.CheckReplaced())
+			t.Errorf("with a link at %s, Open = %v and CheckReplaced = %v; want ErrUnsafe and ErrReplaced",
+				dir, err, s.CheckReplaced())
 		}
 	}
 }
@@ -173,7 +175,8 @@ func TestUnsafeSpoolHasNoState(t *testing.T) {
 	must(t, s.State(Pods).Save("forged"))
 	must(t, os.Chmod(s.Path(), 0o777))
 	var got string
-	if found, err := s.State(Pods).Load(&got); found || !errors.Is(err, ErrUnsafe) || !errors.Is(s.State(Pods).Save(""), ErrUnsafe) {
+	if found, err := s.State(Pods).Load(&got); found || !errors.Is(err, ErrUnsafe) ||
+		!errors.Is(s.State(Pods).Save(""), ErrUnsafe) {
 		t.Errorf("Load = %q, %v; want ErrUnsafe, also from Save", got, err)
 	}
 	next, _ := repair(t, s)
@@ -210,7 +213,8 @@ func TestRecoverUnsafeKeepsEachDumpAndNothingElse(t *testing.T) {
 		"whole": "", "truncated": ReasonNoSpace, "future": "", "without meta": "", "quarantined": "", "heap dump": "",
 		"same version": "", string(short): ReasonAbandoned,
 	}
-	if !maps.EqualFunc(got, want, func(r recovered, reason Reason) bool { return r.Truncated == reason }) || dumps != len(want) {
+	if !maps.EqualFunc(got, want, func(r recovered, reason Reason) bool { return r.Truncated == reason }) ||
+		dumps != len(want) {
 		t.Fatalf("%d dumps are moved: %.20q; want those of %.20q", dumps, slices.Collect(maps.Keys(got)), want)
 	}
 	if m := got["whole"].Meta; m.Cgroup != pod.Cgroup || !m.ForbidsCores || got["heap dump"].Collected.Format != "hprof" {
@@ -306,8 +310,10 @@ func TestKilledRepairLosesAndRepeatsNoDump(t *testing.T) {
 		got := untrusted(t, next)
 		usage, err := next.Usage()
 		must(t, err)
-		if usage.Entries != 2 || got["heap dump"].Meta == nil || got[string(core)].Meta == nil || got[string(core)].Truncated != "" {
-			t.Fatalf("after a kill at sync %d, %d entries have the cores %.20q; want both, whole", kills, usage.Entries, slices.Collect(maps.Keys(got)))
+		if usage.Entries != 2 || got["heap dump"].Meta == nil || got[string(core)].Meta == nil ||
+			got[string(core)].Truncated != "" {
+			t.Fatalf("after a kill at sync %d, %d entries have the cores %.20q; want both, whole",
+				kills, usage.Entries, slices.Collect(maps.Keys(got)))
 		}
 	}
 	if kills < 10 {

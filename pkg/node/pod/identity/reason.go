@@ -25,7 +25,9 @@ const (
 )
 
 // Reasons contains all reasons.
-var Reasons = []Reason{ReasonExited, ReasonNoContainer, ReasonContradiction, ReasonUnavailable, ReasonPrivileged, ReasonUnsafeSpool}
+var Reasons = []Reason{
+	ReasonExited, ReasonNoContainer, ReasonContradiction, ReasonUnavailable, ReasonPrivileged, ReasonUnsafeSpool,
+}
 
 // Error returns the text of ErrUnidentified. The error that wraps the reason describes the details.
 func (Reason) Error() string { return ErrUnidentified.Error() }

@@ -27,8 +27,9 @@ func plainPod(namespace, uid string) *corev1.Pod {
 			Namespace: namespace, Name: "plain", UID: types.UID(uid), CreationTimestamp: metav1.NewTime(time.Now().Add(-time.Hour)),
 		},
 		Spec: corev1.PodSpec{
-			NodeName:   "n1",
-			Volumes:    []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/var/coredump/"}}}},
+			NodeName: "n1",
+			Volumes: []corev1.Volume{{Name: "v",
+				VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/var/coredump/"}}}},
 			Containers: []corev1.Container{{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "v", MountPath: "/cores"}}}},
 		},
 	}
@@ -44,9 +45,11 @@ func TestWhichPodsMountTheWholeDirectory(t *testing.T) {
 	ago := func(d time.Duration) metav1.Time { return metav1.NewTime(time.Now().Add(-d)) }
 	failed := func(before time.Duration) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {
-			end := &corev1.ContainerStateTerminated{ContainerID: "containerd://1", ExitCode: 139, StartedAt: ago(time.Hour), FinishedAt: ago(before)}
+			end := &corev1.ContainerStateTerminated{ContainerID: "containerd://1", ExitCode: 139,
+				StartedAt: ago(time.Hour), FinishedAt: ago(before)}
 			p.Status.Phase = corev1.PodFailed
-			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", ContainerID: end.ContainerID, State: corev1.ContainerState{Terminated: end}}}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", ContainerID: end.ContainerID,
+				State: corev1.ContainerState{Terminated: end}}}
 		}
 	}
 	for name, c := range map[string]struct {
@@ -110,20 +113,25 @@ func TestWholeMountsHaveTheirCurrentSettings(t *testing.T) {
 	annotated, replaced := plainPod("pay", "annotated"), plainPod("ci", "replaced")
 	annotated.Annotations, replaced.Annotations = off, off
 	replaced.CreationTimestamp.Time = replaced.CreationTimestamp.Add(-time.Hour)
-	client := fake.NewClientset(namespace("shop", nil), namespace("bank", off), namespace("pay", nil), namespace("ci", nil), annotated)
+	client := fake.NewClientset(namespace("shop", nil), namespace("bank", off), namespace("pay", nil),
+		namespace("ci", nil), annotated)
 	s := sourcesWith(client)
 	stale := plainPod("pay", "annotated")
-	must(t, s.Kubernetes.cache.Replace([]any{plainPod("shop", "u1"), plainPod("bank", "labeled"), stale, replaced, plainPod("ci", "next")}, ""))
+	must(t, s.Kubernetes.cache.Replace([]any{plainPod("shop", "u1"), plainPod("bank", "labeled"), stale,
+		replaced, plainPod("ci", "next")}, ""))
 	all, err := s.WholeMounts(t.Context(), time.Now())
 	got := map[string]bool{}
 	for _, c := range all {
 		got[c.PodUID] = admission.New(admission.Config{}).OptedOut(c.ClaimedPod())
 	}
-	if want := map[string]bool{"u1": false, "labeled": true, "annotated": true, "replaced": true, "next": false}; err != nil || !maps.Equal(got, want) {
+	want := map[string]bool{"u1": false, "labeled": true, "annotated": true, "replaced": true, "next": false}
+	if err != nil || !maps.Equal(got, want) {
 		t.Errorf("the opt-outs are %v, %v; want %v", got, err, want)
 	}
 
-	client.PrependReactor("get", "*", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, errors.New("down") })
+	client.PrependReactor("get", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return true, nil, errors.New("down")
+	})
 	s = sourcesWith(client)
 	must(t, s.Kubernetes.cache.Replace([]any{plainPod("shop", "u1")}, ""))
 	if _, err := s.WholeMounts(t.Context(), time.Now()); err == nil {

@@ -51,7 +51,8 @@ var (
 	unidentifiedTotal = metrics.Counters("unidentified_total",
 		"Crashes without a known pod, by reason: exited (the process exited before its information was read), "+
 			"no-container (its cgroup does not belong to a container), contradiction (kernel, container runtime and API disagree), "+
-			"unavailable (neither the container runtime nor the API knew the pod within an hour), privileged (the process changed its user or privileges), "+
+			"unavailable (neither the container runtime nor the API knew the pod within an hour), "+
+			"privileged (the process changed its user or privileges), "+
 			"unsafe-spool (other users could write to the directory in which the dump waited).",
 		metrics.Label("reason", identity.Reasons...))
 	truncatedTotal = metrics.Counters("truncated_total",
