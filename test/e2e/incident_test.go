@@ -44,7 +44,7 @@ func TestIncidentOnTheFirstDay(t *testing.T) {
 	t.Log("The good version")
 	f.apply(t, fmt.Sprintf(quotesDeployment, q.namespace, quotesPods, quotesImage+":1.0.0", q.requests))
 	q.serve(t)
-	q.expect(t, scene{gate: passes, list: `^No crashes`, groups: `Nothing has crashed`})
+	q.expect(t, scene{gate: passes, list: `^No crashes`, groups: `No crash is recorded`})
 
 	t.Log("The bad version")
 	f.admin(t, "set", "image", "-n", q.namespace, "deployment/quotes", "app="+quotesImage+":1.1.0")

@@ -23,7 +23,7 @@ func TestPageNamesANamespaceWhileItIsSkipped(t *testing.T) {
 		c.TooLarge = tooLarge
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, httptest.NewRequest(http.MethodGet, s.URL(""), nil))
-		for text, want := range map[string]int{"skipped namespace big": 1 - i, "Nothing has crashed": i} {
+		for text, want := range map[string]int{"skipped namespace big": 1 - i, "No crash is recorded": i} {
 			if got := strings.Count(w.Body.String(), text); got != want {
 				t.Errorf("if %q is too large, the page has %q %d times, want %d", tooLarge, text, got, want)
 			}

@@ -34,7 +34,7 @@ func TestFirstPageBeginsWithWhatFailsNow(t *testing.T) {
 	page := firstPage(c)
 	rest := page
 	for _, text := range []string{
-		"3 of 4 workloads in shop fail now", ">statefulset/warehouse</a>", "These fail to reach it", "in &lt;module&gt;", ">Recent<",
+		"3 of 4 workloads in shop fail now", ">statefulset/warehouse</b>", "These fail to reach it", "in &lt;module&gt;", ">Recent<",
 	} {
 		var found bool
 		if _, rest, found = strings.Cut(rest, text); !found {

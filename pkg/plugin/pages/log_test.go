@@ -30,7 +30,7 @@ func TestBrowserShowsTheErrorAtTheEndOfALongLog(t *testing.T) {
 		if !strings.Contains(banner, failure) || !strings.Contains(end, failure) || strings.Contains(end, "step 0:") {
 			t.Errorf("a window of %s must show the error at the top and in the log, and fold the first line:\n%s", size, visible)
 		}
-		contains(t, string(page), "Whole log, 41 lines", "step 0:", failure)
+		contains(t, string(page), "Last 41 lines", "step 0:", failure)
 	}
 }
 

@@ -67,7 +67,7 @@ func TestFirstPageListsSnapshots(t *testing.T) {
 	many := Snapshots{Items: snapshots(maxSnapshots + 3)}
 	listed := save(t, "snapshots.html", []byte(page(many, "")))
 	contains(t, listed, "23 snapshots", `/crash/shop/bank-0.app.id">Deadlock in transfer<`, "thread 8 waits", "bank-19", "3 more")
-	if strings.Contains(listed, "Nothing has crashed") {
+	if strings.Contains(listed, "No crash is recorded") {
 		t.Error("the page says that nothing has crashed, instead of only listing the snapshots")
 	}
 	contains(t, page(many, "?filter=deadlock+bank-22"), "1 snapshot<", "bank-22")

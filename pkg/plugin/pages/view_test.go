@@ -74,7 +74,7 @@ func TestCrashesAreSortedByUrgency(t *testing.T) {
 		t.Errorf(`the page for a filter that matches all is %s, want "in 1 group" without "of 1"`, page)
 	}
 	contains(t, string(groupsPage(c.groups, Snapshots{}, "nothing like this")), "No crash matches the filter.")
-	contains(t, string(groupsPage(nil, Snapshots{}, "")), "Nothing has crashed.")
+	contains(t, string(groupsPage(nil, Snapshots{}, "")), "No crash is recorded.")
 }
 
 // TestFirstPageNeedsNoStacks checks that lists without stacks, which are much shorter, are
@@ -119,7 +119,7 @@ func TestGroup(t *testing.T) {
 	} {
 		g, crashes := c.find(t, function)
 		contains(t, save(t, g.Name+".html", view.Group(c.ExplainGroup(t.Context(), g, crashes), g, crashes, c.groups)), want...)
-		contains(t, string(view.groupPage(g, nil, nil)), "Stack of a typical crash") // the crashes can have been deleted
+		contains(t, string(view.groupPage(g, nil, nil)), "Stack of one of the crashes") // the crashes can have been deleted
 	}
 }
 
@@ -153,7 +153,7 @@ func TestCrash(t *testing.T) {
 	g, crashes := c.find(t, "shop::Cart::total")
 	crash := &crashes[0]
 	contains(t, save(t, "crash.html", view.Crash(c.ExplainCrash(t.Context(), crash), crash, c.context[1:], nil)), "null pointer", "cart.cpp:118",
-		"Whole log, 61 lines", "cart 81723 has no currency", "kubectl coredump debug "+crash.Name, "-n shop", "pod.json",
+		"Last 61 lines", "cart 81723 has no currency", "kubectl coredump debug "+crash.Name, "-n shop", "pod.json",
 		"7 threads in ", "ThreadPool::next", "7 minutes ago in pod "+crash.Spec.PodName, view.Base+GroupPath(g.Namespace, g.Name),
 		"checkout:1.14.2")
 
@@ -266,8 +266,8 @@ func TestLogIsShownWithoutColors(t *testing.T) {
 }
 
 // groupsPage returns the first page, as Server does.
-func groupsPage(groups []v1alpha1.CrashGroup, snapshots Snapshots, filter string) []byte {
-	return view.firstPage(view.assess(groups), snapshots, filter)
+func groupsPage(groups []v1alpha1.CrashGroup, snapshots Snapshots, words string) []byte {
+	return view.firstPage(view.assess(groups), snapshots, filter(words))
 }
 
 // crashPage and groupPage return pages with what the objects alone explain.
