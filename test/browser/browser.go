@@ -5,6 +5,7 @@
 package browser
 
 import (
+	"context"
 	"html"
 	"net/url"
 	"os"
@@ -50,7 +51,8 @@ func (p Page) Follow(t testing.TB, kind, label string) Page {
 	return Page{}
 }
 
-func run(t testing.TB, args ...string) string {
+// command returns a headless Chromium without a profile, which can reach only this machine.
+func command(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	required.Programs(t, "chromium")
 	args = append([]string{
@@ -62,7 +64,12 @@ func run(t testing.TB, args ...string) string {
 	if os.Geteuid() == 0 {
 		args = append([]string{"--no-sandbox"}, args...) // Chromium has no sandbox for root
 	}
-	cmd := exec.CommandContext(t.Context(), "chromium", args...)
+	return exec.CommandContext(ctx, "chromium", args...)
+}
+
+func run(t testing.TB, args ...string) string {
+	t.Helper()
+	cmd := command(t.Context(), t, args...)
 	var out, errs strings.Builder
 	cmd.Stdout = &out
 	cmd.Stderr = &errs

@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/test/browser"
+	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/hostile"
 )
 
@@ -42,6 +43,33 @@ func TestBrowserShowsCrashes(t *testing.T) {
 	contains(t, dump.HTML, "parse_header", "main.c:7", "coredump-downloader")
 	if strings.Contains(dump.HTML, "currency") {
 		t.Errorf("the role view shows the log:\n%s", dump.HTML)
+	}
+}
+
+func TestOpenPageOutlivesTheAPIServer(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, cluster.Options{})
+	ns := f.namespace(t, "ui-outage")
+	f.storeDump(t, f.newCrash(t, ns, time.Now()), "ready\n")
+	f.pod(t, ns, "mail", "app")
+	const status = `{"status":{"phase":"Pending","containerStatuses":[{"name":"app","state":{"waiting":` +
+		`{"reason":"CreateContainerConfigError","message":"secret smtp not found"}}}]}}`
+	f.admin(t, "patch", "pod", "mail", "-n", ns, "--subresource=status", "--type=merge", "--patch="+status)
+	const card, row, warning = "secret smtp not found", "parse_header", "Warning: The crashes cannot be read"
+	tab := browser.OpenTab(t, f.ui(t, f.user(t, "alice", ns, "view"), ns))
+	contains(t, tab.Text(), card, row)
+
+	f.system.Stop()
+	tab.Reload()
+	contains(t, tab.Text(), warning, "kubectl coredump status", card)
+	tab.Click("Only active")
+	contains(t, tab.Text(), warning, card)
+
+	f.startAPIServer(t.Context(), t)
+	tab.Back()
+	tab.Reload()
+	if page := tab.Text(); strings.Contains(page, warning) || !strings.Contains(page, row) {
+		t.Errorf("after the return of the API server, the page must have its crash, and no warning:\n%s", page)
 	}
 }
 

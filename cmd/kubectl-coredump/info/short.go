@@ -87,7 +87,7 @@ func timelineSection(t *explain.Timeline) section {
 	if t == nil {
 		return section{}
 	}
-	return section{t.Heading, safe(t.Text()...)}
+	return section{t.Heading, t.Text()}
 }
 
 // stackSection returns at most n lines of a stack, from the function with the bug on.
@@ -228,8 +228,9 @@ func isFlat(e *memory.Explanation) bool {
 	return !nearLimit && !slices.ContainsFunc(e.Curve, func(s v1alpha1.MemorySample) bool { return memory.Used(s) < peak/10*9 })
 }
 
-// chart draws the curve up to its limit. Each column shows the newest sample until its time.
-// A full Java heap has no chart, because that limit has not caused its error.
+// chart draws the curve up to its limit. Each column shows the newest sample until its time, and
+// those after the last sample are empty. A full Java heap has no chart, because that limit has not
+// caused its error.
 func chart(e *memory.Explanation) (lines []string) {
 	const rows, columns = 6, 48
 	if e == nil || len(e.Curve) < 2 || e.FullJavaHeap {
@@ -243,7 +244,11 @@ func chart(e *memory.Explanation) (lines []string) {
 	for row, label := range labels {
 		var line strings.Builder
 		for i := range time.Duration(columns) {
-			used := memory.Used(curve.At(memory.Age(curve[0]) / columns * (columns - 1 - i)))
+			step := memory.Age(curve[0]) / columns
+			if step*(columns-i) < memory.Age(curve.Last()) {
+				break
+			}
+			used := memory.Used(curve.At(step * (columns - 1 - i)))
 			height := max(1, int(float64(used)/float64(top)*float64(rows*steps)+0.5))
 			line.WriteByte(blocks[min(max(height-(rows-1-row)*steps, 0), steps)])
 		}

@@ -18,6 +18,8 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/util/safetext"
+	"example.io/coredump/pkg/util/words"
 )
 
 // ticket writes Markdown. It writes all data of pods as code, in which neither markup nor mentions
@@ -65,7 +67,12 @@ func (t ticket) crash(c *v1alpha1.PodCrash) {
 	t.field("Container", c.Spec.ContainerName)
 	t.field("Image", c.Spec.Image)
 	t.field("Node", c.Spec.NodeName)
-	t.field("Time", c.Spec.Process.Time.UTC().Format(time.RFC3339))
+	when := c.Spec.Process.Time.UTC().Format(time.RFC3339)
+	if c.Count() > 1 {
+		last := c.LastTime().UTC().Format(time.RFC3339)
+		when = fmt.Sprintf("%s, the first at %s, and the last at %s", words.Count(c.Count(), "crash"), when, last)
+	}
+	t.field("Time", when)
 	t.field("Group", c.Status.Group)
 	t.end(cmp.Or(c.Name, c.Spec.PodName))
 }
@@ -107,9 +114,9 @@ func (t ticket) end(name string) {
 	t.field("Note about the log", note)
 	t.field("Reported", t.now.UTC().Format(time.RFC3339))
 	t.block("Notes", slices.Concat(t.Notes, t.Extent)...)
-	t.block("Log", t.Log.Short().Why...)
+	t.verbatim("Log", t.Log.Short().Why...)
 	if t.Timeline != nil {
-		t.block(t.Timeline.Heading, t.Timeline.Text()...)
+		t.verbatim(t.Timeline.Heading, t.Timeline.Text()...)
 	}
 	for _, s := range t.Stacks {
 		lines := crash.FormatFrames(slices.Concat(s.Reporting, s.Frames))
@@ -124,7 +131,7 @@ func (t ticket) end(name string) {
 		}
 		t.block("Stack", lines...)
 	}
-	t.block("End of the log of container "+code(t.Log.Container), t.Log.Short().End...)
+	t.verbatim("End of the log of container "+code(t.Log.Container), t.Log.Short().End...)
 	memory := t.Memory.Lines()
 	next := slices.Clone(t.Advice)
 	if len(next) > 0 && t.Memory != nil && t.Memory.Next != "" { // Advice can say what to save first
@@ -146,14 +153,23 @@ func (t ticket) field(name, value string) {
 	}
 }
 
-// block writes a section, unless it is empty. Unlike a fence, an indentation cannot be ended by its
-// content.
+// block writes a section, unless it is empty. Its lines can contain names of a record, and quotes.
 func (t ticket) block(heading string, lines ...string) {
+	readable := make([]string, len(lines))
+	for i, line := range lines {
+		readable[i] = safetext.Restore(safetext.Readable(line))
+	}
+	t.verbatim(heading, readable...)
+}
+
+// verbatim is like block, for lines without control characters. Unlike a fence, an indentation
+// cannot be ended by its content.
+func (t ticket) verbatim(heading string, lines ...string) {
 	if len(lines) > 0 {
 		fmt.Fprintf(t, "\n## %s\n\n", heading)
 	}
 	for _, line := range lines {
-		fmt.Fprintln(t, "    "+cli.Line(line))
+		fmt.Fprintln(t, "    "+line)
 	}
 }
 

@@ -84,6 +84,9 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	onlyStacks := o.output == "folded" || o.output == "pprof"
 	reader := answer.Reader{Session: s, Symbols: resolver, Private: o.withLog, OnlyObjects: onlyStacks}
 	a, missing := reader.Read(ctx, o.filter, args...)
+	if a != nil && !o.withLog {
+		a.Log.Note = "This report omits the log. With --with-log, it would contain its end."
+	}
 	switch {
 	case a == nil:
 	case o.output == "markdown":

@@ -45,7 +45,7 @@ func TestPageData(t *testing.T) {
 	g := c.GroupOf(&c.Crashes[0])
 	g.Status.EndedWith = "v2" // only the cluster knows that this is too early
 	for _, scope := range []string{"", "shop"} {
-		groups, err := dataOf(c, scope).Groups(t.Context())
+		groups, err := dataOf(c, scope).Groups(t.Context(), false)
 		if err != nil || len(groups.Items) != 1 || groups.Items[0].Status.EndedWith != "" {
 			t.Errorf("Groups in scope %q = %v, %v; want one group without EndedWith", scope, groups, err)
 		}
@@ -76,7 +76,7 @@ func TestFirstPageNeedsFewRequests(t *testing.T) {
 		}
 		return false
 	}
-	if _, err := dataOf(c, "").Groups(t.Context()); err != nil {
+	if _, err := dataOf(c, "").Groups(t.Context(), false); err != nil {
 		t.Error(err)
 	}
 }
@@ -139,7 +139,7 @@ func TestPagesHaveSymbols(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer d.symbols.Close()
-	groups, err1 := d.Groups(t.Context())
+	groups, err1 := d.Groups(t.Context(), false)
 	group, err2 := d.Group(t.Context(), "shop", crashgroup.Name(stripped))
 	crash, err3 := d.Crash(t.Context(), "shop", stripped.Name)
 	if err := errors.Join(err1, err2, err3); err != nil {

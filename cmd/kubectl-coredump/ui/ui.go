@@ -13,10 +13,12 @@ import (
 	"net"
 	"net/http"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/pages"
@@ -39,7 +41,8 @@ func Command(a *cli.App) *cobra.Command {
 		Long: "ui serves pages about the crashes of a namespace until you press Ctrl-C, and opens them in your browser. " +
 			"The pages show what fails now, what is new or gets worse, the stacks, and what the crashes have in common.\n\n" +
 			"NAME selects the first page: a crash, the newest crash of a pod, or a crash group. " +
-			"A workload or a selector limits the list of crashes.\n\n" +
+			"A workload or a selector limits the first page to those workloads. " +
+			"If the coredump API is missing or unavailable, that page still shows what fails now.\n\n" +
 			"Only your browser can read the pages: ui listens on 127.0.0.1, and the address contains a secret. " +
 			"It reads the cluster with your kubeconfig and changes nothing. " +
 			"You need the role view, which can also read the logs of exits. " +
@@ -70,28 +73,50 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	if o.allNamespaces {
 		namespace = ""
 	}
-	if err := s.RequirePermissions(ctx, namespace, cluster.ListPermission); err != nil {
-		return err
-	}
-	partial, gaps := s.WithGaps()
-	t, err := partial.Resolve(ctx, namespace, o.filter, args...)
-	for _, skipped := range cli.SortedKeys(gaps.Skipped) {
-		fmt.Fprintln(s.App.ErrOut, "warning: "+gaps.Skipped[skipped])
-	}
-	if err != nil {
+	if err := s.RequirePermissions(ctx, namespace, cluster.ListPermission); err != nil && !apierror.APIMissing(err) {
 		return err
 	}
 	d := &data{Session: s, scope: namespace, symbols: resolver}
-	path := ""
-	if t.Crash+t.Pod+t.Group == "" {
-		d.target = t
-		if namespace != "" && s.IsUnknown(ctx, t) {
-			fmt.Fprintln(s.App.ErrOut, "warning:", s.UnknownNameError(t))
-		}
-	} else if path, err = pagePath(ctx, s, t); err != nil {
+	path, err := d.selectPage(ctx, o.filter, args)
+	if name := cmp.Or(args...); lacksAPI(ctx, err) && cluster.CanNameWorkload(name) {
+		fmt.Fprintf(s.App.ErrOut, "warning: %s is only a filter, because the crashes cannot be read: %s\n", name, cli.Message(err))
+		d.target = cluster.Target{Filter: o.filter}
+		path = pages.FilterPath(name[strings.IndexByte(name, '/')+1:])
+	} else if err != nil {
 		return err
 	}
 	return serve(ctx, d, path, !o.noBrowser)
+}
+
+// lacksAPI reports whether a request has failed because the coredump API is missing or unavailable.
+func lacksAPI(ctx context.Context, err error) bool {
+	return apierror.APIMissing(err) || cli.HTTPStatus(err) >= http.StatusInternalServerError ||
+		errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
+}
+
+// selectPage returns the path of the page that the argument and the flags select. For a workload or
+// a selector, that is the first page, and selectPage limits it.
+func (d *data) selectPage(ctx context.Context, filter cluster.Filter, args []string) (string, error) {
+	limited, cancel := context.WithTimeout(ctx, groupsTimeout)
+	defer cancel()
+	partial, gaps := d.WithGaps()
+	t, err := partial.Resolve(limited, d.scope, filter, args...)
+	for _, skipped := range cli.SortedKeys(gaps.Skipped) {
+		fmt.Fprintln(d.App.ErrOut, "warning: "+gaps.Skipped[skipped])
+	}
+	switch {
+	case err != nil:
+		return "", err
+	case t.Pod != "":
+		return pagePath(limited, d.Session, t)
+	case t.Crash+t.Group != "": // without the API, these have no page
+		return pagePath(ctx, d.Session, t)
+	}
+	d.target = t
+	if d.scope != "" && d.IsUnknown(ctx, t) {
+		fmt.Fprintln(d.App.ErrOut, "warning:", d.UnknownNameError(t))
+	}
+	return "", nil
 }
 
 // pagePath returns the path of the page about a crash group, a crash, or the newest crash of a pod.

@@ -30,6 +30,8 @@ type Explanation struct {
 	// FullJavaHeap is true if the heap of Java has reached its own limit. A chart with the limit of
 	// the container would suggest that memory was free.
 	FullJavaHeap bool
+	// Killed is true if an OOM kill follows Curve.
+	Killed bool
 }
 
 func (e *Explanation) add(format string, args ...any) {
@@ -55,7 +57,9 @@ func (e *Explanation) Lines() (lines []string) {
 // a full heap, an end near the limit, and a snapshot of Go or Python.
 func Explain(c *v1alpha1.PodCrash) *Explanation {
 	if k := newKill(c); k != nil {
-		return k.explain()
+		e := k.explain()
+		e.Killed = true
+		return e
 	}
 	s := c.Status.Summary
 	if s != nil && s.Heap != nil {

@@ -11,6 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// StatusAdvice follows the error of an unavailable API.
+const StatusAdvice = "An administrator can check the installation with kubectl coredump status."
+
 // APIMissing reports whether the server does not have the API group, as opposed to an object in it.
 // Up to Kubernetes 1.37, the response is then plain text. From 1.38 on, it is a Status with a fixed
 // message; see k8s.io/apiserver/pkg/util/notfoundhandler.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 
+	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/objects"
 )
@@ -115,7 +116,7 @@ func (s *Session) Unread() string {
 	text := cli.Enclose("Could not read: ", strings.Join(reasons, "; "), ".")
 	err := s.reading.unread[PartRecords]
 	if cli.HTTPStatus(err) >= http.StatusInternalServerError || errors.Is(err, context.DeadlineExceeded) {
-		text += " " + cli.StatusAdvice
+		text += " " + apierror.StatusAdvice
 	}
 	return text
 }

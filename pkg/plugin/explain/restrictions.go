@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -89,12 +90,31 @@ func isRecordedFault(c *v1alpha1.PodCrash) bool {
 	return c.Name != "" && exit != nil && crash.IsFault(exit.Code) && !isOOMKill(c) && nativeCrash(c, nil) == nil
 }
 
-// faultNote returns SignalNote for a recorded fault, or "".
-func faultNote(c *v1alpha1.PodCrash) string {
-	if !isRecordedFault(c) {
+// signalNote returns SignalNote for a recorded exit. It returns "" if a kill explains the exit
+// code, or if the program has reported its fault itself.
+func signalNote(c *v1alpha1.PodCrash) string {
+	exit := c.Spec.Process.Exit
+	if c.Name == "" || exit == nil {
 		return ""
 	}
-	return SignalNote(c.Spec.Process.Exit.Code)
+	killed := exit.Ending != "" || exit.DuringStop || isOOMKill(c)
+	if !isRecordedFault(c) && (killed || crash.IsFault(exit.Code)) {
+		return ""
+	}
+	return SignalNote(exit.Code)
+}
+
+// mayBeIncomplete is the advice for a fault before any output. After execve(2) has replaced the
+// process, the kernel ends it with SIGSEGV, and without a core, if it cannot load the program.
+const mayBeIncomplete = "The program has ended at once, and has logged nothing. Its file may be incomplete."
+
+// loadAdvice returns mayBeIncomplete for a run below a second with an empty log, and otherwise "".
+func (e *Explanation) loadAdvice() string {
+	ran, known := ranFor(&e.crash.Spec.Process)
+	if empty := e.Log.Empty || e.crash.Status.Log == v1alpha1.LogEmpty; !known || ran >= time.Second || !empty {
+		return ""
+	}
+	return mayBeIncomplete
 }
 
 // lacksCoreOfFault reports whether a fault has left no core on a node that captures cores.

@@ -28,16 +28,17 @@ import (
 const (
 	// minWorkerCrashes is the number of recent crashes from which workers keep crashing.
 	minWorkerCrashes = 3
-	// groupsTimeout limits the wait for the API server, which can be a part of the outage.
-	groupsTimeout = 10 * time.Second
 	// jobDelay is the longest time between the failure of a Job and the crash that explains it.
 	jobDelay = 2 * time.Minute
 )
 
+// GroupsTimeout limits the wait for the API server, which can be a part of the outage.
+const GroupsTimeout = 10 * time.Second
+
 // readGroups reads the crash groups of a namespace or of all. It returns the namespaces that the
 // server has skipped.
 func (r *reader) readGroups(ctx context.Context, namespace string) (skipped []string) {
-	ctx, cancel := context.WithTimeout(ctx, groupsTimeout)
+	ctx, cancel := context.WithTimeout(ctx, GroupsTimeout)
 	defer cancel()
 	s, gaps := r.WithGaps()
 	s = s.WithoutStacks()

@@ -36,6 +36,10 @@ type Line struct {
 	Text  string
 	// Group is set by AllLines if Text describes the other failure of a run with two failures.
 	Group *v1alpha1.CrashGroup
+	// Namespace is the namespace in whose part the line stands, or "".
+	Namespace string
+	// Gap is true if Text says what the overview lacks.
+	Gap bool
 }
 
 // String returns the line with its indentation.
@@ -53,33 +57,45 @@ func (o *Overview) AllLines(now time.Time) []Line {
 
 // lines implements Lines with the time and the limits of p.
 func (o *Overview) lines(p printer) (lines []Line) {
+	p.noun = "workload"
+	if o.selection != (Selection{}) {
+		p.noun = "selected workload"
+	}
 	if o.Namespace == "" {
-		lines = []Line{{Text: o.Counts.sentence("all namespaces")}}
+		lines = []Line{{Text: o.Counts.sentence(p.noun, "all namespaces")}}
 	}
 	for _, n := range o.Namespaces {
 		if lines != nil {
 			lines = append(lines, Line{})
 		}
-		lines = append(lines, n.lines(p)...)
+		for _, l := range n.lines(p) {
+			l.Namespace = n.Name
+			lines = append(lines, l)
+		}
 	}
 	var notes []string
 	if o.Failing == 0 && o.Workloads > 0 {
 		notes = []string{"This checks the state of pods and their controllers. Ready pods can still answer with errors."}
 	}
+	gaps := o.Notes
 	if o.Skipped != nil {
-		notes = append(notes, "The server has left out the records of "+some(o.Skipped)+".")
+		gaps = append([]string{"The server has left out the records of " + some(o.Skipped) + "."}, gaps...)
 	}
-	return append(lines, paragraph(append(notes, o.Notes...))...)
+	lines = append(lines, paragraph(append(notes, gaps...))...)
+	for i := len(lines) - len(gaps); i < len(lines); i++ {
+		lines[i].Gap = true
+	}
+	return lines
 }
 
-func (c Counts) sentence(scope string) string {
+func (c Counts) sentence(noun, scope string) string {
 	switch {
 	case c.Workloads == 0:
-		return "Found no workload in " + scope + ". Check the namespace and the context."
+		return "Found no " + noun + " in " + scope + ". Check the namespace and the context."
 	case c.Failing == 1:
-		return fmt.Sprintf("1 of %s in %s fails now.", words.Count(c.Workloads, "workload"), scope)
+		return fmt.Sprintf("1 of %s in %s fails now.", words.Count(c.Workloads, noun), scope)
 	}
-	return fmt.Sprintf("%d of %s in %s fail now.", c.Failing, words.Count(c.Workloads, "workload"), scope)
+	return fmt.Sprintf("%d of %s in %s fail now.", c.Failing, words.Count(c.Workloads, noun), scope)
 }
 
 func (n *Namespace) lines(p printer) []Line {
@@ -115,7 +131,7 @@ func (n *Namespace) lines(p printer) []Line {
 	} else {
 		notes = append(notes, idle...)
 	}
-	return slices.Concat([]Line{{Text: n.sentence(cli.Line(n.Name))}}, lines, paragraph(notes))
+	return slices.Concat([]Line{{Text: n.sentence(p.noun, cli.Line(n.Name))}}, lines, paragraph(notes))
 }
 
 // fit joins items to at most p.maxLines. If they are too long, later ones have only one line.
@@ -138,6 +154,7 @@ func (p *printer) fit(items [][]Line) (lines []Line, shortened bool) {
 
 // printer turns the failures of a namespace into items.
 type printer struct {
+	noun  string // of the workloads that the overview counts
 	home  string
 	now   time.Time
 	all   []*State

@@ -6,7 +6,7 @@
 //
 // A page is a single file with its style sheet and script. It is readable without the script.
 // Names, labels and logs come from processes that an attacker may control, so all content passes
-// through the functions text and el, which escape it.
+// through the functions verbatim and el, which escape it.
 //
 // The Content Security Policy of the pages blocks all scripts except their own, and all requests to
 // other hosts. Server refuses the requests that other sites cause.

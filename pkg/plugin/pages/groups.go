@@ -5,8 +5,9 @@ package pages
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -28,36 +29,36 @@ const (
 	maxText      = 80
 )
 
-// firstPage returns the page with all groups, which are the result of assess, and the snapshots. It
-// shows only those that contain all words of the filter.
-func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter string) []byte {
-	overview, inOverview := v.present(v.current, groups, filter)
-	if filter != "" { // each group that matches has a row
+// firstPage returns the page with what fails now, the groups, which are the result of assess, and
+// the snapshots. It shows only those that match the filter.
+func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, f filter) []byte {
+	overview, inOverview, selected := v.present(v.current, groups, f)
+	if f != "" { // each group that matches has a row
 		inOverview = nil
 	}
 	var sections [states][]row
-	crashes := int64(0)
-	found := 0
+	var found []assessedGroup
 	totals := table.Totals{}
 	var namespaces []string
 	for _, g := range groups {
-		if !v.matches(g, filter) {
+		section := g.state
+		if section != onOneNode && g.assessment.Active && !v.current.recovered(g) {
+			section = isRecent
+		}
+		if !f.matches(func() entry { return v.rowEntry(g, section) }) {
 			continue
 		}
 		v.age = max(v.age, v.Now.Sub(g.Status.FirstTime.Time))
-		crashes += g.Status.Count
-		found++
+		found = append(found, g)
 		namespaces = append(namespaces, g.Namespace)
 		totals.Add(g.CrashGroup, g.assessment)
 		if slices.Contains(inOverview, g.CrashGroup) {
 			continue
 		}
-		rows := &sections[g.state]
+		rows := &sections[section]
 		i := -1
-		if g.state == onOneNode {
+		if section == onOneNode {
 			i = slices.IndexFunc(*rows, func(r row) bool { return r.groups[0].node == g.node })
-		} else if g.assessment.Active && !v.current.recovered(g) {
-			rows = &sections[isRecent]
 		}
 		if i >= 0 {
 			(*rows)[i].groups = append((*rows)[i].groups, g)
@@ -65,14 +66,14 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 			*rows = append(*rows, row{[]assessedGroup{g}})
 		}
 	}
-	summary := fmt.Sprintf("%s in %s", words.Count(crashes, "crash"), words.Count(found, "group"))
-	if found < len(groups) {
+	summary := fmt.Sprintf("%s in %s", v.crashCount(found...), words.Count(len(found), "group"))
+	if len(found) < len(groups) {
 		summary += fmt.Sprintf(" of %s", words.Number(len(groups)))
 	}
 	if len(v.warnings) > 0 {
 		summary = "at least " + summary
 	}
-	snapshots = snapshots.matching(filter)
+	snapshots = v.matching(snapshots, f)
 	summary = join(", ", summary, snapshots.counts())
 	for i := range snapshots.Items {
 		namespaces = append(namespaces, snapshots.Items[i].Namespace)
@@ -81,35 +82,46 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, filter stri
 		v.namespace = namespaces[0]
 		summary += " (namespace " + v.namespace + ")"
 	}
-	var crashTable node
-	if found > len(inOverview) || found+len(snapshots.Items) == 0 {
-		crashTable = v.sections(sections, found, filter)
+	var crashTable, legend node
+	if len(found) > len(inOverview) {
+		crashTable = v.sections(sections)
+	} else if len(found)+len(snapshots.Items) == 0 && !selected {
+		crashTable = v.noCrashes(f)
 	}
-	var keepsWaiting node
-	if v.waits {
-		keepsWaiting = el("input", attributes{"type", "hidden", "name", waitParameter, "value", "true"})
+	if v.mark(found...) != "" {
+		legend = class("p", "dim", text(waitingLegend))
 	}
-	return v.page("Crashes",
-		el("h1", attributes{"class", "hidden"}, text("Crashes")), overview,
-		el("form", attributes{"role", "search"},
-			el("input", attributes{
-				"type", "search", "name", "filter", "id", "filter", "value", filter,
-				"aria-label", "Filter", "placeholder", "Function, workload, version, node …",
-			}),
-			keepsWaiting, el("button", nil, text("Filter")),
-			v.filterLink(onlyActive, "Only active"), v.filterLink(onlyNew, "Only new"), class("span", "dim", text(summary))),
-		crashTable, v.snapshots(snapshots, filter), v.namespaces(totals))
+	return v.page("Crashes", el("h1", attributes{"class", "hidden"}, text("Crashes")), overview,
+		v.filterForm(f, summary), crashTable, legend, v.snapshots(snapshots, f), v.namespaces(totals, f))
 }
 
-func (v View) sections(sections [states][]row, found int, filter string) node {
-	switch {
-	case found == 0 && len(v.warnings) > 0:
-		return class("p", "empty", text("This list is incomplete."))
-	case found == 0 && filter != "":
-		return class("p", "empty", text("No crash matches the filter. "), v.link("", "Show all"))
-	case found == 0:
-		return class("p", "empty", text("Nothing has crashed."))
+// onlyPresent returns the first page after Cluster.Groups has failed with err.
+func (v View) onlyPresent(err error, f filter) []byte {
+	title, message := describeProblem(err)
+	var again, none node
+	if errors.Is(err, context.DeadlineExceeded) {
+		again = v.waitLink(f, "Read them without a time limit")
 	}
+	overview, _, selected := v.present(v.current, nil, f)
+	if f != "" && !selected {
+		none = class("p", "empty", text("No failure matches the filter. "), v.filterLink("", "Show all"))
+	}
+	return v.page("Crashes", el("h1", attributes{"class", "hidden"}, text("Crashes")),
+		class("p", "warning", text("Warning: "+title+". "+message+" "), again), overview, v.filterForm(f, ""), none)
+}
+
+// noCrashes replaces a table without rows.
+func (v View) noCrashes(f filter) node {
+	switch {
+	case len(v.warnings) > 0:
+		return class("p", "empty", text("This list is incomplete."))
+	case f != "":
+		return class("p", "empty", text("No crash matches the filter. "), v.filterLink("", "Show all"))
+	}
+	return class("p", "empty", text("No crash is recorded."))
+}
+
+func (v View) sections(sections [states][]row) node {
 	bodies := make([]node, states)
 	left := maxRows
 	for state, rows := range sections {
@@ -179,8 +191,8 @@ func (v View) row(r row) node {
 	}
 	cells := v.describe(r)
 	cells["spark"] = overTime
-	cells["recent"] = text(words.Number(recent))
-	cells["total"] = text(words.Number(total))
+	cells["recent"] = text(words.Number(recent) + v.mark(r.groups...))
+	cells["total"] = text(words.Number(total) + v.mark(r.groups...))
 	cells["last"] = text(table.Age(last, v.Now))
 	return el("tr", nil, each(v.columns(), func(c column) node { return class("td", c.class, cells[c.class]) }))
 }
@@ -252,69 +264,20 @@ func (v View) links(groups []assessedGroup) node {
 // name returns the name of a workload without its kind.
 func name(workload string) string { return workload[strings.IndexByte(workload, '/')+1:] }
 
-// These words of a filter select groups by a property, and not by their texts.
-const (
-	onlyActive  = "is:active"
-	onlyNew     = "is:new"
-	inNamespace = "namespace:"
-)
-
-// matches reports whether a group matches all words of a filter.
-func (v View) matches(g assessedGroup, filter string) bool {
-	if filter == "" {
-		return true
-	}
-	texts := []string{
-		g.Name, g.Spec.Workload, g.Spec.Program, g.Spec.SignalName, g.Status.Text, g.Status.Title,
-		g.details, g.assessment.Label, titles[g.state], v.logLines[GroupPath(g.Namespace, g.Name)],
-	}
-	if holder := v.holders[GroupPath(g.Namespace, g.Name)]; holder != "" {
-		texts = append(texts, cause.FullJavaHeap, holder)
-	}
-	for _, f := range g.Status.Frames {
-		texts = append(texts, f.Function, f.File)
-	}
-	for _, version := range g.Status.Versions {
-		texts = append(texts, version.Image, version.Version)
-	}
-	for _, n := range g.Status.Nodes {
-		texts = append(texts, n.Name)
-	}
-	return !slices.ContainsFunc(strings.Fields(filter), func(word string) bool {
-		switch word {
-		case onlyActive:
-			return !g.assessment.Active
-		case onlyNew:
-			return g.assessment.State != crashgroup.New
-		}
-		return !matchesWords(word, g.Namespace, texts...)
-	})
-}
-
-// matchesWords reports whether a row with a namespace and other texts matches all words of a
-// filter.
-func matchesWords(filter, namespace string, texts ...string) bool {
-	all := strings.ToLower(namespace + "\n" + strings.Join(texts, "\n"))
-	return !slices.ContainsFunc(strings.Fields(filter), func(word string) bool {
-		if wanted, ok := strings.CutPrefix(word, inNamespace); ok {
-			return namespace != wanted
-		}
-		return !strings.Contains(all, strings.ToLower(word))
-	})
-}
-
-// filterLink returns a link to the first page with a filter.
-func (v View) filterLink(filter, label string) node {
-	return v.link("?filter="+url.QueryEscape(filter), label)
+// rowEntry returns the row of a group in a section, for a filter.
+func (v View) rowEntry(g assessedGroup, section state) entry {
+	e := entry{shown: v.row(row{[]assessedGroup{g}}), fields: []string{titles[section]}}
+	v.addGroup(&e, &g)
+	return e
 }
 
 // namespaces sums up the groups of several namespaces.
-func (v View) namespaces(totals table.Totals) node {
+func (v View) namespaces(totals table.Totals, f filter) node {
 	first, others := totals.MostUrgent()
 	if len(first) == 0 {
 		return nil
 	}
 	return all(heading("By namespace"), el("ul", nil, each(first, func(t table.Total) node {
-		return el("li", nil, v.filterLink(inNamespace+t.Namespace, t.Namespace), text(": "+t.String()))
+		return el("li", nil, v.filterLink(f.with(inNamespace+t.Namespace), t.Namespace), text(": "+t.String()))
 	})), class("p", "dim", text(others)))
 }

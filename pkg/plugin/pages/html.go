@@ -13,16 +13,21 @@ import (
 	"example.io/coredump/pkg/util/safetext"
 )
 
-// node writes a part of a page. Only text and the attributes of el add content from outside, and
-// both escape it. The project does not use html/template, because the reflection in it prevents the
-// linker from removing unused methods: the kubectl plugin would be 60 % larger.
+// node writes a part of a page. Only verbatim and the attributes of el add content from outside,
+// and both escape it. The project does not use html/template, because the reflection in it prevents
+// the linker from removing unused methods: the kubectl plugin would be 60 % larger.
 type node func(*strings.Builder)
 
 // attributes are pairs of a name and a value. The names must be constants.
 type attributes []any
 
-// text returns a text, escaped.
-func text(s string) node {
+// text returns a text, escaped. It shows the letters that a node has escaped in the names of a
+// record.
+func text(s string) node { return verbatim(safetext.Restore(s)) }
+
+// verbatim is like text, for logs, files and commands, in which a backslash is an ordinary
+// character.
+func verbatim(s string) node {
 	return func(b *strings.Builder) { b.WriteString(escape(s)) }
 }
 
@@ -71,6 +76,23 @@ func each[T any](values []T, f func(T) node) node {
 	return all(nodes...)
 }
 
+// visibleText returns the text of a node without its markup. Only links and bold text continue a
+// word.
+func visibleText(n node) string {
+	var page, visible strings.Builder
+	all(n)(&page)
+	for part := range strings.SplitSeq(page.String(), "<") { // escape replaces all other brackets
+		tag, content, isTag := strings.Cut(part, ">")
+		if !isTag {
+			content = part
+		} else if name, _, _ := strings.Cut(strings.TrimPrefix(tag, "/"), " "); name != "a" && name != "b" {
+			visible.WriteByte('\n')
+		}
+		visible.WriteString(html.UnescapeString(content))
+	}
+	return visible.String()
+}
+
 // escape replaces what has a meaning in HTML, and the invisible characters that can change the
 // order of a text or are not allowed in HTML.
 func escape(s string) string {
@@ -88,7 +110,7 @@ func join(separator string, texts ...string) string {
 	return strings.Join(slices.DeleteFunc(texts, func(s string) bool { return s == "" }), separator)
 }
 
-// shorten limits a text on the first page, and shows the letters that a node has escaped in it.
+// shorten limits the letters of a text on the first page.
 func shorten(s string) string {
 	s = safetext.Restore(s)
 	if runes := []rune(s); len(runes) > maxText {

@@ -24,7 +24,7 @@ func lastWords(log crashlog.Log) node {
 			kind = "reason"
 		}
 		quotes = class("div", kind, each(lines, func(line crashlog.Line) node {
-			return el("p", nil, class("span", "dim", text(line.Label+": ")), el("code", nil, text(line.Text)))
+			return el("p", nil, class("span", "dim", text(line.Label+": ")), el("code", nil, verbatim(crashlog.Printable(line.Text))))
 		}))
 	}
 	if remark != "" {
@@ -45,7 +45,8 @@ func isError(line crashlog.Line) bool {
 // fraction matches the time of a line up to its seconds, and the digits after them.
 var fraction = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT[\d:]{8})\.\d+`)
 
-// endOfLog returns the last lines that the command info prints, and below them all lines, closed.
+// endOfLog returns the last lines that the command info prints, and below them all known lines,
+// closed.
 func endOfLog(log crashlog.Log) node {
 	lines := log.All(true)
 	if len(lines) == 0 {
@@ -59,5 +60,6 @@ func endOfLog(log crashlog.Log) node {
 	if len(short.End) > 0 {
 		end = plain(short.End...)
 	}
-	return part(short.Title, end, fold("Whole log, "+words.Count(len(lines), "line"), []node{plain(lines...)}))
+	// No log is known to be whole: nodes keep only its end, and the kubelet rotates it.
+	return part(short.Title, end, fold("Last "+words.Count(len(lines), "line"), []node{plain(lines...)}))
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/memory"
@@ -19,7 +20,7 @@ func explainMemory(e *memory.Explanation) node {
 	}
 	var chart node
 	if !e.FullJavaHeap {
-		chart = memoryChart(e.Curve, e.Limit)
+		chart = memoryChart(e)
 	}
 	return part("Memory", chart, sentences(strings.Join(e.Sentences, " ")), holders(e.Holders))
 }
@@ -43,33 +44,48 @@ func holders(list []memory.Holder) node {
 }
 
 // memoryChart returns an area for the memory, and one in front of it for the shared memory. Each
-// sample lasts until the next one.
-func memoryChart(curve memory.Curve, limit int64) node {
+// sample lasts until the next one. Nothing is known after the last one, so the areas end there, and
+// a line marks the end of the container.
+func memoryChart(e *memory.Explanation) node {
 	const top, base, height = 20, 120, 140 // pixels
+	const lastWidth = 0.5                  // of the last sample, in percent
+	curve := e.Curve
 	if len(curve) < 2 || curve[0].MillisecondsBeforeExit == 0 {
 		return nil
 	}
 	span := curve[0].MillisecondsBeforeExit
-	most := max(limit, curve.Peak(), 1)
+	x := func(s v1alpha1.MemorySample) float64 {
+		return 100 - 100*float64(s.MillisecondsBeforeExit)/float64(span)
+	}
+	most := max(e.Limit, curve.Peak(), 1)
 	area := func(name, title string, value func(v1alpha1.MemorySample) int64) node {
 		var path strings.Builder
 		for _, s := range curve {
-			fmt.Fprintf(&path, "H%.2fV%.1f", 100-100*float64(s.MillisecondsBeforeExit)/float64(span), 100-100*float64(value(s))/float64(most))
+			fmt.Fprintf(&path, "H%.2fV%.1f", x(s), 100-100*float64(value(s))/float64(most))
 		}
-		return el("path", attributes{"class", name, "d", "M0 100" + path.String() + "H100V100z"}, el("title", nil, text(title)))
+		fmt.Fprintf(&path, "H%.2fV100z", min(x(curve.Last())+lastWidth, 100))
+		return el("path", attributes{"class", name, "d", "M0 100" + path.String()}, el("title", nil, text(title)))
 	}
 	scale := memory.MiB(most)
-	if most == limit {
+	if most == e.Limit {
 		scale = "limit: " + scale
 	}
 	var legend node
 	if slices.ContainsFunc(curve, func(s v1alpha1.MemorySample) bool { return s.Shared > most/100 }) {
 		legend = el("text", attributes{"class", "shared", "x", "100%", "y", top - 5, "text-anchor", "end"}, text("■ "+memory.Shared))
 	}
+	end := "end"
+	if e.Killed {
+		end = "killed"
+	}
+	if memory.Age(curve.Last()) >= time.Second {
+		end += ", " + memory.Ago(curve.Last()) + " after the last sample"
+	}
 	return el("svg", attributes{"class", "chart", "height", height, "role", "img", "aria-label", "Memory of the container until its exit"},
 		el("svg", attributes{"y", top, "height", base - top, "viewBox", "0 0 100 100", "preserveAspectRatio", "none"},
 			area("anonymous", "heap and stacks", memory.Used),
 			area("shared", memory.Shared, func(s v1alpha1.MemorySample) int64 { return s.Shared })),
 		el("line", attributes{"x1", 0, "x2", "100%", "y1", top, "y2", top}), label(0, top-5, "start", scale), legend,
-		label(0, height-5, "start", memory.Ago(curve[0])+" before"), label(100, height-5, "end", "end"))
+		el("line", attributes{"class", "end", "x1", "100%", "x2", "100%", "y1", top, "y2", base}),
+		label(0, height-5, "start", memory.Ago(curve[0])+" before"), label(100, height-5, "end", end))
 }

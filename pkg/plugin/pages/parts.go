@@ -6,10 +6,12 @@ package pages
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/bytesize"
+	"example.io/coredump/pkg/util/safetext"
 )
 
 // stored says whether the dump or the log of a crash was stored.
@@ -39,6 +41,9 @@ func (v View) core(c *v1alpha1.PodCrash) string {
 	}
 	return "no dump"
 }
+
+// clockTime returns an absolute time.
+func clockTime(t time.Time) string { return t.UTC().Format("2 Jan 2006 15:04:05 UTC") }
 
 // pathText returns a text that breaks after a slash if it is too long for a line.
 func pathText(s string) node {
@@ -87,7 +92,7 @@ func sentences(texts ...string) node {
 func copyButton(label, s string) node { return el("button", attributes{"data-copy", s}, text(label)) }
 
 func copyStacks(s *v1alpha1.CrashSummary) node {
-	return copyButton("Copy the stacks of all threads", stackText(s))
+	return copyButton("Copy the stacks of all threads", safetext.Restore(stackText(s)))
 }
 
 // commands returns the commands for a dump, or the text missing if there is none.
@@ -116,5 +121,6 @@ func (v View) pluginCommand(arguments, namespace string) node {
 
 // command returns a command with a button to copy it. Its middle stays in one line.
 func command(begin, middle, end string) node {
-	return class("div", "command", el("code", nil, text(begin), class("span", "whole", text(middle)), text(end)), copyButton("Copy", begin+middle+end))
+	return class("div", "command", el("code", nil, verbatim(begin), class("span", "whole", verbatim(middle)), verbatim(end)),
+		copyButton("Copy", begin+middle+end))
 }

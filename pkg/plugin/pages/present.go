@@ -11,7 +11,6 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/util/safetext"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -23,6 +22,8 @@ const maxPresentLines = 200
 type Present struct {
 	// Lines are the lines of kubectl coredump info. The first one is the heading.
 	Lines []PresentLine
+	// AllNamespaces is true if the lines cover the whole cluster.
+	AllNamespaces bool
 	// Problem says why there are no lines, or is "".
 	Problem string
 	// Recovered reports whether the workload of a group was known to run again after the group's
@@ -34,9 +35,15 @@ type Present struct {
 type PresentLine struct {
 	Depth int
 	Text  string
-	// Workload is the name with which Text begins, or "". Crashes is true if it fails by crashing.
+	// Section is the namespace in whose part of the overview the line stands, or "".
+	Section string
+	// Gap is true if Text says what the overview lacks. No filter hides it.
+	Gap bool
+	// Workload is the name with which Text begins, or "". Restarts are those that Text counts.
 	Namespace, Workload string
-	Crashes             bool
+	Restarts            int64
+	// RecordedAs is the workload of its crash groups. It is empty unless it crashes and has groups.
+	RecordedAs string
 	// Group is the name of the crash group with which it fails, or "". In a line without Workload,
 	// it is the group of the run's other failure.
 	Group string
@@ -49,18 +56,20 @@ func (p Present) recovered(g assessedGroup) bool {
 }
 
 // present returns the overview with which the first page begins, and the groups that it shows.
-func (v View) present(p Present, groups []assessedGroup, filter string) (overview node, shown []*v1alpha1.CrashGroup) {
+// selected is true if f is not empty, and something in the overview matches it.
+func (v View) present(p Present, groups []assessedGroup, f filter) (overview node, shown []*v1alpha1.CrashGroup, selected bool) {
 	if p.Problem != "" {
-		return class("p", "dim", text(p.Problem)), nil
+		return class("p", "dim", text(p.Problem)), nil, false
 	} else if len(p.Lines) == 0 {
-		return nil, nil
+		return nil, nil, false
 	}
-	title := p.Lines[0].Text
+	title := heading(p.Lines[0].Text)
 	items := v.items(p.Lines[1:])
-	if filter != "" {
-		title = "Failures that match the filter"
-		if items = slices.DeleteFunc(items, func(i item) bool { return !i.matches(filter) }); len(items) == 0 {
-			return nil, nil
+	if f != "" {
+		title = nil
+		v.filtered = true
+		if items, selected = v.matchingItems(items, groups, f); selected {
+			title = heading("Failures that match the filter")
 		}
 	}
 	var content []node
@@ -69,6 +78,9 @@ func (v View) present(p Present, groups []assessedGroup, filter string) (overvie
 	for _, i := range items {
 		visible := i[:min(len(i), left)]
 		left -= len(visible)
+		if i[len(i)-1].Gap {
+			visible = i
+		}
 		hidden += i[len(visible):].workloads()
 		if len(visible) > 0 {
 			box, linked := v.box(visible, groups)
@@ -79,7 +91,7 @@ func (v View) present(p Present, groups []assessedGroup, filter string) (overvie
 	if hidden > 0 {
 		content = append(content, class("p", "dim", textf("Not shown: %s. Use the filter to find them.", words.Count(hidden, "failing workload"))))
 	}
-	return class("section", "present", heading(title), all(content...)), shown
+	return class("section", "present", title, all(content...)), shown, selected
 }
 
 // item contains the lines about a failure and its consequences, or a paragraph of notes.
@@ -90,7 +102,7 @@ func (v View) items(lines []PresentLine) (items []item) {
 	begins := true
 	for _, l := range lines {
 		if holder := v.holders[GroupPath(l.Namespace, l.Group)]; holder != "" && l.Title != "" {
-			l.Text = strings.Replace(l.Text, l.Title, cause.FullJavaHeap+": "+safetext.Restore(holder), 1)
+			l.Text = strings.Replace(l.Text, l.Title, cause.FullJavaHeap+": "+holder, 1)
 		}
 		unrelated := l.Workload != "" && l.Depth == 0
 		switch {
@@ -115,9 +127,42 @@ func (i item) workloads() (n int) {
 	return n
 }
 
-// matches reports whether the line of a workload matches all words of a filter.
-func (i item) matches(filter string) bool {
-	return slices.ContainsFunc(i, func(l PresentLine) bool { return l.Workload != "" && matchesWords(filter, l.Namespace, l.Text) })
+// matchingItems returns the cards that match a filter, and those lines of the notes that match it
+// or are gaps. selected is true if anything matches.
+func (v View) matchingItems(items []item, groups []assessedGroup, f filter) (matching []item, selected bool) {
+	matches := func(i item) bool {
+		found := f.matches(func() entry { return v.itemEntry(i, groups) })
+		selected = selected || found
+		return found
+	}
+	for _, i := range items {
+		if i.workloads() == 0 {
+			i = slices.DeleteFunc(i, func(l PresentLine) bool { return !l.Gap && !matches(item{l}) })
+		} else if !matches(i) {
+			continue
+		}
+		if len(i) > 0 {
+			matching = append(matching, i)
+		}
+	}
+	return matching, selected
+}
+
+// itemEntry returns an item with the groups of its failures, for a filter.
+func (v View) itemEntry(i item, groups []assessedGroup) entry {
+	e := entry{active: true}
+	e.shown, _ = v.box(i, groups)
+	for _, l := range i {
+		e.namespaces = append(e.namespaces, l.Section, l.Namespace)
+		e.fields = append(e.fields, l.RecordedAs)
+		if l.Group == "" {
+			continue
+		}
+		if g := slices.IndexFunc(groups, func(g assessedGroup) bool { return g.explains(l) }); g >= 0 {
+			v.addGroup(&e, &groups[g])
+		}
+	}
+	return e
 }
 
 // box returns an item, and the groups to which it has links.
@@ -127,6 +172,9 @@ func (v View) box(i item, groups []assessedGroup) (box node, linked []*v1alpha1.
 		kind = "failure"
 	}
 	var lines []node
+	if v.current.AllNamespaces && i[0].Section != "" && (kind == "failure" || v.filtered) {
+		lines = append(lines, class("span", "namespace", text("namespace "+i[0].Section)))
+	}
 	for _, l := range i {
 		style := fmt.Sprint("d", min(l.Depth, 6))
 		content := text(l.Text)
@@ -136,7 +184,7 @@ func (v View) box(i item, groups []assessedGroup) (box node, linked []*v1alpha1.
 			style = "dim " + style
 		case l.Workload == "":
 			style = "dim " + style
-			content = all(v.link(GroupPath(g.Namespace, g.Name), l.Text), text(" · "+words.Count(g.Status.Count, "crash")))
+			content = all(v.link(GroupPath(g.Namespace, g.Name), l.Text), text(" · "+v.crashCount(*g)))
 		case g == nil:
 			content = v.failure(l)
 		default:
@@ -150,11 +198,11 @@ func (v View) box(i item, groups []assessedGroup) (box node, linked []*v1alpha1.
 	return class("div", kind, lines...), linked
 }
 
-// failure returns the line of a workload. If that crashes, its name leads to its groups.
+// failure returns the line of a workload. If that crashes and has groups, its name leads to them.
 func (v View) failure(l PresentLine) node {
 	subject := el("b", nil, text(l.Workload))
-	if l.Crashes {
-		subject = v.filterLink(inNamespace+l.Namespace+" "+name(l.Workload), l.Workload)
+	if l.RecordedAs != "" {
+		subject = v.filterLink(filter(inNamespace+l.Namespace+" "+name(l.RecordedAs)), l.Workload)
 	}
 	return all(subject, text(strings.TrimPrefix(l.Text, l.Workload)))
 }
@@ -187,7 +235,7 @@ func (v View) failureWithGroup(l PresentLine, g *assessedGroup) node {
 	}
 	before, after, _ := strings.Cut(rest, heading)
 	first := crashgroup.FirstSeenWithNoun(g.CrashGroup, v.Now)
-	history := join(", ", shorten(g.details), words.Count(g.Status.Count, "crash"), shorten(first))
+	history := join(", ", shorten(g.details), v.crashCount(*g), shorten(first))
 	return all(el("b", nil, text(l.Workload)), text(before), v.link(GroupPath(g.Namespace, g.Name), heading), text(after),
 		el("small", nil, badge(g.state, true), text(" "+history)))
 }

@@ -26,7 +26,7 @@ type failing struct {
 	err error
 }
 
-func (f failing) Groups(context.Context) (Groups, error) { return Groups{}, f.err }
+func (f failing) Groups(context.Context, bool) (Groups, error) { return Groups{}, f.err }
 
 func newServer(c Cluster) *Server {
 	return NewServer(c, host, "prod-eu", func() time.Time { return now })

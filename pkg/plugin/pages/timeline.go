@@ -5,7 +5,6 @@ package pages
 
 import (
 	"example.io/coredump/pkg/plugin/explain"
-	"example.io/coredump/pkg/util/safetext"
 )
 
 // runTimeline returns the lines of a run in their order, or nil if t is nil.
@@ -20,10 +19,10 @@ func (v View) runTimeline(t *explain.Timeline, namespace string) node {
 
 // timelineText returns the text of a line as a link to its record. A report names that record.
 func (v View) timelineText(l explain.TimelineLine, namespace string) node {
-	s := safetext.Restore(l.Text)
+	s := l.Readable()
 	switch {
 	case l.Record == "":
-		return text(s)
+		return verbatim(s)
 	case v.Base == "":
 		return all(text(s+" "), el("small", nil, text("record "+l.Record)))
 	}
