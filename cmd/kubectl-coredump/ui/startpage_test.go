@@ -133,7 +133,7 @@ func TestCardsRemainWithoutTheCoredumpAPI(t *testing.T) {
 			return own
 		}
 		c.Denied["list coredumps"] = strings.Contains(warning, "does not have") // no role then has it
-		for _, arg := range []string{"-nshop", "sts/mail", "mail"} {
+		for _, arg := range []string{"-nshop", "sts/mail", "mail", "pod/mail-0"} {
 			_, page := browse(c, arg)
 			expectTexts(t, page, "Warning: The crashes cannot be read", warning, missingSecret, "!No crash", "!0 crashes")
 		}

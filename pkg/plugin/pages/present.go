@@ -42,6 +42,8 @@ type PresentLine struct {
 	// Workload is the name with which Text begins, or "". Restarts are those that Text counts.
 	Namespace, Workload string
 	Restarts            int64
+	// Pod is its newest failing pod, which a filter finds.
+	Pod string
 	// RecordedAs is the workload of its crash groups. It is empty unless it crashes and has groups.
 	RecordedAs string
 	// Group is the name of the crash group with which it fails, or "". In a line without Workload,
@@ -154,7 +156,7 @@ func (v View) itemEntry(i item, groups []assessedGroup) entry {
 	e.shown, _ = v.box(i, groups)
 	for _, l := range i {
 		e.namespaces = append(e.namespaces, l.Section, l.Namespace)
-		e.fields = append(e.fields, l.RecordedAs)
+		e.fields = append(e.fields, l.Pod, l.RecordedAs)
 		if l.Group == "" {
 			continue
 		}
