@@ -47,7 +47,8 @@ func OpenTab(t testing.TB, address string) *Tab {
 	tab := &Tab{t: t, requests: requests, replies: bufio.NewReader(replies)}
 	var created struct{ TargetID, SessionID string }
 	required.NoError(t, tab.call("Target.createTarget", params{"url": "about:blank"}, &created))
-	required.NoError(t, tab.call("Target.attachToTarget", params{"targetId": created.TargetID, "flatten": true}, &created))
+	target := params{"targetId": created.TargetID, "flatten": true}
+	required.NoError(t, tab.call("Target.attachToTarget", target, &created))
 	tab.session = created.SessionID
 	tab.leave(func() { required.NoError(t, tab.call("Page.navigate", params{"url": address}, nil)) })
 	return tab
@@ -98,7 +99,8 @@ func (tab *Tab) leave(action func()) {
 		value, _ := tab.eval("window.visit !== " + visit + " && document.readyState === 'complete'")
 		return value == "true", nil
 	}
-	required.NoError(tab.t, wait.PollUntilContextTimeout(tab.t.Context(), 20*time.Millisecond, 2*time.Minute, true, loaded))
+	err := wait.PollUntilContextTimeout(tab.t.Context(), 20*time.Millisecond, 2*time.Minute, true, loaded)
+	required.NoError(tab.t, err)
 }
 
 func (tab *Tab) eval(expression string) (string, error) {

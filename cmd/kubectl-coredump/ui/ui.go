@@ -79,7 +79,8 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	d := &data{Session: s, scope: namespace, symbols: resolver}
 	path, err := d.selectPage(ctx, o.filter, args)
 	if name := cmp.Or(args...); lacksAPI(ctx, err) && cluster.CanNameWorkload(name) {
-		fmt.Fprintf(s.App.ErrOut, "warning: %s is only a filter, because the crashes cannot be read: %s\n", name, cli.Message(err))
+		fmt.Fprintf(s.App.ErrOut, "warning: %s is only a filter, because the crashes cannot be read: %s\n",
+			name, cli.Message(err))
 		d.target = cluster.Target{Filter: o.filter}
 		path = pages.FilterPath(name[strings.IndexByte(name, '/')+1:])
 	} else if err != nil {

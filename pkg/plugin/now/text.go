@@ -36,7 +36,7 @@ type Line struct {
 	Text  string
 	// Group is set by AllLines if Text describes the other failure of a run with two failures.
 	Group *v1alpha1.CrashGroup
-	// Namespace is the namespace in whose part the line stands, or "".
+	// Namespace names the part of the overview that contains the line, or is "".
 	Namespace string
 	// Gap is true if Text says what the overview lacks.
 	Gap bool

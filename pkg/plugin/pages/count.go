@@ -20,7 +20,8 @@ const waitingLegend = "+ marks a crash loop. Further crashes can wait on its nod
 func (v View) mark(groups ...assessedGroup) string {
 	for _, g := range groups {
 		lags := func(l PresentLine) bool { return l.Restarts > g.Status.Count && g.explains(l) }
-		if crashgroup.RepeatsWait(g.Status.RepeatsDueTime, v.Now) || g.assessment.Active && slices.ContainsFunc(v.current.Lines, lags) {
+		waits := crashgroup.RepeatsWait(g.Status.RepeatsDueTime, v.Now)
+		if waits || g.assessment.Active && slices.ContainsFunc(v.current.Lines, lags) {
 			return "+"
 		}
 	}

@@ -24,7 +24,8 @@ func lastWords(log crashlog.Log) node {
 			kind = "reason"
 		}
 		quotes = class("div", kind, each(lines, func(line crashlog.Line) node {
-			return el("p", nil, class("span", "dim", text(line.Label+": ")), el("code", nil, verbatim(crashlog.Printable(line.Text))))
+			quote := el("code", nil, verbatim(crashlog.Printable(line.Text)))
+			return el("p", nil, class("span", "dim", text(line.Label+": ")), quote)
 		}))
 	}
 	if remark != "" {

@@ -35,7 +35,7 @@ type Present struct {
 type PresentLine struct {
 	Depth int
 	Text  string
-	// Section is the namespace in whose part of the overview the line stands, or "".
+	// Section names the namespace under which the overview lists the line, or is "".
 	Section string
 	// Gap is true if Text says what the overview lacks. No filter hides it.
 	Gap bool
@@ -59,7 +59,9 @@ func (p Present) recovered(g assessedGroup) bool {
 
 // present returns the overview with which the first page begins, and the groups that it shows.
 // selected is true if f is not empty, and something in the overview matches it.
-func (v View) present(p Present, groups []assessedGroup, f filter) (overview node, shown []*v1alpha1.CrashGroup, selected bool) {
+func (v View) present(p Present, groups []assessedGroup, f filter) (
+	overview node, shown []*v1alpha1.CrashGroup, selected bool,
+) {
 	if p.Problem != "" {
 		return class("p", "dim", text(p.Problem)), nil, false
 	} else if len(p.Lines) == 0 {

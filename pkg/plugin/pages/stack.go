@@ -110,7 +110,8 @@ func frame(f v1alpha1.CrashFrame, isCause bool) node {
 		omitted = class("div", "frame dim", text(words.Count(f.Omitted, "more call")))
 	}
 	function := el("span", nil, text(cmp.Or(f.Function, "??")))
-	return all(class("div", style, function, el("span", attributes{"title", safetext.Restore(f.File)}, text(at))), omitted)
+	source := el("span", attributes{"title", safetext.Restore(f.File)}, text(at))
+	return all(class("div", style, function, source), omitted)
 }
 
 // otherThreads returns the stacks of the threads that did not crash. Equal stacks share an entry.
