@@ -154,7 +154,7 @@ func TestCrash(t *testing.T) {
 	crash := &crashes[0]
 	contains(t, save(t, "crash.html", view.Crash(c.ExplainCrash(t.Context(), crash), crash, c.context[1:], nil)), "null pointer", "cart.cpp:118",
 		"Last 61 lines", "cart 81723 has no currency", "kubectl coredump debug "+crash.Name, "-n shop", "pod.json",
-		"7 threads in ", "ThreadPool::next", "7 minutes ago in pod "+crash.Spec.PodName, view.Base+GroupPath(g.Namespace, g.Name),
+		"7 threads in ", "ThreadPool::next", "8 crashes in pod "+crash.Spec.PodName, view.Base+GroupPath(g.Namespace, g.Name),
 		"checkout:1.14.2")
 
 	forbidden := apierrors.NewForbidden(v1alpha1.Resource("coredumps/dump"), crash.Name, errors.New("no"))
