@@ -20,7 +20,8 @@ addEventListener('pageshow', event => {
 });
 // A served page is as old as its request, even if the clock of the cluster differs.
 const time = document.querySelector('header time');
-const readAt = document.querySelector('header a') ? Date.now() : Date.parse(time.dateTime);
+const served = location.protocol === 'http:' && document.querySelector('header a');
+const readAt = served ? Date.now() : Date.parse(time.dateTime);
 const age = time.parentElement.appendChild(document.createElement('span'));
 function showAge() {
   const minutes = Math.floor((Date.now() - readAt) / 60e3);
