@@ -7,7 +7,8 @@
 //
 // A Timeline joins the versions that crashed, which the crash groups contain, with the versions
 // that the cluster knows, if the caller has a Workload. It names each version, and decides
-// which versions were rolled back. Two questions have opposite burdens of proof:
+// which versions were rolled back. Regression finds the last version that worked. Two questions
+// have opposite burdens of proof:
 //
 //   - SetClaims blames a version only if the version before it provably lacked the bug.
 //   - Knows accepts a bug only if the workload has provably run with it.

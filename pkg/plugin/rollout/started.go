@@ -34,7 +34,7 @@ func (w *Workload) SetPods(pods []corev1.Pod, crashes []v1alpha1.PodCrash) {
 		}
 	}
 	began := w.firstSign(starts, newest.Created)
-	renumbered := v.First != v.Number || newest.Created.After(v.Created)
+	renumbered := v.Renumbered() || newest.Created.After(v.Created)
 	mayBeRetry := w.Argo && len(pods) > 0                // "kubectl argo rollouts retry" keeps the number
 	waited := began.Sub(newest.Created) > timeline.Trial // as with OnDelete
 	v.Started = newest.Created
