@@ -76,6 +76,8 @@ func TestSecondCommandDownloadsNoProgram(t *testing.T) {
 	required.NoError(t, os.Chtimes(files[0], time.Time{}, time.Now().AddDate(0, 0, -8)))
 	expectDownloads(c, "expired file", 1, 0)
 	expectDownloads(clusterWithProgram(t, cache), "other server", 1, 0)
+	c.Locked(func() { c.Dumps[0].Spec.ImageID = "sha256:unstripped" })
+	expectDownloads(c, "other image", 1, 0)
 	c.Locked(func() { c.Dumps[0].Spec.NamespaceUID = "../other" })
 	expectDownloads(c, "other namespace", 1, 0)
 	c.Locked(func() { c.Dumps[0].Spec.NamespaceUID = "" })
