@@ -13,6 +13,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
@@ -49,6 +50,7 @@ func largeCrashes(t *testing.T) (torch, arrow *largeCrash) {
 func TestShortenedRecordStaysInItsGroup(t *testing.T) {
 	torch, arrow := largeCrashes(t)
 	for _, c := range []*largeCrash{torch, arrow} {
+		c.Group.Rule = int32(frames.Current) // the signatures must stay
 		if s := finished(t, c.Report, nil); !reflect.DeepEqual(s.Group, c.Group) {
 			t.Errorf("%s has the group %+v, want %+v", s.Text, s.Group, c.Group)
 		}

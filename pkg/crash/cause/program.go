@@ -18,10 +18,24 @@ const Foreign = frames.Dependency | frames.Installed
 // IndexOwn returns the index of the innermost function of the program, or -1.
 func IndexOwn(stack frames.Stack) int {
 	scripted := stack.Contains(frames.Script)
-	if i := slices.IndexFunc(stack, func(f frames.Frame) bool { return isCertain(f, scripted) }); i >= 0 {
-		return i
+	i := slices.IndexFunc(stack, func(f frames.Frame) bool { return isCertain(f, scripted) })
+	if i < 0 {
+		return slices.IndexFunc(stack, func(f frames.Frame) bool { return isOwn(f, scripted) })
 	}
-	return slices.IndexFunc(stack, func(f frames.Frame) bool { return isOwn(f, scripted) })
+	if i > 0 && !scripted && callsBack(stack[i], stack[i-1]) {
+		inExecutable := func(f frames.Frame) bool { return f.Is(frames.Executable) && isOwn(f, false) }
+		if callback := slices.IndexFunc(stack[:i], inExecutable); callback >= 0 {
+			return callback
+		}
+	}
+	return i
+}
+
+// callsBack reports whether a library has called the program, as an event loop does. A module calls
+// its host instead, and an executable can contain functions such as free.
+func callsBack(caller, called frames.Frame) bool {
+	return caller.Is(frames.Linkable) && !caller.Is(frames.Loaded|frames.Claimed) &&
+		called.Is(frames.Executable) && !called.Is(frames.Interpreter|frames.Linked)
 }
 
 // isCertain reports whether a function takes precedence over its callers, even if these have source

@@ -52,6 +52,9 @@ var byModule = &table{rows: []row{
 	// The linker finds only libraries with names that begin with lib.
 	{Loaded, 3, Current, "/usr/lib/postgresql/15/lib/hstore.so", `/([^l/]|l[^i/]|li[^b/])[^/]*\.so$`},
 	{Loaded, 3, Current, "/usr/lib/shop/plugins/libtax.so", `/(modules|plugins?|extensions|v?mods)/[^/]+\.so$`},
+	{Linkable, 5, Current, "/app/libloop.so.1", `/lib[^/]*\.so\b[^/]*$`},
+	// No extension begins with "so" or "no". Names such as /memfd:jit belong to generated code.
+	{Executable, 5, Current, "/app/server", `/[^/.:]+(\.([^/.sn]|s[^/.o]|n[^/.o])[^/.]*)*$`},
 	{Installed, 2, Current, "/usr/lib/shop/libshop.so", `^(/usr)?/lib(32|64|x32)?/.*\.so\b`},
 	{Shared, 2, Current, "/lib/libz.so.1",
 		`^(/usr)?/lib(32|64|x32)?/([^/]+-linux-[^/]+/)?(glibc-hwcaps/[^/]+/)?[^/]+$`},

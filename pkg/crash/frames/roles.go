@@ -107,6 +107,10 @@ const (
 	Shared
 	// Loaded is in a module that extends a program, and therefore counts as a part of it.
 	Loaded
+	// Linkable is in a library with a name that the linker can find.
+	Linkable
+	// Executable is in a file that is neither a library nor an addon of Node.js.
+	Executable
 	// Interpreter is in a program that runs scripts. Its functions are the same for all scripts.
 	Interpreter
 	// UnreadRuntime is in a runtime that package stacktrace does not support.

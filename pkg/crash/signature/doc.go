@@ -26,10 +26,11 @@
 //     thread.
 //   - A full heap has no function, because any one can be the next to allocate an object.
 //   - A module that the program has loaded is a part of it, also without names.
+//   - If a library has called the executable, the executable is the cause, even without lines.
 //   - A trace from a log has its error instead of the signal. If memory ran out, it has no function.
 //
 // The third and the fourth rule compute the same hash for a record, but can read another class or
 // trace from a log. Corrected and Coarser connect their groups. Only an error during a stop has
 // another hash in the fourth rule, so its earlier signatures name the group of the same error at
-// other times.
+// other times. The fifth rule differs only for callbacks, and Callback connects their groups.
 package signature
