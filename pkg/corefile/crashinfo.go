@@ -69,6 +69,9 @@ type CrashInfo struct {
 	Modules []Module `json:"modules,omitempty"`
 }
 
+// Continued reports whether the process kept running after its core was written, as with gcore.
+func (c *CrashInfo) Continued() bool { return c.Threads > 0 && c.Signal == 0 }
+
 // Location is a location in the code.
 type Location struct {
 	Address uint64 `json:"address,omitempty"`

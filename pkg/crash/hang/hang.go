@@ -60,12 +60,11 @@ func Find(info corefile.CrashInfo, r *stacktrace.Report) Hang {
 // Interrupted reports whether the core was requested from outside, as for a process that hangs.
 // Reports of release 3dd5ff1 have neither threads nor a signal in info.
 func Interrupted(info corefile.CrashInfo) bool {
-	snapshot := info.Threads > 0 && info.Signal == 0
-	return snapshot || info.Foreign
+	return info.Continued() || info.Foreign
 }
 
 // IsSnapshot reports whether the process continued; see corefile.CrashInfo.
-func IsSnapshot(r *stacktrace.Report) bool { return r.Crash.Threads > 0 && r.Crash.Signal == 0 }
+func IsSnapshot(r *stacktrace.Report) bool { return r.Crash.Continued() }
 
 // StackOf returns the stack of a thread, or nil.
 func StackOf(r *stacktrace.Report, tid int64) *stacktrace.Stack {
