@@ -55,7 +55,8 @@ func TestTailKeepsAllLinesOfAShortLog(t *testing.T) {
 func TestTailSkipsFramesAndFoldsRepeats(t *testing.T) {
 	for text, want := range map[string]string{
 		"a\nb\nc\nd\ne\nf\ng\nh\ni\nj\n\nk":                                     "b|c|d|e|f|g|h|i|j|k",
-		"up\n10:00:01 no db\nwait\n10:00:02 no db\nwait\nport 1":                "up|10:00:02 no db (2 times)|wait (2 times)|port 1",
+		"up\n10:00:01 no db\nwait\n10:00:02 no db\nwait\nport 1":                "up|10:00:01 no db|wait|10:00:02 no db|wait|port 1",
+		"up\n10:00:01 no db\n\n10:00:02 no db\nup":                              "up|10:00:02 no db (2 times)|up",
 		"port 80\nport 443":                                                     "port 80|port 443",
 		"up\n" + traceback + "ValueError: a\n  detail":                          "up|ValueError: a|  detail",
 		"Traceback (most\n  File \"a.py\", line 1\n    f()\nKeyError":           "KeyError",
