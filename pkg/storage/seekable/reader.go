@@ -4,18 +4,11 @@
 package seekable
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
-	"sync/atomic"
-
-	"github.com/cespare/xxhash/v2"
-	"github.com/klauspost/compress/zstd"
-
-	"example.io/coredump/pkg/util/sparse"
 )
 
 // errReaderClosed is returned by a reader after Close.
@@ -25,13 +18,11 @@ var errReaderClosed = errors.New("read from a closed reader")
 // frame decompresses it.
 type reader struct {
 	table   *Table
-	decoder *zstd.Decoder
+	decoder *Decoder
 	cancel  context.CancelFunc
 	free    chan *frame // unused
 	pending chan *frame // in the order of the stream, closed by fetch
 	fetched error       // how fetch ended; valid once pending is closed
-
-	zeros atomic.Pointer[zeroFrame] // the last one that was decompressed, or nil
 
 	skip    int64  // of the first frame
 	left    int64  // remaining bytes
@@ -41,27 +32,14 @@ type reader struct {
 	closed  bool
 }
 
-// zeroFrame is a verified frame that contains only zeros. It is immutable.
-type zeroFrame struct {
-	stored []byte
-	entry  Frame
-}
-
-// equals reports whether a frame has the same bytes, and the same size and checksum in the table.
-func (z *zeroFrame) equals(stored []byte, entry Frame) bool {
-	return z.entry.Size == entry.Size && z.entry.Checksum == entry.Checksum && bytes.Equal(z.stored, stored)
-}
-
 // Open returns a reader for length bytes of the content from offset on. Both must be within the
 // Size of the table. It calls open once, reads only the frames that contain the range, and
 // decompresses them ahead of the caller with the given number of workers. Up to workers+1 frames
 // are in memory, both compressed and decompressed.
 //
-// The reader verifies the size and the checksum of each frame before it returns its content. It
-// uses the checksum in the table or, without one, that of the frame; both are the same function of
-// the same bytes. It returns ErrCorrupt if a frame does not match the table, and io.EOF only after
-// all bytes. Other errors come from open and its reader. The caller closes the reader, which is not
-// safe for concurrent use.
+// The reader verifies each frame like a Decoder before it returns its content. It returns io.EOF
+// only after all bytes. Other errors than ErrCorrupt come from open and its reader. The caller
+// closes the reader, which is not safe for concurrent use.
 func Open(ctx context.Context, t *Table, open Opener, offset, length int64, workers int) (io.ReadCloser, error) {
 	if offset < 0 || length < 0 || offset > t.Size() || length > t.Size()-offset {
 		return nil, fmt.Errorf("open %d bytes at offset %d: the content has only %d bytes", length, offset, t.Size())
@@ -71,10 +49,9 @@ func Open(ctx context.Context, t *Table, open Opener, offset, length int64, work
 	if first == end {
 		return io.NopCloser(strings.NewReader("")), nil
 	}
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(workers), zstd.WithDecoderMaxMemory(MaxFrameSize),
-		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderLowmem(true), zstd.IgnoreChecksum(t.checksums))
+	d, err := NewDecoder(t, workers)
 	if err != nil {
-		return nil, fmt.Errorf("create zstd decoder: %w", err)
+		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	from := t.Frame(first)
@@ -82,7 +59,6 @@ func Open(ctx context.Context, t *Table, open Opener, offset, length int64, work
 	src, err := open(ctx, from.Offset, last.Offset+last.StoredSize-from.Offset)
 	if err != nil {
 		cancel()
-		d.Close()
 		return nil, err
 	}
 	r := &reader{
@@ -109,8 +85,7 @@ func (r *reader) fetch(ctx context.Context, src io.ReadCloser, first, end int) {
 			r.fetched = ctx.Err()
 			return
 		}
-		want := r.table.Frame(i)
-		f.stored = sized(f.stored, int(want.StoredSize))
+		f.stored = sized(f.stored, int(r.table.Frame(i).StoredSize))
 		if r.fetched = readFull(src, f.stored); r.fetched != nil {
 			return
 		}
@@ -118,33 +93,9 @@ func (r *reader) fetch(ctx context.Context, src io.ReadCloser, first, end int) {
 		r.pending <- f
 		go func() {
 			defer close(f.ready)
-			f.err = r.decode(f, i, want)
+			f.content, f.err = r.decoder.Decode(i, f.stored, f.content)
 		}()
 	}
-}
-
-// decode decompresses a frame and compares it with the table. It skips both for a copy of a frame
-// of zeros.
-func (r *reader) decode(f *frame, i int, want Frame) (err error) {
-	f.content = sized(f.content, int(want.Size))
-	if z := r.zeros.Load(); z != nil && z.equals(f.stored, want) {
-		clear(f.content)
-		return nil
-	}
-	// The capacity limits a frame with more data than in the table.
-	f.content, err = r.decoder.DecodeAll(f.stored, f.content[:0:want.Size])
-	switch {
-	case err != nil:
-		return fmt.Errorf("%w: zstd frame %d: %w", ErrCorrupt, i, err)
-	case int64(len(f.content)) != want.Size:
-		return fmt.Errorf("%w: zstd frame %d has %d bytes, but the seek table says %d", ErrCorrupt, i, len(f.content), want.Size)
-	case r.table.checksums && uint32(xxhash.Sum64(f.content)) != want.Checksum:
-		return fmt.Errorf("%w: the checksum of zstd frame %d does not match the seek table", ErrCorrupt, i)
-	}
-	if sparse.AllZero(f.content) {
-		r.zeros.Store(&zeroFrame{bytes.Clone(f.stored), want})
-	}
-	return nil
 }
 
 // sized returns a buffer of n bytes. It reuses b if possible.
@@ -232,6 +183,5 @@ func (r *reader) Close() error {
 	for f := range r.pending {
 		<-f.ready
 	}
-	r.decoder.Close()
 	return nil
 }
