@@ -5,6 +5,8 @@ package apiserver
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"strconv"
 	"testing"
@@ -41,6 +43,29 @@ func TestDownloadOfAModule(t *testing.T) {
 		}
 	}
 	f.eventually("the metric", func() bool { return f.metric(downloads("complete", "module")) == before+4 })
+}
+
+func TestModuleIsSentAsStoredOnlyOnRequest(t *testing.T) {
+	f := start(t)
+	k := f.put("shop", "web-0", "app", 1, []byte("core"))
+	content := bytes.Repeat(random(1000), 3000)
+	key, _ := f.putModule("shop", "shop-1", content).Keys()
+	stored, err := storage.ReadObject(t.Context(), f.store, key, "", 1<<20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := shopDumps + "/" + k.Name() + "/proxy?module=00ff"
+	want := fmt.Sprintf("application/vnd.coredump.module+zstd; size=3000000; sha256=%x", sha256.Sum256(content))
+	code, h, data := f.try("admin", "GET", path, "Accept", v1alpha1.StoredModuleType+", */*")
+	if code != 200 || h.Get("Content-Type") != want || h.Get("Content-Length") != strconv.Itoa(len(stored)) ||
+		!bytes.Equal(data, stored) {
+		t.Errorf("GET returns %d, %v and %d bytes, want the stored bytes as %s", code, h, len(data), want)
+	}
+	for _, accept := range []string{"application/zstd, */*", "*/*", v1alpha1.StoredModuleType + ";q=0, */*"} {
+		if code, _, data := f.try("admin", "GET", path, "Accept", accept); code != 200 || !bytes.Equal(data, content) {
+			t.Errorf("GET with Accept: %s returns %d and %d bytes, want the ELF file", accept, code, len(data))
+		}
+	}
 }
 
 // Each namespace has its own modules, because a crashed process can forge a file with any build ID.

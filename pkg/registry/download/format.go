@@ -10,6 +10,7 @@ import (
 
 	"github.com/munnerz/goautoneg"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -47,6 +48,9 @@ var contextFormat = Format{Name: "context.tar.zst", MediaType: "application/zstd
 // parameter format.
 var moduleFormat = Format{Name: "module", MediaType: "application/octet-stream"}
 
+// storedModuleFormat is moduleFormat with the compression of the store.
+var storedModuleFormat = Format{Name: moduleFormat.Name, MediaType: v1alpha1.StoredModuleType, Codec: storage.CodecZstd}
+
 // formatNamed returns the format with the name.
 func formatNamed(name string) (Format, bool) {
 	i := slices.IndexFunc(formats, func(f Format) bool { return f.Name == name })
@@ -56,20 +60,20 @@ func formatNamed(name string) (Format, bool) {
 	return formats[i], true
 }
 
-// formatAccepted returns the archive format with the highest quality in the header Accept. If the
+// formatAccepted returns the offered format with the highest quality in the header Accept. If the
 // header contains none of the media types, like "application/json, */*" of kubectl, it returns the
-// default.
-func formatAccepted(accept string) Format {
+// first format.
+func formatAccepted(accept string, offered ...Format) Format {
 	clauses := goautoneg.ParseAccept(accept)
 	slices.SortStableFunc(clauses, func(a, b goautoneg.Accept) int { return cmp.Compare(b.Q, a.Q) })
 	for _, c := range clauses {
-		for _, f := range archives {
+		for _, f := range offered {
 			if c.Q > 0 && strings.EqualFold(c.Type+"/"+c.SubType, f.MediaType) {
 				return f
 			}
 		}
 	}
-	return archives[0]
+	return offered[0]
 }
 
 func joinNames(formats []Format) string {

@@ -31,9 +31,17 @@ func (t *transfer) prepareModule(ctx context.Context, r *v1alpha1.CoreDump, buil
 		return content{}, err
 	}
 	t.size = info.Size
-	archive, err := tarball.Single(tarball.File{
+	file := tarball.File{
 		Name: buildID, Size: info.Size,
 		Open: func(ctx context.Context) (io.ReadCloser, error) { return t.Server.Modules.Open(ctx, m, info) },
-	})
+	}
+	if t.format == storedModuleFormat {
+		if file.Size, file.Open, err = t.Server.Modules.Stored(ctx, m); err != nil {
+			return content{}, err
+		}
+		t.file = t.name + ".module.zst"
+		t.format.MediaType += fmt.Sprintf("; size=%d; sha256=%s", info.Size, info.SHA256) // the client verifies them
+	}
+	archive, err := tarball.Single(file)
 	return content{archive: archive}, err
 }
