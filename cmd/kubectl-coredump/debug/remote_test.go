@@ -58,14 +58,14 @@ func TestDebugWithoutADownload(t *testing.T) {
 					return false
 				}
 				requests++
-				if requests == 3 || requests == 4 {
+				if requests == 2 || requests == 3 {
 					w.WriteHeader(http.StatusServiceUnavailable)
 					return true
 				}
 				return false
 			}
 			open(c, []string{"checkout_total", "total.c:1", "main", "server.c:1"}, append([]string{"--debugger=" + debugger, "--"}, args...)...)
-			if requests < 5 {
+			if requests < 4 {
 				t.Errorf("%d requests", requests)
 			}
 			if left, err := os.ReadDir(os.TempDir()); err != nil || len(left) > 0 {
