@@ -43,7 +43,8 @@ type files []*os.File
 func (o *files) inflate(f *elf.File) error {
 	var offset int64
 	for _, s := range f.Sections {
-		if s.Flags&elf.SHF_COMPRESSED == 0 || !strings.HasPrefix(s.Name, ".debug_") {
+		name, isGNU := strings.CutPrefix(s.Name, ".zdebug_") // from gcc -gz=zlib-gnu
+		if !isGNU && (s.Flags&elf.SHF_COMPRESSED == 0 || !strings.HasPrefix(s.Name, ".debug_")) {
 			continue
 		}
 		if len(*o) == 1 {
@@ -53,9 +54,13 @@ func (o *files) inflate(f *elf.File) error {
 			}
 			*o = append(*o, temporary)
 		}
+		content := s.Open() // it corrects Size for a section of GNU
 		size := int64(s.Size)
-		if _, err := io.CopyN((*o)[1], s.Open(), size); err != nil {
+		if _, err := io.CopyN((*o)[1], content, size); err != nil {
 			return fmt.Errorf("section %s: %w", s.Name, err)
+		}
+		if isGNU {
+			s.Name = ".debug_" + name
 		}
 		s.ReaderAt = io.NewSectionReader((*o)[1], offset, size)
 		s.FileSize = s.Size
