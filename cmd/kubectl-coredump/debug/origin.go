@@ -7,10 +7,10 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
-	"io"
 	"regexp"
 	"strconv"
 
+	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
@@ -51,7 +51,8 @@ func canRunCommands(args []string) bool {
 // findOrigin prints the thread and the frame with the probable bug, and sets o.named. It returns
 // them if the debugger opens there. It returns the zero value for a script, which expects the frame
 // that the debugger selects.
-func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.CoreDump) crash.Origin {
+func (o *options) findOrigin(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump) crash.Origin {
+	w := d.App.ErrOut
 	c := dump.PodCrash().DeepCopy()
 	paths := o.sources.SymbolPaths
 	if o.sources.Executable != "" {
@@ -59,7 +60,7 @@ func (o *options) findOrigin(ctx context.Context, w io.Writer, dump *v1alpha1.Co
 	}
 	// In a stripped program, only the names show which functions report the error. openLocally
 	// reports the files that are missing.
-	if resolver, err := symbols.OpenPaths(paths); err == nil && o.image == "" {
+	if resolver, err := symbols.OpenPaths(d.NewFinder(), paths); err == nil && o.image == "" {
 		defer resolver.Close()
 		resolver.Crash(ctx, c)
 	}

@@ -65,7 +65,7 @@ func (d *Downloader) NewProgramFiles(dump *v1alpha1.CoreDump) (*ProgramFiles, er
 		return nil, err
 	}
 	p := &ProgramFiles{Downloader: d, Dump: dump, Dir: dir, Links: filepath.Join(dir, "files"),
-		finder: debuginfod.FromEnvironment(), cache: programCache{dir: d.App.ProgramCache}, known: map[string]string{}}
+		finder: d.NewFinder(), cache: programCache{dir: d.App.ProgramCache}, known: map[string]string{}}
 	if err := os.Mkdir(p.Links, 0o700); err != nil {
 		p.Close()
 		return nil, err

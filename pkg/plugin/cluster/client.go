@@ -142,8 +142,18 @@ func (s *Session) CrashContext(ctx context.Context, namespace, name string) ([]c
 // because their duration depends on the size of the dump.
 func (s *Session) Object(name, parameter, value string) (*fetch.Object, error) {
 	config := rest.CopyConfig(s.config)
-	config.Timeout = 0
 	config.NextProtos = []string{"http/1.1"}
+	return s.object(config, name, parameter, value)
+}
+
+// ObjectForSmallReads is like Object, but its requests share the connection of the session if that
+// uses HTTP/2. Each further connection would first need two round trips.
+func (s *Session) ObjectForSmallReads(name, parameter, value string) (*fetch.Object, error) {
+	return s.object(rest.CopyConfig(s.config), name, parameter, value)
+}
+
+func (s *Session) object(config *rest.Config, name, parameter, value string) (*fetch.Object, error) {
+	config.Timeout = 0
 	client, err := s.login.client(config)
 	if err != nil {
 		return nil, err

@@ -5,8 +5,10 @@ package clustertest
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -253,6 +255,9 @@ func (c *Cluster) get(w http.ResponseWriter, r *http.Request) {
 	})
 	id := query.Get("module")
 	module, known := c.Modules[id]
+	if r.PathValue("part") != "" {
+		w = countingWriter{w, &c.Sent}
+	}
 	switch {
 	case i < 0:
 		Refuse(w, apierrors.NewNotFound(v1alpha1.Resource("coredumps"), name))
@@ -265,6 +270,11 @@ func (c *Cluster) get(w http.ResponseWriter, r *http.Request) {
 	case id != "" && !known:
 		Refuse(w, apierrors.NewNotFound(v1alpha1.Resource("modules"), id))
 	case id != "":
+		if strings.HasPrefix(r.Header.Get("Accept"), v1alpha1.StoredModuleType) {
+			parameters := fmt.Sprintf("; size=%d; sha256=%x", len(module), sha256.Sum256(module))
+			w.Header().Set("Content-Type", v1alpha1.StoredModuleType+parameters)
+			module = Compress(module)
+		}
 		w.Header().Set("Content-Length", strconv.Itoa(len(module)))
 		_, _ = w.Write(module)
 	case query.Get("format") == "context.tar.zst":
@@ -274,6 +284,17 @@ func (c *Cluster) get(w http.ResponseWriter, r *http.Request) {
 	default:
 		serveContent(w, r, c.Bodies[name])
 	}
+}
+
+// countingWriter adds the length of a body to sent.
+type countingWriter struct {
+	http.ResponseWriter
+	sent *int
+}
+
+func (w countingWriter) Write(p []byte) (int, error) {
+	*w.sent += len(p)
+	return w.ResponseWriter.Write(p)
 }
 
 func serveContent(w http.ResponseWriter, r *http.Request, content []byte) {

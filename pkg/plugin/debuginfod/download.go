@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -30,23 +31,34 @@ var fileClient = &http.Client{Transport: http.NewFileTransport(http.Dir("/"))}
 
 func isFile(url string) bool { return strings.HasPrefix(url, "file://") }
 
-// download writes the response to a file. The file is complete or does not exist.
-func (f *Finder) download(ctx context.Context, url, path string) error {
-	ctx, cancel := context.WithCancelCause(ctx)
+// download writes the response of a server to a file. The file is complete or does not exist. After
+// a timeout, download skips the server.
+func (f *Finder) download(ctx context.Context, s *server, url, path string) error {
+	defer f.explainWait(s)()
+	request, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	p := &progress{timeout: f.Timeout}
 	if f.Timeout > 0 {
-		p.timer = time.AfterFunc(f.Timeout, func() { cancel(errSlow) })
+		p.timer = time.AfterFunc(f.Timeout, func() { s.skip(errSlow); cancel(errSlow) })
 		defer p.timer.Stop()
 	}
-	err := f.get(ctx, url, path, p)
-	if err != nil && errors.Is(context.Cause(ctx), errSlow) {
-		return errSlow
+	// A request without a response ends when another one has found that the server hangs.
+	keep := context.AfterFunc(s.usable, func() { cancel(context.Cause(s.usable)) })
+	defer keep()
+	err := f.get(request, url, path, p, func() { keep(); s.answered.Store(true) })
+	var network net.Error
+	switch {
+	case err == nil || ctx.Err() != nil:
+	case request.Err() != nil:
+		return context.Cause(request)
+	case errors.As(err, &network) && network.Timeout(): // of the connection or of its TLS handshake
+		s.skip(err)
 	}
 	return err
 }
 
-func (f *Finder) get(ctx context.Context, url, path string, p *progress) error {
+// get is download without timeouts. It calls answered when the response begins.
+func (f *Finder) get(ctx context.Context, url, path string, p *progress, answered func()) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return errInvalidURL // err can quote a part of the password
@@ -62,6 +74,7 @@ func (f *Finder) get(ctx context.Context, url, path string, p *progress) error {
 		return errors.Unwrap(err) // a *url.Error names the last URL, which is presigned after some redirects
 	}
 	defer response.Body.Close()
+	answered()
 	if response.StatusCode != http.StatusOK {
 		return errors.Join(errors.New(response.Status), headerErr) // the headers may be the reason
 	}
@@ -132,26 +145,26 @@ func (f *Finder) fetch(ctx context.Context, buildID, kind string) (*stacktrace.M
 		return nil, nil, fmt.Errorf("no debuginfod server is configured to download the %s: set DEBUGINFOD_URLS", kind)
 	}
 	var failed []error
-	for _, server := range f.Servers {
-		url := strings.TrimSuffix(server, "/") + "/buildid/" + buildID + "/" + kind
-		if _, slow := f.slow.Load(server); slow {
-			failed = append(failed, fmt.Errorf("skip %s: %w", safetext.RedactURLs(server), errSlow))
-			continue
-		}
-		err := f.download(ctx, url, path)
-		if errors.Is(err, errSlow) {
-			f.slow.Store(server, true)
-		}
-		if err != nil {
-			failed = append(failed, fmt.Errorf("download %s: %w", safetext.RedactURLs(url), err))
-			continue
-		}
-		m, closer, err := open(path, buildID)
+	for _, address := range f.Servers {
+		s := f.waits.server(address)
+		url := strings.TrimSuffix(address, "/") + "/buildid/" + buildID + "/" + kind
+		operation := "skip " + s.name
+		err := context.Cause(s.usable)
 		if err == nil {
-			return m, closer, nil
+			operation = "download " + safetext.RedactURLs(url)
+			err = f.download(ctx, s, url, path)
 		}
-		err = errors.Join(err, os.Remove(path))
-		failed = append(failed, fmt.Errorf("download %s: %w", safetext.RedactURLs(url), err))
+		if err == nil {
+			m, closer, openErr := open(path, buildID)
+			if openErr == nil {
+				return m, closer, nil
+			}
+			err = errors.Join(openErr, os.Remove(path))
+		}
+		if !errors.Is(err, errNoAnswer) {
+			err = fmt.Errorf("%s: %w", operation, err)
+		}
+		failed = append(failed, err)
 	}
 	return nil, nil, errors.Join(failed...)
 }

@@ -5,6 +5,7 @@ package debuginfod
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -28,7 +29,7 @@ func TestFindSkipsSlowServers(t *testing.T) {
 			<-r.Context().Done()
 		}))
 		defer slow.Close()
-		f := FromEnvironment()
+		f := FromEnvironment(&Waits{}, io.Discard)
 		if f.Timeout != 7*time.Second {
 			t.Errorf("the timeout is %v", f.Timeout)
 		}
@@ -59,7 +60,7 @@ func TestFindUsesFileURLs(t *testing.T) {
 	}
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
 	t.Setenv("DEBUGINFOD_URLS", "file:///missing file://"+strings.ReplaceAll(dir, " ", "%20"))
-	find(t, FromEnvironment(), buildID)
+	find(t, FromEnvironment(&Waits{}, io.Discard), buildID)
 }
 
 func TestFindSendsHeadersFromFile(t *testing.T) {
@@ -76,14 +77,14 @@ func TestFindSendsHeadersFromFile(t *testing.T) {
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
 	t.Setenv("DEBUGINFOD_URLS", server.URL)
 	t.Setenv("DEBUGINFOD_HEADERS_FILE", headers)
-	_, _, err := FromEnvironment().Find(t.Context(), buildID)
+	_, _, err := FromEnvironment(&Waits{}, io.Discard).Find(t.Context(), buildID)
 	if err == nil || !strings.Contains(err.Error(), "401 Unauthorized") || !strings.Contains(err.Error(), "DEBUGINFOD_HEADERS_FILE") {
 		t.Errorf("without the file: got error %v", err)
 	}
 	if err := os.WriteFile(headers, []byte("Authorization: Bearer a:b\n\n  \nX-Team: shop\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	find(t, FromEnvironment(), buildID)
+	find(t, FromEnvironment(&Waits{}, io.Discard), buildID)
 }
 
 func TestErrorsDoNotContainCredentials(t *testing.T) {
@@ -113,7 +114,7 @@ func TestErrorsDoNotContainCredentials(t *testing.T) {
 		"alice:SECRET/x@" + host:                     "invalid",
 		"SECRET@" + stopped.Listener.Addr().String(): "refused",
 	} {
-		f := &Finder{Servers: []string{"http://" + url}, Cache: t.TempDir()}
+		f := withServers(t.TempDir(), "http://"+url)
 		if want == "skip" {
 			f.Timeout = 10 * time.Millisecond
 		}

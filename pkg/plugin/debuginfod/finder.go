@@ -27,7 +27,8 @@ import (
 // defaultTimeout is the default of DEBUGINFOD_TIMEOUT.
 const defaultTimeout = 90 * time.Second
 
-// Finder searches for debug information. It is safe for concurrent use.
+// Finder searches for debug information. FromEnvironment creates one that can use servers. It is
+// safe for concurrent use.
 type Finder struct {
 	// Directories contain separate debug files, with names such as .build-id/4f/20a1.debug.
 	Directories []string
@@ -43,8 +44,14 @@ type Finder struct {
 	Timeout time.Duration
 	// HeadersFile is a file with headers for the requests, one in each line, or "".
 	HeadersFile string
+	// Impatient skips a server that has not sent its first answer after five seconds. It has no
+	// effect if the user has set DEBUGINFOD_TIMEOUT.
+	Impatient bool
 
-	slow sync.Map // the URLs of servers that exceeded Timeout
+	hasOwnTimeout bool // DEBUGINFOD_TIMEOUT is set
+	waits         *Waits
+	patience      time.Duration
+	messages      io.Writer
 
 	trees     []string // the directories of AddPaths
 	indexOnce sync.Once
@@ -52,17 +59,22 @@ type Finder struct {
 }
 
 // FromEnvironment returns a Finder for /usr/lib/debug and the servers in DEBUGINFOD_URLS. Without a
-// home directory, the cache is in the working directory.
-func FromEnvironment() *Finder {
+// home directory, the cache is in the working directory. After five seconds, the Finder writes to
+// messages which server it waits for.
+func FromEnvironment(waits *Waits, messages io.Writer) *Finder {
 	dir, _ := os.UserCacheDir()
 	f := &Finder{
 		Directories: []string{"/usr/lib/debug"},
 		Cache:       cmp.Or(os.Getenv("DEBUGINFOD_CACHE_PATH"), filepath.Join(dir, "debuginfod_client")),
 		Timeout:     defaultTimeout,
 		HeadersFile: os.Getenv("DEBUGINFOD_HEADERS_FILE"),
+		waits:       waits,
+		patience:    defaultPatience,
+		messages:    messages,
 	}
 	if seconds, err := strconv.Atoi(os.Getenv("DEBUGINFOD_TIMEOUT")); err == nil {
 		f.Timeout = time.Duration(max(seconds, 0)) * time.Second
+		f.hasOwnTimeout = true
 	}
 	for url := range strings.FieldsSeq(os.Getenv("DEBUGINFOD_URLS")) {
 		if strings.HasPrefix(url, "http") || isFile(url) { // others are options, such as ima:enforcing
@@ -101,6 +113,7 @@ func (f *Finder) Find(ctx context.Context, buildID string) (*stacktrace.Module, 
 		}
 		failed = append(failed, err)
 	}
+	failed = slices.CompactFunc(failed, func(a, b error) bool { return a.Error() == b.Error() })
 	return nil, nil, fmt.Errorf("find debug information of build ID %s: %w", buildID, errors.Join(failed...))
 }
 

@@ -4,6 +4,7 @@
 package debuginfod
 
 import (
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/symbols"
@@ -30,6 +32,11 @@ func build(t *testing.T) (stripped, debug, buildID string) {
 	stacktest.Run(t, "objcopy", "--only-keep-debug", stripped, debug)
 	stacktest.Run(t, "strip", stripped)
 	return stripped, debug, symbols.BuildID(stacktest.Module(t, stripped).File)
+}
+
+// withServers returns a Finder that has only a cache and servers, and no timeout.
+func withServers(cache string, servers ...string) *Finder {
+	return &Finder{Servers: servers, Cache: cache, waits: &Waits{}, patience: time.Hour, messages: io.Discard}
 }
 
 // find checks that f finds the debug information of the program.
@@ -94,7 +101,7 @@ func TestFindDownloadsOnce(t *testing.T) {
 	t.Setenv("DEBUGINFOD_CACHE_PATH", cache)
 	t.Setenv("DEBUGINFOD_URLS", "ima:enforcing "+url+"/first "+url+"/second/")
 	for range 2 {
-		find(t, FromEnvironment(), buildID)
+		find(t, FromEnvironment(&Waits{}, io.Discard), buildID)
 	}
 	if want := []string{"/first/buildid/" + buildID + "/debuginfo", found}; !slices.Equal(*requests, want) {
 		t.Errorf("requests %q, want %q", *requests, want)
@@ -107,7 +114,7 @@ func TestFindDownloadsOnce(t *testing.T) {
 func TestFindDownloadsExecutableWithoutDebugInformation(t *testing.T) {
 	stripped, _, buildID := build(t)
 	url, _ := serve(t, map[string]string{"/buildid/" + buildID + "/executable": stripped})
-	m, closer, err := (&Finder{Servers: []string{url}, Cache: t.TempDir()}).Find(t.Context(), buildID)
+	m, closer, err := withServers(t.TempDir(), url).Find(t.Context(), buildID)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,9 +151,9 @@ func TestFindExplainsFailures(t *testing.T) {
 		{&Finder{Executables: []string{stripped}}, buildID, "is stripped"},
 		{&Finder{Executables: []string{stripped}}, other, "has build ID"},
 		{&Finder{Directories: []string{"/missing"}}, buildID, "no such file"},
-		{&Finder{Servers: []string{server.URL}, Cache: cache}, buildID, "unexpected EOF"},
-		{&Finder{Servers: []string{server.URL}, Cache: cache}, other, "has build ID"},
-		{&Finder{Servers: []string{server.URL}, Cache: cache}, "abcd", "404 Not Found"},
+		{withServers(cache, server.URL), buildID, "unexpected EOF"},
+		{withServers(cache, server.URL), other, "has build ID"},
+		{withServers(cache, server.URL), "abcd", "404 Not Found"},
 	} {
 		_, _, err := test.finder.Find(t.Context(), test.buildID)
 		if err == nil || !strings.Contains(err.Error(), test.want) {
@@ -155,5 +162,14 @@ func TestFindExplainsFailures(t *testing.T) {
 	}
 	if left, err := filepath.Glob(filepath.Join(cache, "*", "*")); err != nil || len(left) > 0 {
 		t.Errorf("incomplete files are left: %v, %v", left, err)
+	}
+}
+
+// Nodes ignore compressed debug information above 16 MiB.
+func TestFindDecompressesLargeDebugInformation(t *testing.T) {
+	const padding = `asm(".pushsection .debug_ranges; .zero 17 << 20; .popsection");`
+	for _, flag := range []string{"-gz=zlib", "-gz=zlib-gnu"} {
+		file := stacktest.Compile(t, "program.c", program+padding, "-g", "-Wl,--build-id", flag)
+		find(t, &Finder{Executables: []string{file}}, symbols.BuildID(stacktest.Module(t, file).File))
 	}
 }

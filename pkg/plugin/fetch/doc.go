@@ -3,8 +3,8 @@
 
 // Package fetch downloads core dumps over HTTP. It resumes interrupted downloads and verifies them.
 //
-// File downloads to a directory, Stream to a writer. A Reader reads parts of a core without
-// verifying them. Copy downloads other files, which the caller verifies. An Object describes the
+// File downloads to a directory, Stream to a writer. A Reader reads parts of a core, and
+// verifies only the checksums of its frames. Copy downloads other files. An Object describes the
 // server, and a Dump the expected content. Create and Directory save other files atomically.
 //
 // File and Stream request several pieces of the object in parallel, each with If-Match and the

@@ -124,7 +124,7 @@ func (d *download) fetch(ctx context.Context, s *source) error {
 
 // fetchOnce resumes with the bytes in the part, if there are any.
 func (d *download) fetchOnce(ctx context.Context, s *source) (resumed bool, err error) {
-	t, err := s.table(ctx, d.dump)
+	t, err := s.table(ctx, d.dump, s.open)
 	if err != nil {
 		return false, err
 	}

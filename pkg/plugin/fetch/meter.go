@@ -10,6 +10,7 @@ import (
 // Meter contains the progress of a download. It is safe for concurrent use.
 type Meter struct {
 	total, resumed, received, written atomic.Int64
+	reserved                          atomic.Int64 // the sizes of the files of Copy, including their missing parts
 	retryReason                       atomic.Pointer[error]
 }
 

@@ -4,83 +4,116 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"io"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
+	"example.io/coredump/pkg/storage/seekable"
+	"example.io/coredump/pkg/util/lru"
 )
 
 const (
-	// blockSize is the unit of the cache of a Reader in bytes.
-	blockSize = 16 << 10
-	// maxBlocks limits the memory of a Reader.
-	maxBlocks = 8192
-	// minAhead and maxAhead limit the number of blocks in a request.
-	minAhead, maxAhead = 4, 128
-	// prefetchWorkers is the number of parallel requests of Prefetch.
-	prefetchWorkers = 8
+	// frameCacheSize limits the decompressed frames of a Reader in bytes.
+	frameCacheSize = 24 << 20
 	// interruption is the time for which Interrupt prevents new requests. A debugger sends several
 	// before it notices an interruption.
 	interruption = 200 * time.Millisecond
 )
 
-// Reader reads parts of an object, and requests only those. It keeps up to 128 MiB in memory. It
-// repeats failed requests like a download. It is safe for concurrent use.
+// Reader reads parts of a core. It requests only those, as they are stored, and decompresses them.
+// It keeps up to 72 MiB in memory, and repeats failed requests like a download. It is safe for
+// concurrent use.
 type Reader struct {
-	ctx    context.Context
-	source *source
-	size   int64
-	// cancel ends the current ReadAt. interrupted is the time of the last Interrupt.
+	ctx  context.Context
+	size int64 // of the core
+	// cancel ends the current call. interrupted is the time of the last Interrupt.
 	cancel      atomic.Pointer[context.CancelFunc]
 	interrupted atomic.Pointer[time.Time]
 
 	mu     sync.Mutex
-	blocks map[int64][]byte
-	// next is the block after the last request, and ahead the number of blocks in that request.
-	// Sequential reads request more and more.
-	next, ahead int64
+	stored *blockCache
+	// These are nil if the object is not compressed.
+	table   *seekable.Table
+	decoder *seekable.Decoder
+	frames  *lru.Cache[int, []byte] // their content, by number
 }
 
-// NewReader returns a Reader for an object of size bytes, which is valid until the end of ctx. It
-// returns ErrNoRanges if the server only sends the whole object.
-func NewReader(ctx context.Context, object *Object, size int64, o Options) (*Reader, error) {
-	r := &Reader{ctx: ctx, source: newSource(object, o.withDefaults()), size: size, blocks: map[int64][]byte{}}
-	if err := r.source.probe(ctx, size); err != nil {
+// NewReader returns a Reader for the core in an object, which is valid until the end of ctx. It
+// returns ErrNoRanges if the server only sends the whole object, or if that has no seek table.
+func NewReader(ctx context.Context, object *Object, d Dump, o Options) (_ *Reader, err error) {
+	if err := d.validate(); err != nil {
 		return nil, err
 	}
-	if size > 0 && object.etag == "" {
+	s := newSource(object, o.withDefaults())
+	if err := s.probe(ctx, d.ObjectSize); err != nil {
+		return nil, err
+	}
+	if d.ObjectSize > 0 && object.etag == "" {
 		return nil, ErrNoRanges
 	}
-	return r, nil
+	r := &Reader{ctx: ctx, size: d.Size, stored: newBlockCache(s)}
+	if !d.Compressed {
+		return r, nil
+	}
+	// The headers of the core are at the beginning, and the seek table is at the end.
+	end := blocksOf(0, d.ObjectSize).end
+	if err := r.stored.prefetch(ctx, []span{{0, minRequest}, {end - minRequest, end}}); err != nil {
+		return nil, err
+	}
+	if r.table, err = s.table(ctx, d, r.stored.open); r.table == nil {
+		return nil, cmp.Or(err, ErrNoRanges)
+	}
+	r.frames = lru.New[int, []byte](frameCacheSize)
+	r.decoder, err = seekable.NewDecoder(r.table, 1)
+	return r, err
 }
 
-// ReadAt implements io.ReaderAt.
-func (r *Reader) ReadAt(b []byte, offset int64) (n int, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	ctx, cancel := context.WithCancel(r.ctx)
-	defer cancel()
-	r.cancel.Store(&cancel)
-	for n < len(b) {
-		at := offset + int64(n)
-		if at < 0 || at >= r.size {
-			return n, io.EOF
-		}
-		number := at / blockSize
-		block, err := r.block(ctx, number, (offset+int64(len(b))-1)/blockSize-number+1)
-		if err != nil {
-			return n, err
-		}
-		n += copy(b[n:], block[at%blockSize:])
+// ReadAt implements io.ReaderAt. It returns ErrMismatch for a damaged frame.
+func (r *Reader) ReadAt(b []byte, offset int64) (int, error) {
+	if offset < 0 {
+		return 0, io.EOF
+	}
+	ctx, end := r.begin()
+	defer end()
+	read := r.stored.read
+	if r.table != nil {
+		read = r.decompress
+	}
+	n := int(min(int64(len(b)), max(0, r.size-offset)))
+	if err := read(ctx, b[:n], offset); err != nil {
+		return 0, err
+	}
+	if n < len(b) {
+		return n, io.EOF
 	}
 	return n, nil
 }
 
-// Interrupt cancels the current request, and prevents new ones for a short time. ReadAt then
+// Prefetch reads the stored bytes for the offsets of the core, or as many as the cache holds. It
+// ignores errors, because ReadAt repeats the requests.
+func (r *Reader) Prefetch(offsets []int64) {
+	ctx, end := r.begin()
+	defer end()
+	var spans []span
+	for _, offset := range offsets {
+		switch {
+		case offset < 0 || offset >= r.size:
+		case r.table == nil:
+			spans = append(spans, blocksOf(offset, 1))
+		default:
+			number, _ := r.table.Range(offset, 1)
+			f := r.table.Frame(number)
+			spans = append(spans, blocksOf(f.Offset, f.StoredSize))
+		}
+	}
+	_ = r.stored.prefetch(ctx, spans)
+}
+
+// Interrupt cancels the current requests, and prevents new ones for a short time. ReadAt then
 // returns context.Canceled.
 func (r *Reader) Interrupt() {
 	now := time.Now()
@@ -90,80 +123,46 @@ func (r *Reader) Interrupt() {
 	}
 }
 
-// Prefetch reads the blocks that contain the offsets, with several requests at a time. It ignores
-// errors, because ReadAt repeats the requests.
-func (r *Reader) Prefetch(offsets []int64) {
+// begin locks r until end is called, and returns the context for the requests of a call.
+func (r *Reader) begin() (_ context.Context, end func()) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	var missing []int64 // numbers of blocks
-	for _, offset := range offsets {
-		if number := offset / blockSize; offset >= 0 && offset < r.size && r.blocks[number] == nil {
-			missing = append(missing, number)
-		}
-	}
-	slices.Sort(missing)
-	var storing sync.Mutex
-	g, ctx := errgroup.WithContext(r.ctx)
-	g.SetLimit(prefetchWorkers)
-	for i := 0; i < len(missing); {
-		first := missing[i]
-		last := missing[i]
-		for ; i < len(missing) && missing[i] <= last+minAhead && missing[i] < first+maxAhead; i++ {
-			last = missing[i]
-		}
-		g.Go(func() error {
-			data, err := r.request(ctx, first, last-first+1)
-			if err == nil {
-				storing.Lock()
-				defer storing.Unlock()
-				r.store(first, data)
-			}
-			return err
-		})
-	}
-	_ = g.Wait()
-}
-
-// request reads count blocks from the server, or fewer at the end of the object.
-func (r *Reader) request(ctx context.Context, number, count int64) ([]byte, error) {
-	start := number * blockSize
-	data := make([]byte, min(count*blockSize, r.size-start))
-	_, err := r.source.read(ctx, data, start)
-	return data, err
-}
-
-// block returns the block with a number. If necessary, it requests at least count blocks from this
-// one on.
-func (r *Reader) block(ctx context.Context, number, count int64) ([]byte, error) {
-	if b := r.blocks[number]; b != nil {
-		return b, nil
-	}
+	ctx, cancel := context.WithCancel(r.ctx)
+	r.cancel.Store(&cancel)
 	if at := r.interrupted.Load(); at != nil && time.Since(*at) < interruption {
-		return nil, context.Canceled
+		cancel()
 	}
-	count = max(count, minAhead)
-	if number == r.next && number > 0 {
-		count = max(count, 2*r.ahead)
+	return ctx, func() { cancel(); r.mu.Unlock() }
+}
+
+// decompress fills b with the bytes from an offset on. They must be within the core.
+func (r *Reader) decompress(ctx context.Context, b []byte, offset int64) error {
+	first, end := r.table.Range(offset, int64(len(b)))
+	for number := first; number < end; number++ {
+		content, err := r.frame(ctx, number)
+		if err != nil {
+			return err
+		}
+		n := copy(b, content[offset-r.table.Frame(number).ContentOffset:])
+		b = b[n:]
+		offset += int64(n)
 	}
-	count = min(count, maxAhead)
-	data, err := r.request(ctx, number, count)
-	if err != nil {
+	return nil
+}
+
+// frame returns the content of the frame with a number.
+func (r *Reader) frame(ctx context.Context, number int) ([]byte, error) {
+	if content, ok := r.frames.Get(number); ok {
+		return content, nil
+	}
+	f := r.table.Frame(number)
+	stored := make([]byte, f.StoredSize)
+	if err := r.stored.read(ctx, stored, f.Offset); err != nil {
 		return nil, err
 	}
-	r.next = number + count
-	r.ahead = count
-	r.store(number, data)
-	return r.blocks[number], nil
-}
-
-// store keeps the blocks from a number on.
-func (r *Reader) store(number int64, data []byte) {
-	if len(r.blocks)+len(data)/blockSize >= maxBlocks {
-		clear(r.blocks)
+	content, err := r.decoder.Decode(number, stored, nil)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrMismatch, err)
 	}
-	for ; len(data) > 0; number++ {
-		n := min(blockSize, len(data))
-		r.blocks[number] = data[:n]
-		data = data[n:]
-	}
+	r.frames.Add(number, content, max(f.Size, blockSize)) // tiny frames also need memory for their entry
+	return content, nil
 }

@@ -23,7 +23,7 @@ func Stream(ctx context.Context, object *Object, dump Dump, w io.Writer, o Optio
 	if dump.Compressed && o.KeepCompressed {
 		return s.copyObject(ctx, dump, strings.NewReader(""), 0, w)
 	}
-	t, err := s.table(ctx, dump)
+	t, err := s.table(ctx, dump, s.open)
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,9 @@ const PathHelp = "executable, library or debug file, or a directory that contain
 
 // Flags are the flags that select debug information.
 type Flags struct {
+	// Patient waits for servers as with --symbols. It is for commands that decide by the symbols.
+	Patient bool
+
 	all   bool
 	paths []string
 	set   *pflag.FlagSet
@@ -33,10 +36,15 @@ type Flags struct {
 // Add adds the flags to those of a command.
 func (f *Flags) Add(set *pflag.FlagSet) {
 	f.set = set
+	impatience := ", and must first answer within 5 seconds"
+	if f.Patient {
+		impatience = ""
+	}
 	set.BoolVar(&f.all, "symbols", false, "find missing functions and lines in /usr/lib/debug and on the servers in $DEBUGINFOD_URLS. "+
-		"By default, the servers are only used if the crashed function has no name; --symbols=false never uses them. "+
+		"By default, the servers are only used if the crashed function has no name"+impatience+"; "+
+		"--symbols=false never uses them. "+
 		"DEBUGINFOD_TIMEOUT, DEBUGINFOD_HEADERS_FILE and DEBUGINFOD_CACHE_PATH work as for debuginfod-find")
-	set.StringSliceVar(&f.paths, "symbol-path", nil, PathHelp+"; implies --symbols")
+	set.StringSliceVar(&f.paths, "symbol-path", nil, PathHelp+"; also searches where --symbols does")
 }
 
 // Resolver adds symbols to stacks. It is safe for concurrent use. A nil Resolver adds none.
@@ -64,7 +72,8 @@ type module struct {
 // Open returns a Resolver, or nil without flags and DEBUGINFOD_URLS. The caller closes it.
 // output is the format in which the command prints API objects, or "": only a flag changes these.
 func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
-	finder := debuginfod.FromEnvironment()
+	finder := debuginfod.FromEnvironment(&debuginfod.Waits{}, warnings)
+	finder.Impatient = !f.all && !f.Patient
 	requested := f.all || len(f.paths) > 0
 	if !requested && (f.set.Changed("symbols") || len(finder.Servers) == 0 || output != "" && output != "wide") {
 		return nil, nil
@@ -73,9 +82,10 @@ func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
 }
 
 // OpenPaths returns a Resolver that only adds symbols if the function with the bug has no name. It
-// prints no warnings. paths are like those of --symbol-path. The caller closes the Resolver.
-func OpenPaths(paths []string) (*Resolver, error) {
-	return newResolver(debuginfod.FromEnvironment(), paths, false, io.Discard)
+// prints no warnings. It adds paths, which are like those of --symbol-path, to the finder. The
+// caller closes the Resolver.
+func OpenPaths(finder *debuginfod.Finder, paths []string) (*Resolver, error) {
+	return newResolver(finder, paths, false, io.Discard)
 }
 
 func newResolver(finder *debuginfod.Finder, paths []string, all bool, warnings io.Writer) (*Resolver, error) {
