@@ -37,7 +37,7 @@ var benchmarks = append([]benchmark{
 	uploads, heapDumps, downloads, network, sparseGzip, ordinaryGzip, remoteCores, plantedBugs, watches,
 	holds, untouchedHolds, directHolds, directMemory, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
 	snapshots, largeSnapshots, idleExits, demo, pythonHeaps, holders, largeHolders, overviews,
-	idleVolumes, completedPods,
+	idleVolumes, completedPods, distantDebuggers,
 	listBenchmark(1_000, "1k", false), listBenchmark(10_000, "10k", false), listBenchmark(100_000, "100k", true),
 	groupBenchmark(spreadCrashes(5_000), "5k", false), groupBenchmark(spreadCrashes(100_000), "100k", false),
 	groupBenchmark(spreadCrashes(1_000_000), "1m", true), groupBenchmark(crashLoop, "loop", false),

@@ -6,6 +6,7 @@
 //   - uploads with aws and rclone;
 //   - downloads with as many constant bytes, and with kubectl and tar;
 //   - both with aws, and downloads with one connection, if the store is behind a slow network;
+//   - a debugger on a laptop's link with one that downloads the core first;
 //   - the CPU time for a tar.gz with the time for its SHA-256;
 //   - lists of dumps with lists from etcd;
 //   - the overview of what fails in a namespace with kubectl get;
@@ -31,9 +32,9 @@
 //
 // A run takes over an hour and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
 // of up to 8 GiB, need root: hold_, direct_, disk_, reserved_, crash_, snapshot_, cpu_,
-// corepipe_first_byte_ms and rss_nodehandler_two_crashes_mib. So do exits_ and python_heap_.
-// network_, holders_large, list_100k, groups_1m and demo_cold_cpu_minutes run only on request. A
-// benchmark fails if its median breaks a limit, or if one run breaks a limit of memory.
+// corepipe_first_byte_ms and rss_nodehandler_two_crashes_mib. So do exits_, python_heap_ and
+// distant_. network_, holders_large, list_100k, groups_1m and demo_cold_cpu_minutes run only on
+// request. A benchmark fails if its median breaks a limit, or if one run breaks a limit of memory.
 //
 // The benchmarks cluster_ also run only on request, and need root for their cgroups. They use the
 // model of package scale; see clusterBenchmarks. With BENCH_HOLD=1, the selected one measures
