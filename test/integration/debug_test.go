@@ -8,6 +8,7 @@ package integration
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -24,9 +25,9 @@ const crashedProgram = `#include <stdlib.h>
 char *heap;
 void checkout_total(int *p) { *p = 42; }
 int main(void) {
-	heap = malloc(8 << 20);
-	memset(heap, 'x', 8 << 20);
-	strcpy(heap + (4 << 20), "needle");
+	heap = malloc(16 << 20);
+	for (int i = 0; i < 4 << 20; i++) ((int *)heap)[i] = rand(); // too much for the first requests
+	strcpy(heap + (8 << 20), "needle");
 	checkout_total(0);
 }
 `
@@ -107,10 +108,19 @@ func TestDebugThroughRestartsOfTheServers(t *testing.T) {
 	if err := f.cluster.RestartAPIServer(ctx, time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	expect("x/s heap + (4 << 20)", `"needle"`)
+	before := f.sent(t)
+	expect("x/s heap + (8 << 20)", `"needle"`)
 	expect("info line checkout_total", "server.c")
 	commands.Close()
 	if err := cmd.Wait(); err != nil {
+		t.Error(err)
+	}
+	if err := cluster.Poll(ctx, func(context.Context) error {
+		if f.sent(t) == before {
+			return errors.New("debug has read nothing after the restarts, so the test has no result")
+		}
+		return nil
+	}); err != nil {
 		t.Error(err)
 	}
 }
