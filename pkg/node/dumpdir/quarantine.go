@@ -33,7 +33,8 @@ func reserved(name string) bool {
 }
 
 // openQuarantine opens the quarantine, and creates it if necessary. Any user can own it, because
-// nothing is read from it. It is never replaced, because two node handlers could then run.
+// nothing is read from it. It is never replaced, because Root.Lock locks it against a second node
+// handler.
 func (r *Root) openQuarantine() (*os.File, error) {
 	name := r.path + "/" + QuarantineDir
 	if err := unix.Mkdirat(int(r.dir.Fd()), QuarantineDir, 0o700); err != nil && err != unix.EEXIST {

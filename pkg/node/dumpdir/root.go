@@ -3,12 +3,15 @@
 
 // Package dumpdir finds the dumps that other programs write to a directory. A Source watches the
 // dump directory of the node, and a Volume an emptyDir of a pod. recognize.go has the formats for
-// both. inspect.go selects the files of a Source, and volumefile.go those of a Volume.
+// both. inspect.go selects the files of a Source, and volumefile.go those of a Volume. optout.go
+// removes the files of pods that have opted out, and stray.go handles pods that mount the whole
+// dump directory.
 //
 // Pods can write to the directory, so its contents are untrusted: names, links, special files, and
 // files that change while they are read. All files are opened relative to a descriptor of the
 // directory, without following links. Only regular files are read. A file is only moved or removed
-// if it is still the one that was checked. Only repair.go changes modes, and only of directories.
+// if it is still the one that was checked. Only the modes of directories are changed: the mode of
+// the quarantine, and those in repair.go.
 package dumpdir
 
 import (

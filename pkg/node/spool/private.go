@@ -30,7 +30,7 @@ func OpenDir(parent int, name string) (*os.File, error) {
 	return nil, err
 }
 
-// openPrivate is OpenDir and keepPrivate.
+// openPrivate is like OpenDir, but also applies keepPrivate to the directory.
 func openPrivate(parent int, name string) (*os.File, error) {
 	dir, err := OpenDir(parent, name)
 	if err != nil {

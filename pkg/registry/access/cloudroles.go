@@ -15,7 +15,7 @@ import (
 )
 
 // allowedByRBAC begins the reason of each request that RBAC allows; see
-// plugin/pkg/auth/authorizer/rbac in Kubernetes. The text only saves a question.
+// plugin/pkg/auth/authorizer/rbac in Kubernetes. Checking it only saves a further request.
 const allowedByRBAC = "RBAC: allowed"
 
 // counterpart is the resource of Kubernetes that is as sensitive as a subresource of this API.

@@ -3,7 +3,8 @@
 
 // Package minimalcore reduces a core to the parts that debuggers need for stack traces: some MiB
 // instead of many GiB. Select returns these parts, and Write writes a core that contains them. The
-// rest of the memory is not zero in that core, but missing.
+// rest of the memory is not zero in that core, but missing. The values of the environment are
+// masked; see mask.go.
 package minimalcore
 
 import (
