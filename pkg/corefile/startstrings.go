@@ -23,6 +23,10 @@ func (c *Core) RemainingStartStrings() ([]string, error) {
 	return all, err
 }
 
+// CommandLine returns the copy of the arguments in the notes, with spaces between them. It ends
+// after 79 bytes, even within an argument; see fill_psinfo in fs/binfmt_elf.c.
+func (c *Core) CommandLine() string { return c.process.args }
+
 // startStrings reads the strings if they have at most maxSize bytes. The kernel puts them between
 // the name of the platform and the path of the executable, after a gap of up to 8 KiB; see
 // create_elf_tables in fs/binfmt_elf.c.

@@ -50,6 +50,18 @@ func newMaskedFile(file io.ReaderAt, startStrings []string) maskedFile {
 	return m
 }
 
+// argumentsIn returns the arguments in a result of corefile.Core.CommandLine. The last one can be
+// cut. A truncated core can lack its start strings, so each word counts as an argument too.
+func argumentsIn(line string, startStrings []string) []string {
+	arguments := strings.Fields(line)
+	for rest, more := line, true; more; _, rest, more = strings.Cut(rest, " ") {
+		if rest != "" && slices.ContainsFunc(startStrings, func(s string) bool { return strings.HasPrefix(s, rest) }) {
+			arguments = append(arguments, rest)
+		}
+	}
+	return arguments
+}
+
 // ReadAt implements io.ReaderAt.
 func (m maskedFile) ReadAt(b []byte, offset int64) (int, error) {
 	before := min(m.margin, offset)

@@ -5,6 +5,7 @@ package minimalcore
 
 import (
 	"bytes"
+	"debug/elf"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 )
@@ -32,6 +34,29 @@ func TestEachPartOfACopyIsMasked(t *testing.T) {
 				t.Errorf("%d bytes from %d are %q (%v), want %q", size, from, got, err, part)
 			}
 		}
+	}
+}
+
+// gdb prints the command line in the notes when it opens a core.
+func TestCutCommandLineIsMasked(t *testing.T) {
+	const line = "server --user=shop --key=one tw"
+	for want, started := range map[string][]string{
+		"server --user=**** --key=******": {"server", "--user=shop", "--key=one two"},
+		"server --user=**** --key=*** tw": nil,
+	} {
+		masked := newMaskedFile(strings.NewReader(line), append(started, argumentsIn(line, started)...))
+		if got, err := io.ReadAll(io.NewSectionReader(masked, 0, int64(len(line)))); err != nil || string(got) != want {
+			t.Errorf("with the start strings %q, the line is %q (%v), want %q", started, got, err, want)
+		}
+	}
+
+	whole := corefiletest.Build(corefiletest.Process{
+		Machine: elf.EM_X86_64, Signal: 11, PID: 7, Args: "server --password=s3cret", Threads: []corefiletest.Thread{{TID: 7}},
+	})
+	var minimal bytes.Buffer
+	must(t, Write(&minimal, bytes.NewReader(whole), int64(len(whole)), nil))
+	if want := "server --password=******\x00"; !strings.Contains(minimal.String(), want) {
+		t.Errorf("the notes of the minimal core lack %q", want)
 	}
 }
 

@@ -57,6 +57,7 @@ func Write(w io.Writer, r io.ReaderAt, size int64, pages Pages) error {
 	if err != nil {
 		return fmt.Errorf("find the environment: %w", err)
 	}
+	startStrings = append(startStrings, argumentsIn(core.CommandLine(), startStrings)...)
 	return writeSegments(w, newMaskedFile(r, startStrings), core.Header().Machine, segments)
 }
 
