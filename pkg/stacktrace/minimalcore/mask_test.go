@@ -51,7 +51,8 @@ func TestCutCommandLineIsMasked(t *testing.T) {
 	}
 
 	whole := corefiletest.Build(corefiletest.Process{
-		Machine: elf.EM_X86_64, Signal: 11, PID: 7, Args: "server --password=s3cret", Threads: []corefiletest.Thread{{TID: 7}},
+		Machine: elf.EM_X86_64, Signal: 11, PID: 7, Args: "server --password=s3cret",
+		Threads: []corefiletest.Thread{{TID: 7}},
 	})
 	var minimal bytes.Buffer
 	must(t, Write(&minimal, bytes.NewReader(whole), int64(len(whole)), nil))
