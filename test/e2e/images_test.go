@@ -46,6 +46,10 @@ var images = map[string]func(*testing.T) image.Image{
 	"registry.example.com/reports-base:1":      buildDebian,
 	"registry.example.com/faults:1":            buildFaults,
 	"registry.example.com/restricted:1":        buildRestricted,
+	"registry.example.com/ingest:2.0.0":        compiled("gcc", "ingest.c"),
+	"registry.example.com/pricing:1.0.0":       compiled("g++", "pricing.cc"),
+	"registry.example.com/pricing:1.1.0":       compiled("g++", "pricing.cc", "-DV=110"),
+	"registry.example.com/pricing:1.1.1":       compiled("g++", "pricing.cc", "-DV=111"),
 	"registry.example.com/user/cart:3.0.0":     buildCart,
 	"registry.example.com/user/catalog:2.0.0":  buildCatalog,
 	"registry.example.com/user/checkout:1.0.0": buildCheckout,
@@ -81,6 +85,19 @@ func imageWith(t *testing.T, programs ...string) image.Image {
 	files, err := cluster.Programs(t.Context(), programs...)
 	required.NoError(t, err)
 	return image.Image{Files: files}
+}
+
+// compiled returns a function that builds an image with a program of testdata/images in /app.
+func compiled(compiler, source string, flags ...string) func(*testing.T) image.Image {
+	return func(t *testing.T) image.Image {
+		name := strings.TrimSuffix(source, filepath.Ext(source))
+		file := filepath.Join(t.TempDir(), name)
+		stacktest.Run(t, compiler, append([]string{"-g", "-o", file, imageFiles + source}, flags...)...)
+		i := imageWith(t, file)
+		delete(i.Files, file[1:])
+		i.Files["app/"+name] = file
+		return i
+	}
 }
 
 func buildShell(t *testing.T) image.Image {

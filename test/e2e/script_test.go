@@ -50,6 +50,8 @@ type script struct {
 //	info NAME TITLE [TEXT...]
 //		repeats "coredump info NAME" until its first line contains the title, and its output the
 //		texts.
+//	paste PATTERN
+//		runs the text that matches in the last standard output, in a shell of the administrator.
 //	steady WORKLOAD TITLE RESTARTS
 //		repeats "coredump info WORKLOAD" and the overview until the only container of the namespace
 //		has restarted that many more times. Each answer must have the title, and no other crash.
@@ -69,6 +71,7 @@ func (s *script) commands() map[string]func(*testscript.TestScript, bool, []stri
 		"coredump": s.once("coredump"),
 		"await":    waiting(2, s.await),
 		"info":     waiting(2, s.info),
+		"paste":    waiting(1, s.paste),
 		"steady":   waiting(3, s.steady),
 		"record":   waiting(1, s.record),
 		"crashes":  waiting(0, s.crashes),
@@ -230,6 +233,18 @@ func (s *script) info(ts *testscript.TestScript, args []string) error {
 		}
 		return nil
 	})
+}
+
+func (s *script) paste(ts *testscript.TestScript, args []string) error {
+	line := regexp.MustCompile(args[0]).FindString(ts.ReadFile("stdout"))
+	if line == "" {
+		return fmt.Errorf("the output must match %q", args[0])
+	}
+	cmd := s.f.cluster.ProgramCommand(s.t.Context(), s.admin, "sh", "-c", line)
+	cmd.Env = append(cmd.Env, "PATH="+s.f.path())
+	cmd.Stdout = ts.Stdout()
+	cmd.Stderr = ts.Stderr()
+	return cmd.Run()
 }
 
 func (s *script) steady(ts *testscript.TestScript, args []string) error {
