@@ -24,6 +24,8 @@ type RunningCluster struct {
 //
 // If s has no limits or no cluster, ReadClusters copies the limits of the last run of any gc into
 // it. That protects the dumps in a rebuilt cluster, and in a run without access to kube-apiserver.
+// It also does so if only runs without a cluster have used the bucket lately: without
+// --gone-namespace-grace, 0.11.0 saved its limits as such a run.
 func (s *State) ReadClusters(
 	ctx context.Context, p Policy, inv *Inventory, now time.Time,
 ) (running []RunningCluster, _ error) {
@@ -40,7 +42,8 @@ func (s *State) ReadClusters(
 		if err := inv.CheckState(ctx, uid, err, now); err != nil {
 			return nil, err
 		}
-		if inherits && other.Ages.LastRun.After(s.Ages.LastRun) {
+		hasReplaced := uid == "" && now.Sub(s.Ages.LastRun) >= RemovalDelay
+		if (inherits || hasReplaced) && other.Ages.LastRun.After(s.Ages.LastRun) {
 			s.Applied = other.Applied
 			s.Lowered = other.Lowered
 		}

@@ -325,6 +325,9 @@ func TestRunWithoutAClusterKeepsHeldDumps(t *testing.T) {
 		{"even if it had no hold earlier, and the CronJob is suspended", "001", 25, func(s *slips) {
 			s.in(unknown).gc("").in(production).usual(60 * day).gc(hold).after(9 * day).in(unknown).gc("")
 		}},
+		{"and passes them on if it has replaced the CronJob", "001", 25, func(s *slips) {
+			s.gc("").after(9 * day).in(unknown).usual(60 * day).gc(hold).in(production).gc("")
+		}},
 		{"until --force, as its dry run shows", "0100", 0, func(s *slips) {
 			s.usual(60*day).gc(hold).in(unknown).gc("", "--dry-run").contains(s.out, "Namespace b: 25 to remove")
 			s.gc("", "--force").in(production).gc(hold)
