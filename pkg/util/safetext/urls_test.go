@@ -15,6 +15,8 @@ func TestRedactURLs(t *testing.T) {
 		"https://host/a is denied to alice@example.io": "https://host/a is denied to alice@example.io",
 		"file:///home/alice@example.io/debug":          "file:///home/alice@example.io/debug",
 		"registry.example.io/cart@sha256:ab":           "registry.example.io/cart@sha256:ab",
+		"docker-pullable://nginx@sha256:ab":            "docker-pullable://nginx@sha256:ab",
+		"oci://a:b@host/cart@sha256:ab":                "oci://xxxxx@sha256:ab",
 	} {
 		if got := RedactURLs(text); got != want {
 			t.Errorf("RedactURLs(%q) = %q, want %q", text, got, want)
