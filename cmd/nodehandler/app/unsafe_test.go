@@ -69,7 +69,7 @@ func TestStateInMemoryOutlivesTheSpool(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	save := func(c *crashes) {
-		c.admitter.Persist(ended, c.spool.State(spool.DumpCounts), time.Hour, func(err error) { t.Error(err) })
+		c.admitter.Persist(ended, c.spool.State(spool.DumpCounts), time.Hour, func(err error) { t.Errorf("save the counts: %v", err) })
 		c.pods.Kubernetes.Run(ended)
 	}
 	first := start()

@@ -51,7 +51,7 @@ func TestTablesMarkATruncatedCore(t *testing.T) {
 	dumps, err1 := New(d, nil, CoreDumpColumns, time.Now())
 	crashes, err2 := New(d.PodCrash(), nil, PodCrashColumns, time.Now())
 	if err1 != nil || err2 != nil {
-		t.Fatal(err1, err2)
+		t.Fatalf("New returns %v and %v, want tables", err1, err2)
 	}
 	for column, table := range map[string]*metav1.Table{"Size": dumps, "Core": crashes} {
 		if got, want := table.Rows[0].Cells[Index(table, column)], "1.0Mi (truncated)"; got != want {
