@@ -68,7 +68,6 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 			return nil
 		})
 		f.awaitStatus(t, 0, "A file went to _unknown/ in the store", "subPathExpr")
-		required.NoError(t, os.RemoveAll(filepath.Join(watched, other))) // the kubelet has created it
 	} else {
 		dumps := f.awaitDumps(t, f.cluster.Admin, f.createNeighbor(t, noisy, "noisy-sidecar.yaml"), 11)
 		if !slices.ContainsFunc(dumps, func(d v1alpha1.CoreDump) bool { return d.Spec.ContainerName == "app" }) {
@@ -78,6 +77,9 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 
 	f.awaitUploads(t)
 	f.mustHelm(t, "uninstall", "coredump", "--wait", "--timeout=2m")
+	if m.mode == file.mode { // the dump directory stays, because pods do not start without it
+		required.NoError(t, os.RemoveAll(watched))
+	}
 	f.checkHostRestored(t, "")
 }
 
