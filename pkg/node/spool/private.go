@@ -14,8 +14,8 @@ import (
 // ErrUnsafe is wrapped if other users can access the spool, because they could forge dumps.
 var ErrUnsafe = errors.New("must be a directory that only its owner can access")
 
-// errWritable is the ErrUnsafe of a directory to which another user can write.
-var errWritable = fmt.Errorf("%w", ErrUnsafe)
+// errOthersCanWrite is the ErrUnsafe of a directory to which another user can write.
+var errOthersCanWrite = fmt.Errorf("%w", ErrUnsafe)
 
 // OpenDir opens a directory in parent. It returns an error that wraps ErrUnsafe for a link or a
 // file. The caller closes the directory.
@@ -52,7 +52,7 @@ func checkPrivate(parent int, name string) error {
 	return dir.Close()
 }
 
-// keepPrivate returns errWritable if another user can write to a directory. Otherwise it restores
+// keepPrivate returns errOthersCanWrite if another user can write to a directory. Otherwise it restores
 // the mode 0700.
 func keepPrivate(dir *os.File) error {
 	var st unix.Stat_t
@@ -61,7 +61,7 @@ func keepPrivate(dir *os.File) error {
 		return err
 	case int(st.Uid) != os.Geteuid() || st.Mode&0o022 != 0:
 		return fmt.Errorf("%w: it has owner %d and mode %04o instead of owner %d and mode 0700; move it away",
-			errWritable, st.Uid, st.Mode&0o7777, os.Geteuid())
+			errOthersCanWrite, st.Uid, st.Mode&0o7777, os.Geteuid())
 	case st.Mode&0o777 != 0o700:
 		return dir.Chmod(0o700)
 	}
