@@ -52,8 +52,8 @@ func checkPrivate(parent int, name string) error {
 	return dir.Close()
 }
 
-// keepPrivate returns errOthersCanWrite if another user can write to a directory. Otherwise it restores
-// the mode 0700.
+// keepPrivate returns errOthersCanWrite if another user can write to a directory. Otherwise it
+// restores the mode 0700.
 func keepPrivate(dir *os.File) error {
 	var st unix.Stat_t
 	switch err := unix.Fstat(int(dir.Fd()), &st); {
