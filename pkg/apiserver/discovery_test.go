@@ -31,7 +31,7 @@ func TestDiscovery(t *testing.T) {
 		"coredumps/dump  CoreDump true [get] [] []",
 		"coredumps/proxy  CoreDump true [get] [] []",
 		"crashgroups crashgroup CrashGroup true [get list watch] [cgrp] []",
-		"podcrashes podcrash PodCrash true [get list watch] [pcrash] []",
+		"podcrashes podcrash PodCrash true [get list watch] [pcrash] [crashes]",
 		"podcrashes/log  PodCrashLog true [get] [] []",
 	}
 	if !slices.Equal(lines, want) {

@@ -59,7 +59,7 @@ func TestTables(t *testing.T) {
 		{"/coredumps", false, []string{
 			"NAME|EXECUTABLE|ERROR|CRASHED IN|SIZE|AGE",
 			k.Name() + "|server|null pointer|parse (http.c:7)|4|90m",
-			unusual.Name() + `|ESC|64|<none>|4|5m`,
+			unusual.Name() + `|ESC|64|<none>|4 (truncated)|5m`,
 		}},
 		{"/coredumps/" + k.Name(), true, []string{
 			"NAME|POD|CONTAINER|EXECUTABLE|ERROR|CRASHED IN|SIZE|AGE|NODE|STORED|TRUNCATED|POD-UID|SIGNAL|CRASH",
@@ -67,7 +67,7 @@ func TestTables(t *testing.T) {
 		}},
 		{"/coredumps/" + unusual.Name(), true, []string{
 			"NAME|POD|CONTAINER|EXECUTABLE|ERROR|CRASHED IN|SIZE|AGE|NODE|STORED|TRUNCATED|POD-UID|SIGNAL|CRASH",
-			unusual.Name() + "|web-0|sidecar|ESC|64|<none>|4|5m|<none>|46|true|<none>|64|<none>",
+			unusual.Name() + "|web-0|sidecar|ESC|64|<none>|4 (truncated)|5m|<none>|46|true|<none>|64|<none>",
 		}},
 		{"/coredumpendpoints", false, []string{
 			"NAME|CONTAINERS|DUMPS|SIZE|NEWEST|AGE",
