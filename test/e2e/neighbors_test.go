@@ -67,7 +67,7 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 			}
 			return nil
 		})
-		f.awaitStatus(t, 0, "A file went to _unknown/ in the store", "subPathExpr")
+		f.awaitStatus(t, 0, "A file goes to _unknown/ in the store", "subPathExpr")
 	} else {
 		dumps := f.awaitDumps(t, f.cluster.Admin, f.createNeighbor(t, noisy, "noisy-sidecar.yaml"), 11)
 		if !slices.ContainsFunc(dumps, func(d v1alpha1.CoreDump) bool { return d.Spec.ContainerName == "app" }) {

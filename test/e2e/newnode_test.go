@@ -68,7 +68,7 @@ func TestFileModeOnANewNode(t *testing.T) {
 		flat.Spec.Containers[0].VolumeMounts[0].SubPathExpr = ""
 		flat.Spec.Containers[0].Command = crashAtStart
 		f.awaitEnd(t, f.create(t, mode{}, flat))
-		f.awaitStatus(t, 0, works, "CoreDumpFileQuarantined", "A file went to _unknown/ in the store (unidentified).")
+		f.awaitStatus(t, 0, works, "CoreDumpFileQuarantined", "A file goes to _unknown/ in the store (unidentified).")
 		out, message, _ := f.runPlugin(t, f.cluster.Admin, "info", flat.Name, "-n", shop)
 		t.Log("\n" + out + message)
 		if !strings.Contains(out, "subPathExpr") {

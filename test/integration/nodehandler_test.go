@@ -111,7 +111,7 @@ func TestCoreDirectlyInTheDumpDirectoryCausesAnEvent(t *testing.T) {
 	if err != nil {
 		t.Fatalf("wait for CoreDumpFileQuarantined: %v\n%s", err, f.handler.Tail())
 	}
-	contains(t, event, "node-1: A file went to "+f.handler.Dir+"/.aside (unidentified).")
+	contains(t, event, "node-1: A file goes to "+f.handler.Dir+"/.aside (unidentified).")
 	if strings.Contains(event, "secret") {
 		t.Errorf("the Event is %q, want it without the name of the file", event)
 	}

@@ -44,7 +44,7 @@ func TestLastingProblemsAreRepeatedEvery15Minutes(t *testing.T) {
 }
 
 func TestEventOfAQuarantinedFileHasOnlyTheDirectoryAndTheReason(t *testing.T) {
-	const want = "A file went to /dumps/.aside (unidentified). A core is unidentified if its pod mounts the " +
+	const want = "A file goes to /dumps/.aside (unidentified). A core is unidentified if its pod mounts the " +
 		"directory without subPathExpr, or if a process of the host wrote it."
 	r, events := newReporter()
 	r.FileQuarantined("/dumps/.aside", "unidentified")
@@ -55,7 +55,7 @@ func TestEventOfAQuarantinedFileHasOnlyTheDirectoryAndTheReason(t *testing.T) {
 }
 
 func TestEventOfAQuarantinedFileExplainsNoOtherReason(t *testing.T) {
-	const want = "A file went to /dumps/.aside (not-a-core)."
+	const want = "A file goes to /dumps/.aside (not-a-core)."
 	r, events := newReporter()
 	r.FileQuarantined("/dumps/.aside", "not-a-core")
 	if got := events.take(); len(got) != 1 || got[0].note != want {
