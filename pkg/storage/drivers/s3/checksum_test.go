@@ -125,6 +125,41 @@ func TestRepeatedCompletionNeedsNoChecksum(t *testing.T) {
 	}
 }
 
+// A store that was killed during the first request can confirm the second one without an object.
+func TestRepeatedCompletionWithoutAnObjectFails(t *testing.T) {
+	s, _ := imitate(t, quirks{})
+	var completions atomic.Int32
+	b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case operation(r) != "complete":
+			s.ServeHTTP(w, r)
+		case completions.Add(1) == 1:
+			panic(http.ErrAbortHandler)
+		default:
+			fmt.Fprintf(w, `<CompleteMultipartUploadResult><ETag>"%x-2"</ETag></CompleteMultipartUploadResult>`, md5.Sum(nil))
+		}
+	})
+	data := storagetest.Bytes(6 * mib)
+	if _, err := b.Put(t.Context(), "core", bytes.NewReader(data), storage.PutOptions{}); !errors.Is(err, storage.ErrUnavailable) {
+		t.Errorf("Put returns %v, want ErrUnavailable", err)
+	}
+	wantStored(t, s, b, data[:100], "crc64nvme")
+}
+
+func TestCheckOfACompletionWritesNothing(t *testing.T) {
+	b := open(t, options(t, storagetest.StartS3(t)))
+	p := &parts{store: b.store, checksum: algorithms[0], name: new("core")}
+	if err := p.checkCompleted(t.Context()); !errors.Is(err, storage.ErrUnavailable) {
+		t.Errorf("without an object, the check returns %v, want ErrUnavailable", err)
+	}
+	if _, err := b.Put(t.Context(), "core", strings.NewReader("whole"), storage.PutOptions{IfAbsent: true}); err != nil {
+		t.Fatalf("Put returns %v, want that the check has written no object", err)
+	}
+	if err := p.checkCompleted(t.Context()); err != nil || string(storagetest.Read(t, b, "core")) != "whole" {
+		t.Errorf("with an object, the check returns %v, want nil and the unchanged object", err)
+	}
+}
+
 func TestUploadKeepsItsChecksumDuringSwitch(t *testing.T) {
 	s, _ := imitate(t, quirks{})
 	other, _ := imitate(t, ceph18)
