@@ -387,10 +387,10 @@ func TestChartNeverUsesTheEarlierDefaultRegistry(t *testing.T) {
 const oldest = "1.25.0"
 
 // In JSON, kustomizeHash is the suffix of the names of generated ConfigMaps, and emptyPolicy is
-// the content of base/gc-policy.yaml, for which the chart has an empty file.
+// the content of base/gc-policy.yaml, which the chart has without the comments.
 var (
 	kustomizeHash = regexp.MustCompile(`-[2456789bcdfghkmt]{10}"`)
-	emptyPolicy   = regexp.MustCompile(`#[^"]*\\nnamespaces: \{\}\\n`)
+	emptyPolicy   = regexp.MustCompile(`#[^"]*\\n(namespaces: \{\}\\n)`)
 )
 
 // A cloud adds its identity only to new pods.

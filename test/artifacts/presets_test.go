@@ -116,7 +116,7 @@ func canonical(t *testing.T, all objects) map[string]any {
 			t.Fatal(err)
 		}
 		var content map[string]any
-		data = kustomizeHash.ReplaceAll(emptyPolicy.ReplaceAll(data, nil), []byte(`"`))
+		data = kustomizeHash.ReplaceAll(emptyPolicy.ReplaceAll(data, []byte("$1")), []byte(`"`))
 		if err := json.Unmarshal(data, &content); err != nil {
 			t.Fatal(err)
 		}
