@@ -102,7 +102,7 @@ func (f lookups) testChangeOfDumpDir(t *testing.T) {
 
 func TestHelmUpgradesTheLastRelease(t *testing.T) {
 	t.Parallel()
-	programs := released.Programs(t, released.Last(t))
+	programs := released.Programs(t)
 	f := newLookups(t)
 	last := lookups{f.fixture, filepath.Join(programs, "chart")}
 	f.admin(t, "apply", "-f", filepath.Join(f.repo, "artifacts/examples/claim-policy.yaml"))

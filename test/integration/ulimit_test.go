@@ -19,13 +19,13 @@ func TestHardLimitOfZeroAppliesToAWaitingCore(t *testing.T) {
 	if unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{Max: unix.RLIM_INFINITY}) != nil { // sudo sets it to 0
 		required.Missing(t, "the node handler needs a hard limit for cores above 0")
 	}
-	for name, want := range map[string]string{"current": "Missing ulimit", "61fdffa7": "Stored "} {
+	for name, want := range map[string]string{"current": "Missing ulimit", "release": "Stored "} {
 		t.Run(name, func(t *testing.T) {
 			r := newRecording(t, "ulimit-"+name)
 			r.start(t, shared.store.URL()).Kill()
 			r.crash(t, "checkout", simulated{forbidsCores: true})
 			if name != "current" {
-				r.bin = released.Programs(t, name)
+				r.bin = released.Programs(t)
 			}
 			r.drainedEntries(t, r.start(t, shared.store.URL()))
 			const states = "jsonpath={range .items[*]}{.status.core.state} {.status.core.reason}{end}"

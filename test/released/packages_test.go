@@ -17,8 +17,8 @@ import (
 )
 
 // TestGoPackagesOfReleasesCompile compares the exported declarations of the packages that other
-// projects import with those of all releases. make verify-apidiff finds more kinds of changes, but
-// ignores the type arguments of generic types from other packages, which the informers use.
+// projects import with those of the last release. make verify-apidiff finds more kinds of changes,
+// but ignores the type arguments of generic types from other packages, which the informers use.
 func TestGoPackagesOfReleasesCompile(t *testing.T) {
 	var declarations []string
 	for _, o := range exported(t) {
