@@ -76,7 +76,7 @@ func read(ctx context.Context, s *cluster.Session, workload string, needsPods bo
 	current := metav1.ListOptions{LabelSelector: w.RevisionLabel + "=" + w.Current.Revision}
 	pods, err := s.Core.CoreV1().Pods(s.Namespace).List(ctx, current)
 	switch hidden := apierrors.IsForbidden(err) || apierrors.IsNotFound(err); {
-	case hidden && !needsPods: // release 21d51f4 did not need the permission
+	case hidden && !needsPods: // a role can lack the permission
 		fmt.Fprintf(s.App.ErrOut, "warning: checking without the status of the pods: %s\n", cli.Message(err))
 	case err != nil:
 		return nil, fmt.Errorf("list the pods of %s: %w", workload, err)

@@ -37,7 +37,7 @@ func (r *request) reportCore(ctx context.Context, c *v1alpha1.PodCrash, timeout 
 	case printed != core.State:
 		fmt.Fprintln(out, "warning: there is no core"+cli.Enclose(", because ", cli.Line(core.Message), ""))
 	}
-	// Release 21d51f4 reports a core that it has cut as a failure, and only there names the cause.
+	// The node can fail after it has stored the record. Only its Event names the cause.
 	if message, _ := r.failure(ctx); message != "" {
 		fmt.Fprintln(out, "warning: the node did not complete the core: "+cli.Line(strings.TrimPrefix(message, notTaken)))
 	}
@@ -65,12 +65,11 @@ func (r *request) waitForCore(ctx context.Context, c *v1alpha1.PodCrash, timeout
 	return c
 }
 
-// reportExact prints the result and the cost of --exact. Only the record proves the result: an
-// earlier node handler ignores the request, and an earlier API server omits the status.
+// reportExact prints the result and the cost of --exact. Only the record proves the result.
 func (r *request) reportExact(core v1alpha1.CoreStatus) {
 	out := r.App.ErrOut
 	if core.Snapshot == nil {
-		fmt.Fprintln(out, "warning: the cluster does not report whether the core is exact; its node handler or API server is too old for --exact")
+		fmt.Fprintln(out, "warning: the record does not say whether the core is exact")
 		return
 	}
 	if core.Snapshot.Exact && core.Message == "" {

@@ -118,7 +118,7 @@ func (r *request) snapshots(ctx context.Context) ([]v1alpha1.PodCrash, error) {
 	t := cluster.Target{Pod: r.pod.Name, Filter: cluster.Filter{Container: r.container, UID: string(r.pod.UID)}}
 	list, err := r.Dumps.CoredumpV1alpha1().PodCrashes(r.Namespace).List(ctx, t.Options())
 	if cli.HTTPStatus(err) == http.StatusNotFound {
-		return nil, errors.New("the cluster has no coredump API, or one that is too old for snapshots")
+		return nil, errors.New("the cluster has no coredump API")
 	}
 	if err != nil {
 		return nil, err

@@ -112,7 +112,7 @@ func TestSnapshotWithdrawsRequestWithoutAnswer(t *testing.T) {
 	c := clustertest.New(t, Command)
 	pod := runningPod(c, func(string) {})
 	c.Crash("web", time.Hour, clustertest.Limited) // there are no Events then
-	c.Expect(1, []string{"node node-1 has not taken the snapshot within 20ms: its node handler may not be running, or be too old"}, "snapshot", "checkout", "--timeout=20ms")
+	c.Expect(1, []string{"node node-1 has not taken the snapshot within 20ms: its node handler may not be running"}, "snapshot", "checkout", "--timeout=20ms")
 	if len(pod.Annotations) != 0 {
 		t.Errorf("the annotations %v remain", pod.Annotations)
 	}
@@ -142,7 +142,7 @@ func TestSnapshotNeedsAServerWithCrashes(t *testing.T) {
 		}
 		return serve(w, r)
 	}
-	c.Expect(1, []string{"the cluster has no coredump API, or one that is too old for snapshots"}, "snapshot", "checkout")
+	c.Expect(1, []string{"the cluster has no coredump API"}, "snapshot", "checkout")
 	if len(pod.Annotations) != 0 {
 		t.Errorf("the node handler would take a snapshot: %v", pod.Annotations)
 	}

@@ -23,8 +23,8 @@ const (
 	// pollInterval is the time between requests. The record of a snapshot is available after a
 	// few seconds.
 	pollInterval = time.Second
-	// failurePolls is the number of further requests for the record after a failure. Release
-	// 21d51f4 also reports one if only the core is cut, and the Event can come first.
+	// failurePolls is the number of further requests for the record after a failure. A node also
+	// reports one if only the core has failed, and the Event can come first.
 	failurePolls = 3
 	// notTaken is the beginning of the Event about a failure.
 	notTaken = eventtext.NoSnapshot
@@ -110,7 +110,7 @@ func (r *request) failure(ctx context.Context) (message string, err error) {
 // expire withdraws the request, so that the snapshot is not taken much later.
 func (r *request) expire(ctx context.Context, timeout time.Duration) error {
 	node := r.pod.Spec.NodeName
-	err := fmt.Errorf("node %s has not taken the snapshot within %v: its node handler may not be running, or be too old for snapshots", node, timeout)
+	err := fmt.Errorf("node %s has not taken the snapshot within %v: its node handler may not be running", node, timeout)
 	if r.whenUnready {
 		err = fmt.Errorf("container %s did not stop being ready within %v", r.container, timeout)
 	}

@@ -42,9 +42,8 @@ func firstSeen(g *v1alpha1.CrashGroup, now time.Time, name naming) string {
 	return text
 }
 
-// NameOf returns the display name of a version that crashed. If UpdateClaims has set none, as in
-// the server of release 5eb836a2, it returns a name that distinguishes the version within the
-// group.
+// NameOf returns the display name of a version that crashed. If UpdateClaims has set none, it
+// returns a name that distinguishes the version within the group.
 func NameOf(s *v1alpha1.CrashGroupStatus, v *v1alpha1.CrashVersion) string {
 	if v.DisplayName != "" {
 		return v.DisplayName
