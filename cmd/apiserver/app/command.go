@@ -34,10 +34,10 @@ limit, unless the list does not fit into its memory (--memory-limit). With 512Mi
 
 Watches read the journals that nodes write below _node/changes/. New crashes arrive within two
 intervals (--watch-interval), or later if a namespace with about 100,000 crashes has new ones all
-the time. Deletions, and the crashes on old nodes that write no journal, arrive when the server
-lists the records again: after a run of gc, or else every 15s for each 1,000 watched objects, plus
-up to a minute for each watched namespace. While the store is unavailable, watches stay open. The
-server closes the watch of a client that reads too slowly, and the client can resume it.
+the time. Deletions, and crashes that a journal lacks, arrive when the server lists the records
+again: after a run of gc, or else every 15s for each 1,000 watched objects, plus up to a minute for
+each watched namespace. While the store is unavailable, watches stay open. The server closes the
+watch of a client that reads too slowly, and the client can resume it.
 
 A watch can continue from the resource version of an event; get and lists return the version of the
 object itself. A DELETED object may contain only the fields that follow from its name. A watch ends with

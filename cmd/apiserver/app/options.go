@@ -82,7 +82,7 @@ func (o *options) flags() (nfs cliflag.NamedFlagSets) {
 	fs = nfs.FlagSet("lists")
 	fs.DurationVar(&o.watchInterval, "watch-interval", o.watchInterval,
 		"Interval at which the server looks for new dumps in the object store while clients watch. "+
-			"Each check is one list request. To find deletions, and the dumps of nodes with an older release, "+
+			"Each check is one list request. To find deletions, "+
 			"the server also lists all watched records, with one request in three intervals on average.")
 	fs.StringVar(&o.recordCacheSize, "record-cache-size", o.recordCacheSize,
 		"Maximum memory to cache the metadata of dumps, which lists would otherwise read from the object store. "+
