@@ -123,7 +123,8 @@ func TestCallbackInheritsNothingFromABugOfTheLibrary(t *testing.T) {
 	}
 }
 
-// As PID 1, abort ends with a fault. The first rule then finds the group of the null pointer.
+// As PID 1, abort ends with a fault. The first rule then finds the group of the null pointer, which
+// releases up to 0.11.0 have stored among the earlier signatures.
 func TestNewErrorInAFunctionInheritsNothingFromAnother(t *testing.T) {
 	const discount = " discount|/src/pricing.cc|/app/server main|/src/pricing.cc|/app/server"
 	for release, record := range map[string]*v1alpha1.PodCrash{
@@ -131,10 +132,7 @@ func TestNewErrorInAFunctionInheritsNothingFromAnother(t *testing.T) {
 		"0.11.0":       byFourthRule(recordOf(nullPointer(discount))),
 	} {
 		hotfix := recordOf(nullPointer("abort||/lib/libc.so.6 __cxa_throw||/lib/libstdc++.so.6" + discount))
-		key := crash.Group(hotfix)
-		if !slices.Contains(key.EarlierSignatures, crash.GroupSignature(record)) {
-			t.Fatalf("the exception has the key %+v, want one that names the null pointer", key)
-		}
+		signature.AddEarlier(hotfix.Status.Summary.Group, crash.GroupSignature(record))
 		if s := groupAfter(record, hotfix, nil); s.RelatedGroups != nil {
 			t.Errorf("after a crash that %s has recorded, the group inherits from %q", release, s.RelatedGroups)
 		}

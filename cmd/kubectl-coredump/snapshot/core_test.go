@@ -51,10 +51,10 @@ func TestSnapshotSaysWhatBecameOfTheCore(t *testing.T) {
 		"missing": {"", 1, clustertest.Limited, "there is no core, because the workload reached its hourly limit"},
 		"slow":    {"", 2 * corePolls, stored("", exact), "The core is not uploaded yet"},
 
-		"exact":            {"--exact", 2 * corePolls, stored("", exact), "The core is exact.\nThe process was stopped for 2.4s.\n"},
-		"exact, but cut":   {"--exact", 1, stored("the process ended", exact), "a part of the memory is missing"},
-		"exact has failed": {"--exact", 1, stored("", &v1alpha1.SnapshotStatus{}), "The core is not exact"},
-		"earlier release":  {"--exact", 1, stored("", nil), "the cluster does not report whether the core is exact"},
+		"exact":                   {"--exact", 2 * corePolls, stored("", exact), "The core is exact.\nThe process was stopped for 2.4s.\n"},
+		"exact, but cut":          {"--exact", 1, stored("the process ended", exact), "a part of the memory is missing"},
+		"exact has failed":        {"--exact", 1, stored("", &v1alpha1.SnapshotStatus{}), "The core is not exact"},
+		"record without a status": {"--exact", 1, stored("", nil), "the record does not say whether the core is exact"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := clustertest.New(t, Command)
@@ -67,7 +67,6 @@ func TestSnapshotSaysWhatBecameOfTheCore(t *testing.T) {
 	}
 }
 
-// The node handler of release 21d51f4 reports a failure if it cuts the core.
 func TestSnapshotShowsTheStacksAlthoughTheFailureIsReportedFirst(t *testing.T) {
 	c := clustertest.New(t, Command)
 	runningPod(c, func(string) {})

@@ -16,13 +16,11 @@ import (
 	"example.io/coredump/pkg/plugin/clustertest"
 )
 
-// Servers of earlier releases have no podcrashes, and neither do roles that were installed with
-// them.
-func TestPluginWorksWithServersWithoutPodCrashes(t *testing.T) {
+func TestPluginWorksWithoutPodCrashes(t *testing.T) {
 	resource := schema.GroupResource{Group: coredump.GroupName, Resource: "podcrashes"}
 	for name, respond := range map[string]func(http.ResponseWriter){
-		"old server": func(rw http.ResponseWriter) { http.Error(rw, "404 page not found", http.StatusNotFound) },
-		"old role":   func(rw http.ResponseWriter) { clustertest.Refuse(rw, apierrors.NewForbidden(resource, "", nil)) },
+		"not found":   func(rw http.ResponseWriter) { http.Error(rw, "404 page not found", http.StatusNotFound) },
+		"narrow role": func(rw http.ResponseWriter) { clustertest.Refuse(rw, apierrors.NewForbidden(resource, "", nil)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := clustertest.New(t, Command)
