@@ -5,8 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 make build >/dev/null
 mkdir -p docs/reference
-for app in cmd/*/app; do # corepipe has no --help, because only the kernel runs it
-  program=$(basename "$(dirname "$app")")
+for program in apiserver gc kubectl-coredump nodehandler; do # users run no other program
   hack/reference.sh "$program" >"docs/reference/$program.txt"
 done
 go run ./hack/storeurl >docs/reference/store-url.md

@@ -5,8 +5,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 failed=0
 make build >/dev/null
-for app in cmd/*/app; do # corepipe has no --help, because only the kernel runs it
-  program=$(basename "$(dirname "$app")")
+for program in apiserver gc kubectl-coredump nodehandler; do # users run no other program
   diff -u "docs/reference/$program.txt" <(hack/reference.sh "$program") ||
     { echo "docs/reference/$program.txt is out of date: make update-docs" >&2; failed=1; }
 done

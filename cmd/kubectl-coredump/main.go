@@ -11,8 +11,8 @@ import (
 
 	"k8s.io/klog/v2"
 
-	"example.io/coredump/cmd/kubectl-coredump/app"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/commands"
 )
 
 func main() {
@@ -26,7 +26,7 @@ func run() int {
 	ctx, stop = signal.NotifyContext(ctx, cli.StopSignals()...)
 	defer stop()
 	a := cli.New()
-	root := app.Command(a)
+	root := commands.Command(a)
 	// Commands explain failed requests themselves, but the output of notify is its log.
 	if cmd, _, err := root.Find(os.Args[1:]); err != nil || cmd.Name() != "notify" {
 		klog.SetLogger(klog.Logger{}) // discards all lines

@@ -90,7 +90,7 @@ var standalone = withSDKs(append([]string{"./..."}, kubernetes...)...)
 // rules are explained in pkg/doc.go.
 var rules = slices.Concat(driverRules(), folderRules(), []rule{
 	{
-		packages:  []string{"pkg/...", "cmd/kubectl-coredump/..."},
+		packages:  []string{"pkg/...", "cmd/kubectl-coredump"},
 		except:    []string{"pkg/storage/drivers/...", "pkg/storage/storagetest"},
 		forbidden: withSDKs("./pkg/storage/drivers/..."),
 		because:   "these packages work with any store, which they receive from cmd or reach through the API",
@@ -101,7 +101,7 @@ var rules = slices.Concat(driverRules(), folderRules(), []rule{
 		because:   "the way of a dump must be readable without the analysis of crashes; see pkg/doc.go",
 	},
 	{
-		packages:  []string{"cmd/nodehandler/...", "cmd/gc/...", "cmd/kubectl-coredump/...", "pkg/storage/..."},
+		packages:  []string{"cmd/nodehandler/...", "cmd/gc/...", "cmd/kubectl-coredump", "pkg/plugin/commands/...", "pkg/storage/..."},
 		forbidden: []string{"k8s.io/apiserver/..."},
 		because:   "the API server library is large, and these programs do not serve an API",
 	},
@@ -111,7 +111,7 @@ var rules = slices.Concat(driverRules(), folderRules(), []rule{
 		because:   "these packages only transform data, so that they can be tested without a cluster",
 	},
 	{
-		packages:  []string{"cmd/kubectl-coredump/info", "cmd/kubectl-coredump/gate", "cmd/kubectl-coredump/notify", "pkg/plugin/facts"},
+		packages:  []string{"pkg/plugin/commands/info", "pkg/plugin/commands/gate", "pkg/plugin/commands/notify", "pkg/plugin/facts"},
 		forbidden: []string{"./pkg/plugin/pages"},
 		because:   "package explain chooses the content for all formats, and package pages only prints it as HTML",
 	},
@@ -157,7 +157,7 @@ var rules = slices.Concat(driverRules(), folderRules(), []rule{
 		because:   "other projects import the API types, and must not need more packages",
 	},
 	{
-		packages:  []string{"cmd/kubectl-coredump/..."},
+		packages:  []string{"cmd/kubectl-coredump", "pkg/plugin/commands/..."},
 		forbidden: []string{"html/template"},
 		because:   "its reflection keeps the linker from removing unused methods, which makes the plugin 60 % larger",
 	},

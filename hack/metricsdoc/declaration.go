@@ -38,7 +38,7 @@ func declared(node ast.Node) (metric, bool) {
 		if function == "gaugeByRule" {
 			m.labels = []string{"rule"}
 		}
-	case function == "writeGauge": // of cmd/kubectl-coredump/notify
+	case function == "writeGauge": // of pkg/plugin/commands/notify
 		m = metric{name: text(call.Args[1]), kind: "gauge", help: text(call.Args[3])}
 	case function == "metrics.NewDesc":
 		m = metric{name: text(call.Args[0]), kind: "gauge", help: text(call.Args[1]), labels: labels(call.Args[2:])}

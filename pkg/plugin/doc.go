@@ -1,9 +1,8 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package plugin contains the libraries of kubectl coredump. Each command has a directory in
-// cmd/kubectl-coredump. These packages make the answer of info, report and the pages. Each can call
-// those above it:
+// Package plugin contains kubectl coredump. Each command has a package below commands. The
+// following libraries make the answer of info, report and the pages. Each can call those above it:
 //
 //	explain              chooses the words and the advice for a record and its explain.Evidence
 //	podstate, rollout    interpret the status of a pod, and the versions of a workload
@@ -11,7 +10,7 @@
 //	inquiry              collects the log (crashlog) and the Events of one crash or run
 //	now                  finds the workloads that fail now
 //	answer               adds the dumps and the group, and relates a crash to what fails now
-//	facts, pages         print the answer as JSON and HTML; cmd/kubectl-coredump/info prints text
+//	facts, pages         print the answer as JSON and HTML; commands/info prints text
 //
 // The other packages serve downloads and debuggers: fetch, gdbremote, debuginfod, symbols and
 // variables. cli and apierror have what all commands share, and clustertest a fake API server for
@@ -31,6 +30,6 @@
 //	when a workload fails, or is linked      now/state.go, now/evidence.go, now/link.go
 //	when a rollout is blamed or rolled back  rollout/judge.go, rollout/advice.go
 //	what a rollout has changed               rollout/settings.go
-//	when notify sends a message              cmd/kubectl-coredump/notify/event.go and loops.go
-//	when gate --wait ends                    cmd/kubectl-coredump/gate/wait.go
+//	when notify sends a message              commands/notify/event.go and loops.go
+//	when gate --wait ends                    commands/gate/wait.go
 package plugin

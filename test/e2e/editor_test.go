@@ -19,8 +19,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/hack/images/image"
+	"example.io/coredump/pkg/plugin/commands/download"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/editor"

@@ -14,9 +14,9 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"example.io/coredump/cmd/kubectl-coredump/download"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/commands/download"
 )
 
 // credentialPlugin writes a kubeconfig with a credential plugin. The plugin fails while the file
