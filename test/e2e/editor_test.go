@@ -20,7 +20,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/hack/images/image"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/editor"
@@ -184,7 +184,7 @@ func buildForEditor(t *testing.T, workspace string) image.Image {
 // otherBuild returns a copy of a program in a directory, with another build ID and SHA-256.
 func otherBuild(t *testing.T, path, dir string) string {
 	content, err := os.ReadFile(path)
-	id, idErr := hex.DecodeString(download.BuildID(path))
+	id, idErr := hex.DecodeString(dumpfiles.BuildID(path))
 	required.NoError(t, errors.Join(err, idErr))
 	if len(id) > 0 {
 		content[bytes.Index(content, id)]++

@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )
@@ -28,7 +28,7 @@ func TestCommandsWithStacksFindSymbols(t *testing.T) {
 	program := stacktest.Build(t, 1)
 	group := "group/" + crashgroup.Name(c.CrashStripped("checkout", "v1", time.Hour, program, "parse"))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/buildid/"+download.BuildID(program)+"/debuginfo" {
+		if r.URL.Path == "/buildid/"+dumpfiles.BuildID(program)+"/debuginfo" {
 			http.ServeFile(w, r, program)
 		} else {
 			http.NotFound(w, r)

@@ -14,7 +14,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/commands/debug"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/plugin/variables"
 	"example.io/coredump/pkg/stacktrace"
 )
@@ -45,7 +45,7 @@ func findDumps(ctx context.Context, s *cluster.Session, filter cluster.Filter, a
 		if err != nil {
 			return nil, err
 		}
-		names = selectDumps(crashes, download.BuildID(executable))
+		names = selectDumps(crashes, dumpfiles.BuildID(executable))
 		group = g.Name
 	}
 	if len(names) > maxCompared {
@@ -68,7 +68,7 @@ func findDumps(ctx context.Context, s *cluster.Session, filter cluster.Filter, a
 		dumps = append(dumps, found[0])
 	}
 	if len(dumps) < 2 {
-		return nil, tooFewDumps(s, dumps, group, download.BuildID(executable))
+		return nil, tooFewDumps(s, dumps, group, dumpfiles.BuildID(executable))
 	}
 	return dumps, checkComparable(dumps, executable)
 }
@@ -154,8 +154,8 @@ func checkComparable(dumps []v1alpha1.CoreDump, executable string) error {
 			return cli.Usagef("%s and %s are from different versions of the program (%s and %s)", dumps[0].Name, dumps[i].Name, cli.Line(first), cli.Line(id))
 		}
 	}
-	if s := dumps[0].Status.Summary; executable != "" && s != nil && s.BuildID != "" && download.BuildID(executable) != s.BuildID {
-		return cli.Usagef("%s is not the executable that crashed: it has the build ID %q, not %q", executable, download.BuildID(executable), cli.Line(s.BuildID))
+	if s := dumps[0].Status.Summary; executable != "" && s != nil && s.BuildID != "" && dumpfiles.BuildID(executable) != s.BuildID {
+		return cli.Usagef("%s is not the executable that crashed: it has the build ID %q, not %q", executable, dumpfiles.BuildID(executable), cli.Line(s.BuildID))
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/commands/debug"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/plugin/variables"
 	"example.io/coredump/pkg/util/userpath"
 )
@@ -27,7 +27,7 @@ import (
 // readVariables reads the variables of crashes of the same program. gdb reads the cores from the
 // server, one after the other, so that all use the same files of the program.
 func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.CoreDump, o *options) (crashes []*variables.Values, err error) {
-	d := &download.Downloader{Session: s}
+	d := &dumpfiles.Downloader{Session: s}
 	files, err := d.NewProgramFiles(&dumps[0])
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func readVariables(ctx context.Context, s *cluster.Session, dumps []v1alpha1.Cor
 		if errors.Is(err, debug.ErrNoSockets) {
 			return nil, fmt.Errorf("compare needs WSL (Windows Subsystem for Linux), because %w. Run it there, with the plugin for Linux", debug.ErrNoSockets)
 		}
-		if errors.Is(err, download.ErrNeedsFile) {
+		if errors.Is(err, dumpfiles.ErrNeedsFile) {
 			return nil, fmt.Errorf("%s cannot be compared: %w\nTo download and open it, run kubectl coredump debug %s %s",
 				dumps[i].Name, err, dumps[i].Name, s.App.Scope(s.Namespace))
 		}

@@ -21,7 +21,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -35,7 +35,7 @@ type options struct {
 	origin       crash.Origin // at which the debugger opens
 	// To debug on this machine.
 	anyDebugger bool // no flag and no argument is meant for a certain debugger
-	sources     download.Sources
+	sources     dumpfiles.Sources
 	download    bool
 	dir         string
 	// To debug in the cluster.
@@ -219,7 +219,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, _ []string) error
 	}
 	s.WarnAboutCore(&dumps[0].Status)
 	o.selectDebugger(s.App.ErrOut, &dumps[0])
-	d := &download.Downloader{Session: s}
+	d := &dumpfiles.Downloader{Session: s}
 	o.origin = o.findOrigin(ctx, d, &dumps[0])
 	if o.image != "" {
 		return openInPod(ctx, d, &dumps[0], o)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 )
 
 // loadPrinters is a command of gdb that loads the printers for the types of libstdc++, which GCC
@@ -24,7 +24,7 @@ const loadPrinters = `python exec('try: import glob, sys; ` +
 var debuggers = map[string]func(root, executable, core string) (options, files []string){
 	"gdb": func(root, executable, core string) (options, files []string) {
 		// In a pod, gdb can start before it has the size of the terminal, and stop at line 24.
-		options = append(download.GDBCommand(), "-iex", "set pagination off", "-iex", loadPrinters)
+		options = append(dumpfiles.GDBCommand(), "-iex", "set pagination off", "-iex", loadPrinters)
 		if root != "" {
 			options = append(options, "-iex", "set sysroot "+root)
 		}
@@ -64,7 +64,7 @@ func commandLine(debugger, root, executable, core string, args []string) []strin
 // timeout allows an interruption of the network.
 func remoteCommandLine(debugger, libraries, socket, executable string, args []string) []string {
 	options, _ := debuggers[debugger](libraries, "", "")
-	options = append(options, download.SearchOptions(debugger, libraries)...)
+	options = append(options, dumpfiles.SearchOptions(debugger, libraries)...)
 	if debugger == "lldb" {
 		options = append(options, "-O", "settings set plugin.process.gdb-remote.packet-timeout 3600",
 			"-O", "settings set interpreter.prompt-on-quit false",

@@ -13,7 +13,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -27,7 +27,7 @@ var hintsScript string
 const hintsTimeout = 15 * time.Second
 
 // unwindOptions returns the options with which gdb finds the callers of code without unwind tables.
-func unwindOptions(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump, write WriteFunc) ([]string, error) {
+func unwindOptions(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump, write WriteFunc) ([]string, error) {
 	hints, err := readHints(ctx, d, dump)
 	if err != nil {
 		fmt.Fprintln(d.App.ErrOut, "warning: gdb may show fewer frames than kubectl coredump info, because the crash context cannot be read: "+cli.Message(err))
@@ -44,7 +44,7 @@ func unwindOptions(ctx context.Context, d *download.Downloader, dump *v1alpha1.C
 }
 
 // readHints returns the hints in the crash context of a dump, if it has any.
-func readHints(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump) ([]stacktrace.Hint, error) {
+func readHints(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump) ([]stacktrace.Hint, error) {
 	ctx, cancel := context.WithTimeout(ctx, hintsTimeout)
 	defer cancel()
 	report, err := d.ContextFile(ctx, dump, contextarchive.StacksFile)

@@ -10,7 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 )
 
 // selectDebugger replaces gdb by lldb if the user has left the choice to debug, and this machine
@@ -36,7 +36,7 @@ func hasOnlyLLDB(dump *v1alpha1.CoreDump) bool {
 // requireDebugger returns an error if this machine lacks the program of a debugger for a dump.
 func requireDebugger(dump *v1alpha1.CoreDump, debugger string) error {
 	options, _ := debuggers[debugger]("", "", "")
-	program := download.DebuggerProgram(dump, options[0])
+	program := dumpfiles.DebuggerProgram(dump, options[0])
 	if _, err := exec.LookPath(program); err != nil {
 		return fmt.Errorf("%w\nInstall it, select another debugger with --debugger, or debug in the cluster with --debugger-image",
 			cli.NotInstalled(program))

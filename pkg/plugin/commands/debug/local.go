@@ -11,14 +11,14 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/util/userpath"
 )
 
 const untrustedCore = "warning: a core can attack the debugger. For untrusted pods, use --debugger-image."
 
 // openLocally runs the debugger on this machine.
-func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump, o *options) error {
+func openLocally(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump, o *options) error {
 	files, err := o.sources.ProgramFiles(d, dump)
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.Cor
 	o.debuggerArgs = append(selection, o.debuggerArgs...)
 	if !o.download {
 		err := OpenRemotely(ctx, files, o.debugger, o.debuggerArgs, func(args []string) error { return o.runOnTerminal(ctx, files, args) })
-		if !errors.Is(err, download.ErrNeedsFile) {
+		if !errors.Is(err, dumpfiles.ErrNeedsFile) {
 			return err
 		}
 		fmt.Fprintln(d.App.ErrOut, cli.Message(err))
@@ -43,14 +43,14 @@ func openLocally(ctx context.Context, d *download.Downloader, dump *v1alpha1.Cor
 }
 
 // runOnTerminal runs the command line of a debugger on this machine.
-func (o *options) runOnTerminal(ctx context.Context, files *download.ProgramFiles, args []string) error {
+func (o *options) runOnTerminal(ctx context.Context, files *dumpfiles.ProgramFiles, args []string) error {
 	files.SuggestSymbols(o.named)
 	fmt.Fprintln(files.App.ErrOut, untrustedCore)
 	return files.App.RunDebugger(ctx, cli.Program{Args: args, Interactive: true})
 }
 
 // openFile downloads the core and opens it in a debugger on this machine.
-func openFile(ctx context.Context, files *download.ProgramFiles, o *options) error {
+func openFile(ctx context.Context, files *dumpfiles.ProgramFiles, o *options) error {
 	if o.debugger == "delve" { // it cannot start without the executable, and needs no other files
 		files.CollectExecutable(ctx)
 		files.Warn(files.App.ErrOut)
@@ -76,9 +76,9 @@ func openFile(ctx context.Context, files *download.ProgramFiles, o *options) err
 	args := o.debuggerArgs
 	if len(files.Opened)+len(files.Missing) > 0 { // without a root, debuggers choose files by their paths
 		root = files.Links
-		args = append(download.SearchOptions(o.debugger, root), args...)
+		args = append(dumpfiles.SearchOptions(o.debugger, root), args...)
 	}
 	args = commandLine(o.debugger, root, files.Executable, core, args)
-	args[0] = download.DebuggerProgram(files.Dump, args[0])
+	args[0] = dumpfiles.DebuggerProgram(files.Dump, args[0])
 	return o.runOnTerminal(ctx, files, args)
 }

@@ -13,7 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/plugin/symbols"
 )
 
@@ -51,7 +51,7 @@ func canRunCommands(args []string) bool {
 // findOrigin prints the thread and the frame with the probable bug, and sets o.named. It returns
 // them if the debugger opens there. It returns the zero value for a script, which expects the frame
 // that the debugger selects.
-func (o *options) findOrigin(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump) crash.Origin {
+func (o *options) findOrigin(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump) crash.Origin {
 	w := d.App.ErrOut
 	c := dump.PodCrash().DeepCopy()
 	paths := o.sources.SymbolPaths

@@ -23,11 +23,11 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 )
 
 // openInPod runs the debugger in a pod with the crashed image, and deletes the pod afterwards.
-func openInPod(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump, o *options) (err error) {
+func openInPod(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump, o *options) (err error) {
 	image := crashedImage(dump)
 	if image == "" {
 		return fmt.Errorf("container image of dump %s is unknown; use --executable to debug on your machine", dump.Name)
@@ -123,7 +123,7 @@ func refusesIDs(err error) bool {
 }
 
 // supportedAccess returns the best way to access the crashed image that the cluster supports.
-func supportedAccess(d *download.Downloader) string {
+func supportedAccess(d *dumpfiles.Downloader) string {
 	v, err := d.Core.Discovery().ServerVersion()
 	if err == nil {
 		if minor, err := strconv.Atoi(strings.TrimRight(v.Minor, "+")); err == nil && minor < imageVolumesMinor {
@@ -134,7 +134,7 @@ func supportedAccess(d *download.Downloader) string {
 }
 
 // pullSecretsOf returns the names of the pull secrets of the crashed pod, if it still exists.
-func pullSecretsOf(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump) (names []string) {
+func pullSecretsOf(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump) (names []string) {
 	pod, err := d.Core.CoreV1().Pods(d.Namespace).Get(ctx, dump.Spec.PodName, metav1.GetOptions{})
 	if err != nil || string(pod.UID) != dump.Spec.PodUID {
 		return nil
@@ -151,7 +151,7 @@ const pullAdvice = "A private image can need --image-pull-secret once the crashe
 	"even if the node has that image."
 
 // waitForPod waits until all containers of the pod run. Its errors contain advice.
-func waitForPod(ctx context.Context, d *download.Downloader, name string, o *options) error {
+func waitForPod(ctx context.Context, d *dumpfiles.Downloader, name string, o *options) error {
 	advice := "The debugger image needs sh and sleep. " +
 		"If the container runtime cannot mount images (containerd before 2.1), use --image-access=process."
 	if o.imageAccess == accessProcess {

@@ -14,7 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 )
 
 // rootPlaceholder stands for the root directory of the crashed image in arguments of findRoot.
@@ -47,7 +47,7 @@ done
 exec "$@"`
 
 // execCommand returns the command line that runs a debugger in the pod.
-func execCommand(d *download.Downloader, pod string, debugger []string) []string {
+func execCommand(d *dumpfiles.Downloader, pod string, debugger []string) []string {
 	cmd := kubectl(d, "exec", "-i", "-n", d.Namespace, pod, "-c", debugContainer)
 	if d.App.TerminalWidth(d.App.Out) > 0 {
 		cmd = append(cmd, "-t")
@@ -58,7 +58,7 @@ func execCommand(d *download.Downloader, pod string, debugger []string) []string
 var errPodClosed = errors.New("the debug pod stopped reading before it had the whole core")
 
 // copyCore downloads the core into the pod and verifies the copy.
-func copyCore(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump, pod string) error {
+func copyCore(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump, pod string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r, w := io.Pipe()
@@ -88,13 +88,13 @@ func copyCore(ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDu
 }
 
 // writeInPod creates a file in the pod. Its path must be safe for a shell.
-func writeInPod(ctx context.Context, d *download.Downloader, pod, file string, content io.Reader) error {
+func writeInPod(ctx context.Context, d *dumpfiles.Downloader, pod, file string, content io.Reader) error {
 	cat := kubectl(d, "exec", "-i", "-n", d.Namespace, pod, "-c", debugContainer, "--", "sh", "-c", "cat >"+file)
 	return d.App.Exec(ctx, cli.Program{Args: cat, In: content, Out: d.App.ErrOut, Err: d.App.ErrOut})
 }
 
 // kubectl returns a command line of kubectl for the same cluster and user.
-func kubectl(d *download.Downloader, args ...string) []string {
+func kubectl(d *dumpfiles.Downloader, args ...string) []string {
 	cmd := []string{"kubectl"}
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	d.App.Config.AddFlags(flags)

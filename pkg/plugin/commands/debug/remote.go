@@ -15,7 +15,7 @@ import (
 
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/plugin/fetch"
 	"example.io/coredump/pkg/plugin/gdbremote"
 )
@@ -39,9 +39,9 @@ func (r *reportingReader) ReadAt(b []byte, offset int64) (int, error) {
 
 // OpenRemotely calls run with the command line of a debugger that reads the core of files.Dump from
 // the server. The command line contains args. It returns ErrNeedsFile if this is not possible.
-func OpenRemotely(ctx context.Context, files *download.ProgramFiles, debugger string, args []string, run func(commandLine []string) error) error {
+func OpenRemotely(ctx context.Context, files *dumpfiles.ProgramFiles, debugger string, args []string, run func(commandLine []string) error) error {
 	if files.App.System == "windows" {
-		return fmt.Errorf("%w, because %w", download.ErrNeedsFile, ErrNoSockets)
+		return fmt.Errorf("%w, because %w", dumpfiles.ErrNeedsFile, ErrNoSockets)
 	}
 	// An interactive debugger continues after Ctrl-C, which cancels ctx.
 	session, end := context.WithCancel(context.WithoutCancel(ctx))
@@ -55,24 +55,24 @@ func OpenRemotely(ctx context.Context, files *download.ProgramFiles, debugger st
 	}
 	core, err := corefile.Open(&reportingReader{r, files.App.ErrOut}, files.Dump.Status.Size)
 	if errors.Is(err, corefile.ErrNotCore) {
-		return fmt.Errorf("%w: %w", download.ErrNeedsFile, err)
+		return fmt.Errorf("%w: %w", dumpfiles.ErrNeedsFile, err)
 	}
 	if err != nil {
 		return files.Explain(ctx, err, "", false)
 	}
-	program := download.DebuggerProgram(files.Dump, debugger)
+	program := dumpfiles.DebuggerProgram(files.Dump, debugger)
 	path, err := exec.LookPath(program)
 	if err != nil { // before the download of the files
 		return cli.NotInstalled(debugger)
 	}
 	if debugger == "gdb" && lacksXML(ctx, path) {
-		return fmt.Errorf("%w, because %w", download.ErrNeedsFile, ErrNoXML)
+		return fmt.Errorf("%w, because %w", dumpfiles.ErrNeedsFile, ErrNoXML)
 	}
 	found := files.CollectFor(session, core)
 	files.Warn(files.App.ErrOut)
 	process, err := gdbremote.NewProcess(core, found, threadNames())
 	if err != nil {
-		return fmt.Errorf("%w: %w", download.ErrNeedsFile, err)
+		return fmt.Errorf("%w: %w", dumpfiles.ErrNeedsFile, err)
 	}
 	if err := ctx.Err(); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )
@@ -154,7 +154,7 @@ func TestDebugNamesMissingFiles(t *testing.T) {
 // The program and its library exist only on the server, which got them during the crash.
 func TestDebugWithFilesFromTheServer(t *testing.T) {
 	program, library, core := stacktest.CrashInLibrary(t)
-	id := download.BuildID(program)
+	id := dumpfiles.BuildID(program)
 	c := clustertest.New(t, Command)
 	c.Exec = cli.New().Exec
 	d := c.Dump("checkout", time.Hour, clustertest.Read(t, core))
@@ -162,7 +162,7 @@ func TestDebugWithFilesFromTheServer(t *testing.T) {
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
 	files := map[string][]byte{}
 	for _, path := range []string{program, library} {
-		files[download.BuildID(path)] = clustertest.Read(t, path)
+		files[dumpfiles.BuildID(path)] = clustertest.Read(t, path)
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}

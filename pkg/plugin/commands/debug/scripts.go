@@ -12,7 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 )
 
 // WriteFunc creates a file that the debugger can read, and returns its path.
@@ -29,7 +29,7 @@ func WriteIn(dir string) WriteFunc {
 // ScriptOptions returns the options with which a debugger finds the frames of a dump, and opens at
 // an origin. lldb gets no options: it would need Python, which its packages often lack.
 func ScriptOptions(
-	ctx context.Context, d *download.Downloader, dump *v1alpha1.CoreDump, debugger string, origin crash.Origin, write WriteFunc,
+	ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump, debugger string, origin crash.Origin, write WriteFunc,
 ) ([]string, error) {
 	switch debugger {
 	case "gdb":

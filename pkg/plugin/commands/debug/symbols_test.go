@@ -14,7 +14,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )
@@ -31,7 +31,7 @@ func TestDebugFindsFilesAndSymbolsByBuildID(t *testing.T) {
 	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
 	dir := t.TempDir()
 	place := func(file, kind string) string {
-		parent := filepath.Join(dir, "buildid", download.BuildID(file))
+		parent := filepath.Join(dir, "buildid", dumpfiles.BuildID(file))
 		required.NoError(t, os.MkdirAll(parent, 0o700))
 		return filepath.Join(parent, kind)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 
@@ -18,7 +18,7 @@ const threadNamesTimeout = 5 * time.Second
 // startThreadNames reads the names of the threads of a dump in the background, by thread ID. The
 // returned function waits for them. It returns none if the dump has none, or if they cannot be
 // read, for example from an earlier version of the server.
-func startThreadNames(ctx context.Context, p *download.ProgramFiles) (wait func() map[int64]string) {
+func startThreadNames(ctx context.Context, p *dumpfiles.ProgramFiles) (wait func() map[int64]string) {
 	names := make(chan map[int64]string, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(ctx, threadNamesTimeout)

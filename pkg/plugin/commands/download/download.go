@@ -1,8 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package download contains the command download, which downloads dumps. It also finds the files of
-// a crashed process for debuggers.
+// Package download contains the command download, which downloads dumps.
 package download
 
 import (
@@ -19,6 +18,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/plugin/fetch"
 )
 
@@ -73,7 +73,7 @@ type options struct {
 	output      string
 	minimal     bool
 	programs    bool
-	sources     Sources
+	sources     dumpfiles.Sources
 	fetch       fetch.Options
 	wait        bool
 	waitTimeout time.Duration
@@ -134,7 +134,7 @@ func checkArguments(cmd *cobra.Command, args []string) error {
 func (o *options) validate(cmd *cobra.Command, _ []string) error {
 	o.filter.LikeNewest = !cmd.Flags().Changed("latest")
 	noPlainFile := o.output == "-" || o.fetch.KeepCompressed
-	hasSources := o.sources.Executable != "" || o.sources.sysroot != "" || len(o.sources.SymbolPaths) > 0
+	hasSources := o.sources.Executable != "" || o.sources.Sysroot != "" || len(o.sources.SymbolPaths) > 0
 	switch {
 	case o.output == "":
 		return cli.Usagef("--output must be a directory, or - for standard output")
@@ -148,7 +148,7 @@ func (o *options) validate(cmd *cobra.Command, _ []string) error {
 		return cli.Usagef("--with-programs requires a directory, and cannot be combined with --keep-compressed")
 	case hasSources && !o.programs:
 		return cli.Usagef("--executable, --sysroot and --symbol-path require --with-programs")
-	case o.sources.Executable != "" && !isRegular(o.sources.Executable):
+	case o.sources.Executable != "" && !dumpfiles.IsRegular(o.sources.Executable):
 		return cli.Usagef("--executable must be an existing file, not %q", o.sources.Executable)
 	case o.fetch.RetryTimeout <= 0:
 		return cli.Usagef("--stall-timeout must be more than 0s")
@@ -212,7 +212,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 
 // download saves at least one dump in a directory, or writes one dump to standard output.
 func (o *options) download(ctx context.Context, s *cluster.Session, dumps []v1alpha1.CoreDump) error {
-	d := &Downloader{Session: s, Options: o.fetch}
+	d := &dumpfiles.Downloader{Session: s, Options: o.fetch}
 	if o.output == "-" {
 		if len(dumps) != 1 {
 			return cli.Usagef("--output=- requires a single dump, and %d match", len(dumps))
@@ -243,19 +243,19 @@ const editorHint = "For an editor, download it to a directory with --with-progra
 func isCore(d v1alpha1.CoreDump) bool { return d.Spec.DumpKind() == v1alpha1.KindCore }
 
 // save downloads a dump to the directory and prints its path. It then saves the programs of a core.
-func (o *options) save(ctx context.Context, d *Downloader, dump *v1alpha1.CoreDump) (err error) {
+func (o *options) save(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump) (err error) {
 	withPrograms := o.programs && isCore(*dump)
-	var files *ProgramFiles
+	var files *dumpfiles.ProgramFiles
 	if withPrograms || o.minimal {
 		if files, err = o.sources.ProgramFiles(d, dump); err != nil {
 			return err
 		}
 		defer files.Close()
-		files.forSharing = withPrograms
+		files.ForSharing = withPrograms
 	}
 	var path string
 	if o.minimal {
-		path, err = files.toMinimalFile(ctx, o.output)
+		path, err = files.ToMinimalFile(ctx, o.output)
 	} else {
 		path, err = d.ToFile(ctx, dump, o.output)
 	}
@@ -268,9 +268,9 @@ func (o *options) save(ctx context.Context, d *Downloader, dump *v1alpha1.CoreDu
 	}
 	var wait time.Duration
 	if o.wait {
-		wait = cmp.Or(o.waitTimeout, programsDelay)
+		wait = cmp.Or(o.waitTimeout, dumpfiles.ProgramsDelay)
 	}
-	return files.savePrograms(ctx, path, wait)
+	return files.SavePrograms(ctx, path, wait)
 }
 
 // nameHeapDump says how to get the heap dump of the first crash, if the dumps are only cores.

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,8 +15,6 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
-	"example.io/coredump/pkg/plugin/fetch"
-	"example.io/coredump/pkg/util/words"
 )
 
 // waitForCores waits until the selected cores are uploaded, and returns an error if one of them
@@ -67,35 +64,4 @@ func waitForCore(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash) 
 		return s.NoCoreError(ctx, c)
 	}
 	return err
-}
-
-// programsDelay is the time after the upload of a core for which --wait waits for its programs. It
-// is short, because a file that the node has left out looks like one that has not arrived.
-const programsDelay = time.Minute
-
-// waitForUploads downloads the missing files that the node can still upload, for the next Collect.
-// It waits at most for the given time, and reports whether it has waited.
-func (p *ProgramFiles) waitForUploads(ctx context.Context, limit time.Duration) bool {
-	pending := slices.DeleteFunc(slices.Clone(p.Missing), func(m missingFile) bool { return m.id() == "" || !canArrive(p.whyMissing(m)) })
-	if len(pending) == 0 {
-		return false
-	}
-	limit = min(limit, programsDelay-p.Now().Sub(p.Dump.Status.UploadTime.Time).Abs())
-	if limit <= 0 {
-		return false
-	}
-	fmt.Fprintf(p.App.ErrOut, "waiting for %s of the process\n", words.Count(len(pending), "file"))
-	limited, cancel := cli.WithTimeout(ctx, limit)
-	defer cancel()
-	_ = p.App.Poll(limited, p.App.PollInterval, func(context.Context) (bool, error) { // Warn names missing files
-		for ; len(pending) > 0; pending = pending[1:] {
-			path, err := p.fromCluster(ctx, pending[0].module, &fetch.Meter{})
-			if err != nil {
-				break
-			}
-			p.known[pending[0].id()] = path
-		}
-		return len(pending) == 0, nil
-	})
-	return true
 }

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles_test
 
 import (
 	"errors"
@@ -14,12 +14,14 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/commands/download"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/editor"
 	"example.io/coredump/test/required"
 )
 
-const repository = "../../../.."
+const repository = "../../.."
 
 // shop is a C++ program that has crashed in its library.
 type shop struct {
@@ -50,7 +52,7 @@ func crashShop(t *testing.T) *shop {
 	core, _ := stacktest.Crash(t, program)
 	s.Dump("checkout", time.Hour, clustertest.Read(t, core))
 	for _, file := range []string{program, s.library} {
-		s.Modules[BuildID(file)] = clustertest.Read(t, file)
+		s.Modules[dumpfiles.BuildID(file)] = clustertest.Read(t, file)
 	}
 	other := stacktest.Compile(t, "other.c", `void false_function(void) { asm(".skip 4096, 0x90"); }`, "-g", "-fPIC", "-shared")
 	required.NoError(t, errors.Join(os.Remove(program), os.Rename(other, s.library)))
@@ -61,7 +63,7 @@ func crashShop(t *testing.T) *shop {
 func newCluster(t *testing.T) *clustertest.Cluster {
 	t.Setenv("DEBUGINFOD_URLS", "")
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
-	c := clustertest.New(t, Command)
+	c := clustertest.New(t, download.Command)
 	c.Modules = map[string][]byte{}
 	return c
 }
@@ -125,7 +127,7 @@ func TestDownloadOfGoOpensInAnEditor(t *testing.T) {
 		go build -trimpath -gcflags='-N -l' -o "$1"`, workspace, program)
 	file, _ := stacktest.Crash(t, program)
 	c.Dump("checkout", time.Hour, clustertest.Read(t, file))
-	c.Modules[BuildID(program)] = clustertest.Read(t, program)
+	c.Modules[dumpfiles.BuildID(program)] = clustertest.Read(t, program)
 	required.NoError(t, os.Remove(program))
 	e := editor.Editor{Repository: repository, Workspace: workspace, BuildPath: "example.com/shop"}
 	e.Expect(t, editor.Go, withPrograms(c, nil), editor.Place{Function: "main.total", File: "main.go", Source: "*sum = ", Variable: "items", Value: "1042"})
@@ -149,15 +151,15 @@ func TestDownloadNamesFilesThatDoNotFit(t *testing.T) {
 	stacktest.Run(t, "strip", library)
 	c := newCluster(t)
 	c.Dump("checkout", time.Hour, clustertest.Read(t, core)).Status.Summary = &v1alpha1.CrashSummary{
-		BuildID: BuildID(program), TID: 1, Frames: []v1alpha1.CrashFrame{{Function: "checkout_total", Address: "0x1000", Module: library}},
+		BuildID: dumpfiles.BuildID(program), TID: 1, Frames: []v1alpha1.CrashFrame{{Function: "checkout_total", Address: "0x1000", Module: library}},
 	}
 	script := filepath.Join(t.TempDir(), "start.sh")
 	required.NoError(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o700))
 	for flag, want := range map[string]string{
 		"--executable=" + program:  library + " has no debug information. For lines and variables, add --symbol-path",
 		"--executable=" + library:  "is not the executable that crashed",
-		"--executable=" + script:   "(build ID none instead of " + BuildID(program),
-		"--symbol-path=" + program: "--symbol-path has none for its build ID " + BuildID(library),
+		"--executable=" + script:   "(build ID none instead of " + dumpfiles.BuildID(program),
+		"--symbol-path=" + program: "--symbol-path has none for its build ID " + dumpfiles.BuildID(library),
 	} {
 		withPrograms(c, []string{want}, flag)
 	}
@@ -170,7 +172,7 @@ func TestSavedDebugInformationHasTheBuildIDAndItsSharedPart(t *testing.T) {
 	c.Dump("checkout", time.Hour, clustertest.Read(t, core))
 	symbols := t.TempDir()
 	byID := func(file string) string {
-		id := BuildID(file)
+		id := dumpfiles.BuildID(file)
 		return filepath.Join(".build-id", id[:2], id[2:]+".debug")
 	}
 	// The name for the program has a file of another build.
@@ -179,7 +181,7 @@ func TestSavedDebugInformationHasTheBuildIDAndItsSharedPart(t *testing.T) {
 		symbols, program, library, byID(program))
 	saved := filepath.Join(withPrograms(c, nil, "--symbol-path="+symbols)+".files", "sysroot/usr/lib/debug")
 	for file, want := range map[string]bool{library: true, symbols + "/shared.debug": true, program: false} {
-		if got := isRegular(filepath.Join(saved, byID(file))); got != want {
+		if got := dumpfiles.IsRegular(filepath.Join(saved, byID(file))); got != want {
 			t.Errorf("download saved debug information for %s: %t, want %t", file, got, want)
 		}
 	}
@@ -192,9 +194,9 @@ func TestLLDBLoadsNoOtherFileForAMissingLibrary(t *testing.T) {
 			delete(s.Modules, id)
 		}
 	}
-	files := withPrograms(s.Cluster, []string{"warning: no file for " + s.library}) + filesSuffix
+	files := withPrograms(s.Cluster, []string{"warning: no file for " + s.library}) + ".files"
 	out := stacktest.Run(t, "lldb", "--no-lldbinit", "--batch", "-O", "platform select --sysroot "+files+"/sysroot remote-linux",
-		"--core", strings.TrimSuffix(files, filesSuffix), files+"/executable", "-o", "bt")
+		"--core", strings.TrimSuffix(files, ".files"), files+"/executable", "-o", "bt")
 	if !strings.Contains(out, "frame #0") || strings.Contains(out, "false_function") {
 		t.Errorf("lldb must show a frame, but no function of another build:\n%s", out)
 	}
@@ -220,10 +222,10 @@ func TestDebuggersRunNoScriptOfTheProcess(t *testing.T) {
 	runPrinted(c, trustAll)
 	e := editor.Editor{Repository: repository, Workspace: workspace, Wrapper: []string{"sh", "-c", `exec "$0" "$@" ` + trustAll}}
 	e.Expect(t, editor.GDB, core, editor.Place{Function: "total", File: "server.c", Source: "*sum = ", Variable: "items", Value: "1042"})
-	if isRegular(ran) {
+	if dumpfiles.IsRegular(ran) {
 		t.Fatal("gdb ran the script of the program")
 	}
-	if out := runPrinted(c, trustAll+" -iex 'set auto-load python-scripts on'"); !isRegular(ran) {
+	if out := runPrinted(c, trustAll+" -iex 'set auto-load python-scripts on'"); !dumpfiles.IsRegular(ran) {
 		t.Errorf("the script does not even run with auto-load, so this test proves nothing:\n%s", out)
 	}
 }

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles
 
 import (
 	"cmp"
@@ -74,7 +74,7 @@ func (p *ProgramFiles) readDigests(ctx context.Context) ([]contextarchive.Digest
 
 // BuildID returns the GNU build ID of an executable in hex, or "" if it has none.
 func BuildID(path string) string {
-	if !isRegular(path) {
+	if !IsRegular(path) {
 		return ""
 	}
 	f, err := elf.Open(path)
@@ -103,8 +103,8 @@ func digestOf(path string) string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// isRegular reports whether a path is a regular file. Opening a pipe could block.
-func isRegular(path string) bool {
+// IsRegular reports whether a path is a regular file. Opening a pipe could block.
+func IsRegular(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
 }

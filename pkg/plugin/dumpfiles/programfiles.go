@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles
 
 import (
 	"cmp"
@@ -46,8 +46,8 @@ type ProgramFiles struct {
 	// searchAgain is true if Collect has found an Executable without a build ID. The next call
 	// must not reuse it, because another dump can come from another program.
 	searchAgain bool
-	// forSharing is true if the files are saved for others. Those of Sysroot are then checked too.
-	forSharing bool
+	// ForSharing is true if the files are saved for others. Those of Sysroot are then checked too.
+	ForSharing bool
 	// hasSymbolPaths is true if AddSymbolPaths has added a path.
 	hasSymbolPaths bool
 	// These are results of the last Collect.
@@ -165,7 +165,7 @@ func (p *ProgramFiles) collect(ctx context.Context, info corefile.CrashInfo, loa
 		found = append(found, foundFile{m, paths[i]})
 	}
 	p.layout = p.arrange(ctx, info, found, loaded)
-	if p.forSharing { // savePrograms copies the files from their sources
+	if p.ForSharing { // SavePrograms copies the files from their sources
 		return opened
 	}
 	if err := p.layout.link(p.Links); err != nil {

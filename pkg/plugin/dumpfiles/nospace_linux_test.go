@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles_test
 
 import (
 	"maps"
@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/required"
 )
@@ -34,12 +35,12 @@ func smallDisk(t *testing.T) string {
 // It checks that the download fails, and keeps the files of the core.
 func expectOldPrograms(t *testing.T, c *clustertest.Cluster, core, variable, disk string) {
 	t.Helper()
-	want := filesIn(t, core+".files")
+	want := dumpfiles.FilesIn(t, core+".files")
 	before := os.Getenv(variable)
 	t.Setenv(variable, disk)
 	c.Expect(7, []string{"no space left", disk}, "download", "checkout", "--with-programs", "-o", c.Dir)
 	t.Setenv(variable, before)
-	if !maps.Equal(filesIn(t, core+".files"), want) {
+	if !maps.Equal(dumpfiles.FilesIn(t, core+".files"), want) {
 		t.Errorf("download changed %s.files, want the files of the first run", core)
 	}
 }
@@ -58,7 +59,7 @@ func TestFullTemporaryDirectoryKeepsThePrograms(t *testing.T) {
 		core := withPrograms(c, nil)
 		clear(c.Modules)
 		expectOldPrograms(t, c, core, "TMPDIR", smallDisk(t))
-		if got := filesIn(t, withPrograms(c, nil)+".files")["sysroot"+large.path]; got != large.stored {
+		if got := dumpfiles.FilesIn(t, withPrograms(c, nil)+".files")["sysroot"+large.path]; got != large.stored {
 			t.Errorf("with enough space, the library has %d bytes, want the %d of the cache", len(got), len(large.stored))
 		}
 	})
@@ -77,7 +78,7 @@ func TestFullCacheOfDebuginfodKeepsThePrograms(t *testing.T) {
 			c := newCluster(t)
 			c.Dump("checkout", time.Hour, clustertest.Read(t, core))
 			served := t.TempDir()
-			dir := filepath.Join(served, "buildid", BuildID(library))
+			dir := filepath.Join(served, "buildid", dumpfiles.BuildID(library))
 			required.NoError(t, os.MkdirAll(dir, 0o700))
 			stacktest.Run(t, "cp", library, filepath.Join(dir, kind))
 			if kind == "executable" {

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles
 
 import (
 	"cmp"
@@ -20,21 +20,21 @@ import (
 type Sources struct {
 	Executable  string
 	SymbolPaths []string
-	sysroot     string
+	Sysroot     string
 }
 
 // AddFlags adds the flags that set s.
 func (s *Sources) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&s.Executable, "executable", "", "path of the crashed executable on your machine")
-	f.StringVar(&s.sysroot, "sysroot", "", "directory on your machine with the files of the crashed container")
+	f.StringVar(&s.Sysroot, "sysroot", "", "directory on your machine with the files of the crashed container")
 	f.StringSliceVar(&s.SymbolPaths, "symbol-path", nil, symbols.PathHelp)
 }
 
 // ProgramFiles is like Downloader.NewProgramFiles, for files that are also searched in s. It
 // returns a usage error for a missing path, and warns about a path that does not fit.
 func (s *Sources) ProgramFiles(d *Downloader, dump *v1alpha1.CoreDump) (*ProgramFiles, error) {
-	if s.sysroot != "" {
-		if _, err := os.ReadDir(s.sysroot); err != nil {
+	if s.Sysroot != "" {
+		if _, err := os.ReadDir(s.Sysroot); err != nil {
 			fmt.Fprintf(d.App.ErrOut, "warning: --sysroot must be a directory with the files of the container: %v\n", err)
 		}
 	}
@@ -51,7 +51,7 @@ func (s *Sources) ProgramFiles(d *Downloader, dump *v1alpha1.CoreDump) (*Program
 		return nil, cli.Usagef("--symbol-path: %v", err)
 	}
 	files.Executable = executable
-	files.Sysroot = s.sysroot
+	files.Sysroot = s.Sysroot
 	return files, nil
 }
 

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles_test
 
 import (
 	"os"
@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/editor"
 	"example.io/coredump/test/required"
@@ -43,7 +44,7 @@ func TestAdviceForAStrippedGoProgramLeadsToItsLine(t *testing.T) {
 	core, _ := stacktest.Crash(t, program)
 	c := newCluster(t)
 	c.Dump("checkout", time.Hour, clustertest.Read(t, core)).Status.Summary = &v1alpha1.CrashSummary{
-		BuildID: BuildID(program), TID: 1, Frames: []v1alpha1.CrashFrame{{Function: "main.total", Address: "0x1000", Module: program}},
+		BuildID: dumpfiles.BuildID(program), TID: 1, Frames: []v1alpha1.CrashFrame{{Function: "main.total", Address: "0x1000", Module: program}},
 	}
 	withPrograms(c, []string{"add --executable=FILE", "docs/languages.md#stripped-go-programs"})
 	if strings.Contains(c.Err.String(), "--symbol-path") {

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles
 
 import (
 	"context"
@@ -67,9 +67,9 @@ func (p *ProgramFiles) find(ctx context.Context, m module, meter *fetch.Meter) (
 func (p *ProgramFiles) sysrootHas(m module) bool {
 	path := below(p.Sysroot, m.Path)
 	switch {
-	case p.Sysroot == "" || !isRegular(path):
+	case p.Sysroot == "" || !IsRegular(path):
 		return false
-	case !p.forSharing:
+	case !p.ForSharing:
 		return true
 	case m.digest != "":
 		return digestOf(path) == m.digest

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles_test
 
 import (
 	"bytes"
@@ -10,7 +10,6 @@ import (
 	"debug/elf"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"net/http"
 	"os"
@@ -25,6 +24,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/test/required"
 )
@@ -65,25 +65,6 @@ func dumpOf(c *clustertest.Cluster, age time.Duration, files ...mapped) *v1alpha
 
 var server = mapped{path: "/app/server", stored: "program"}
 
-// filesIn returns the contents of all files below a directory. It checks that they are real files,
-// and that only the user can access them.
-func filesIn(t *testing.T, dir string) map[string]string {
-	t.Helper()
-	files := map[string]string{}
-	required.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
-		info, statErr := os.Lstat(filepath.Join(dir, name))
-		switch {
-		case err != nil || statErr != nil:
-		case info.Mode() == 0o600:
-			files[name] = string(clustertest.Read(t, filepath.Join(dir, name)))
-		case info.Mode() != fs.ModeDir|0o700:
-			t.Errorf("%s has the mode %v, want a private file or directory", name, info.Mode())
-		}
-		return errors.Join(err, statErr)
-	}))
-	return files
-}
-
 // forbidCores fails the test if a command requests a part of a core.
 func forbidCores(c *clustertest.Cluster) {
 	c.Serve = func(_ http.ResponseWriter, r *http.Request) bool {
@@ -107,13 +88,13 @@ func TestProgramsAreSavedUnderAllTheirNames(t *testing.T) {
 	if !strings.Contains(c.Err.String(), paths) || !slices.Equal(c.Files(), []string{name, name + ".files"}) {
 		t.Errorf("download wrote %v and printed:\n%s%s\nwant the core, its files and:\n%s", c.Files(), &c.Out, &c.Err, paths)
 	}
-	stub := string(emptyLibrary(elf.EM_X86_64))
+	stub := string(dumpfiles.EmptyLibrary(elf.EM_X86_64))
 	want := map[string]string{
 		"executable": "program", "sysroot/bin/app": "program",
 		"sysroot/app/libblas.so.0": "blas", "sysroot/lib/libcblas.so.3": "blas", "sysroot/libblas.so.0": "blas",
 		"sysroot/usr/lib/libgone.so.1.0": stub, "sysroot/lib/libgone.so.1": stub, "sysroot/libgone.so.1.0": stub,
 	}
-	if got := filesIn(t, core+".files"); !maps.Equal(got, want) {
+	if got := dumpfiles.FilesIn(t, core+".files"); !maps.Equal(got, want) {
 		t.Errorf("saved %q, want %q", got, want)
 	}
 
@@ -122,7 +103,7 @@ func TestProgramsAreSavedUnderAllTheirNames(t *testing.T) {
 	forbidCores(c)
 	c.Modules = nil // so that the files come from the cache, which must not have changed
 	withPrograms(c, nil)
-	if got := filesIn(t, core+".files"); !maps.Equal(got, want) || len(c.Files()) != 2 {
+	if got := dumpfiles.FilesIn(t, core+".files"); !maps.Equal(got, want) || len(c.Files()) != 2 {
 		t.Errorf("the second run left %v with %q, want %q", c.Files(), got, want)
 	}
 }
@@ -143,7 +124,7 @@ func TestPathsOfTheProcessStayInTheResult(t *testing.T) {
 	core := withPrograms(c, []string{"could not be created in the sysroot"})
 	name := "cores/" + filepath.Base(core)
 	required.NoError(t, os.Chmod(outside, 0o700))
-	files := filesIn(t, outside)
+	files := dumpfiles.FilesIn(t, outside)
 	for path := range files {
 		if path != name && path != name+".files/executable" && !strings.HasPrefix(path, name+".files/sysroot/") {
 			t.Errorf("download wrote %q, want only files in the sysroot", path)
@@ -162,18 +143,18 @@ func TestFilesOfTheUserAreNotSaved(t *testing.T) {
 	c := newCluster(t)
 	home := t.TempDir()
 	sysroot := t.TempDir()
-	library := append(emptyLibrary(elf.EM_X86_64), "library"...)
+	library := append(dumpfiles.EmptyLibrary(elf.EM_X86_64), "library"...)
 	for path, content := range map[string][]byte{
-		home + "/key": []byte("secret"), home + "/tool": append(emptyLibrary(elf.EM_X86_64), "secret"...),
+		home + "/key": []byte("secret"), home + "/tool": append(dumpfiles.EmptyLibrary(elf.EM_X86_64), "secret"...),
 		sysroot + "/key": []byte("secret"), sysroot + "/core": append(corefiletest.Core(1<<16, 1), "secret"...),
-		sysroot + "/changed.so": append(emptyLibrary(elf.EM_X86_64), "secret"...), sysroot + "/own.so": library,
+		sysroot + "/changed.so": append(dumpfiles.EmptyLibrary(elf.EM_X86_64), "secret"...), sysroot + "/own.so": library,
 	} {
 		required.NoError(t, os.WriteFile(path, content, 0o600))
 	}
 	required.NoError(t, os.Symlink(home, sysroot+"/link"))
 	dumpOf(c, time.Hour, server, mapped{path: home + "/key"}, mapped{path: home + "/tool", stored: "other"}, mapped{path: "/key"},
 		mapped{path: "/core"}, mapped{path: "/link/tool"}, mapped{path: "/changed.so", stored: "crashed"}, mapped{path: "/own.so"})
-	files := filesIn(t, withPrograms(c, []string{"neither their build ID nor their SHA-256: /own.so\n"}, "--sysroot="+sysroot)+".files")
+	files := dumpfiles.FilesIn(t, withPrograms(c, []string{"neither their build ID nor their SHA-256: /own.so\n"}, "--sysroot="+sysroot)+".files")
 	for name, content := range files {
 		if strings.Contains(content, "secret") {
 			t.Errorf("%s is a file of the user", name)
@@ -188,13 +169,13 @@ func TestCoreOfModeFileSaysWhatToPass(t *testing.T) {
 	c := newCluster(t)
 	dumpOf(c, time.Hour, mapped{path: "/app/server"}, mapped{path: "/lib/libshop.so"}).Spec.Capture.Mode = v1alpha1.CaptureFile
 	core := withPrograms(c, []string{"no file for /app/server, /lib/libshop.so", "--executable=FILE", "--sysroot=DIRECTORY", "Executable: missing", " -core "})
-	if !bytes.Equal(clustertest.Read(t, core), c.Cores[c.Dumps[0].Name]) || isRegular(core+".files/executable") {
-		t.Errorf("want the core without an executable, got %v", filesIn(t, core+".files"))
+	if !bytes.Equal(clustertest.Read(t, core), c.Cores[c.Dumps[0].Name]) || dumpfiles.IsRegular(core+".files/executable") {
+		t.Errorf("want the core without an executable, got %v", dumpfiles.FilesIn(t, core+".files"))
 	}
 	program := filepath.Join(t.TempDir(), "server")
 	required.NoError(t, os.WriteFile(program, []byte("own build"), 0o755))
 	withPrograms(c, []string{"no file for /lib/libshop.so"}, "--executable="+program)
-	if got := filesIn(t, core+".files")["executable"]; got != "own build" {
+	if got := dumpfiles.FilesIn(t, core+".files")["executable"]; got != "own build" {
 		t.Errorf("the executable is %q, want the file of --executable", got)
 	}
 }
@@ -202,14 +183,14 @@ func TestCoreOfModeFileSaysWhatToPass(t *testing.T) {
 func TestPathsCanLeaveALinkedWorkingDirectory(t *testing.T) {
 	c := newCluster(t)
 	dumpOf(c, time.Hour, mapped{path: "/app/server"}, mapped{path: "/libshop.so"})
-	library := string(emptyLibrary(elf.EM_X86_64)) + "library"
+	library := string(dumpfiles.EmptyLibrary(elf.EM_X86_64)) + "library"
 	project := t.TempDir()
 	link := filepath.Join(c.Dir, "link")
 	required.NoError(t, errors.Join(os.Mkdir(project+"/src", 0o700), os.Symlink(project+"/src", link),
 		os.WriteFile(project+"/server", []byte("program"), 0o600), os.WriteFile(project+"/libshop.so", []byte(library), 0o600)))
 	t.Chdir(link)
 	c.Dir = "../cores"
-	files := filesIn(t, withPrograms(c, nil, "--executable=../server", "--sysroot=..")+".files")
+	files := dumpfiles.FilesIn(t, withPrograms(c, nil, "--executable=../server", "--sysroot=..")+".files")
 	if files["executable"] != "program" || files["sysroot/libshop.so"] != library {
 		t.Errorf("saved %q, want the files of %s", files, project)
 	}
@@ -236,7 +217,7 @@ func TestEachCoreGetsItsOwnPrograms(t *testing.T) {
 		t.Fatalf("download printed %q and wrote %q, want 4 dumps and the files of 3 cores", paths, c.Files())
 	}
 	for i, want := range []string{"new", "old", ""} {
-		if got := filesIn(t, paths[i]+".files")["executable"]; got != want {
+		if got := dumpfiles.FilesIn(t, paths[i]+".files")["executable"]; got != want {
 			t.Errorf("the executable of %s is %q, want %q", paths[i], got, want)
 		}
 	}
@@ -265,7 +246,7 @@ func TestWaitAlsoWaitsForThePrograms(t *testing.T) {
 				}
 				return requests <= 4
 			}
-			if got := filesIn(t, withPrograms(c, nil, strings.Fields(test.args)...)+".files")["executable"]; got != test.want {
+			if got := dumpfiles.FilesIn(t, withPrograms(c, nil, strings.Fields(test.args)...)+".files")["executable"]; got != test.want {
 				t.Errorf("the executable is %q, want %q:\n%s", got, test.want, &c.Err)
 			}
 		})
@@ -285,7 +266,7 @@ func TestInterruptedSearchKeepsThePrograms(t *testing.T) {
 		return ctx.Err() != nil
 	}
 	code := c.RunIn(ctx, "download", "checkout", "--with-programs", "-o", c.Dir)
-	if got := filesIn(t, core+".files")["executable"]; code != 130 || got != server.stored {
+	if got := dumpfiles.FilesIn(t, core+".files")["executable"]; code != 130 || got != server.stored {
 		t.Errorf("exit code %d and the executable %q, want 130 and the old file", code, got)
 	}
 }

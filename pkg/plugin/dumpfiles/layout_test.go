@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles
 
 import (
 	"context"
@@ -41,7 +41,7 @@ func TestFilesThatCannotBeLinkedAreCopied(t *testing.T) {
 		{"../../libcblas.so.3", library},
 	}.link(dir))
 	want := map[string]string{"app/server": "program", "lib/libblas.so.0": "blas", "libcblas.so.3": "blas"}
-	if got := filesIn(t, dir); !maps.Equal(got, want) {
+	if got := FilesIn(t, dir); !maps.Equal(got, want) {
 		t.Errorf("link wrote %q, want %q", got, want)
 	}
 }
@@ -63,7 +63,7 @@ func TestFileThatCannotBeLinkedOrCopiedCausesAWarning(t *testing.T) {
 }
 
 func TestOnlyLinuxOnTheSameArchitectureNeedsNoMultiarch(t *testing.T) {
-	d := newCluster(t).Dump("checkout", time.Hour, nil)
+	d := clustertest.New(t, nil).Dump("checkout", time.Hour, nil)
 	d.Status.Summary = &v1alpha1.CrashSummary{Architecture: "amd64"}
 	for machine, want := range map[[2]string]bool{{"linux", "amd64"}: false, {"linux", "arm64"}: true, {"windows", "amd64"}: true} {
 		if got := isForeign(d, machine[0], machine[1]); got != want {

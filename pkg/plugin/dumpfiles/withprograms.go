@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles
 
 import (
 	"context"
@@ -31,9 +31,9 @@ const (
 	sysrootName    = "sysroot"
 )
 
-// savePrograms collects the files of a downloaded core, and copies them to its own directory. It
+// SavePrograms collects the files of a downloaded core, and copies them to its own directory. It
 // prints the missing files, and how to open the result. wait limits the wait for uploads.
-func (p *ProgramFiles) savePrograms(ctx context.Context, core string, wait time.Duration) error {
+func (p *ProgramFiles) SavePrograms(ctx context.Context, core string, wait time.Duration) error {
 	core, err := userpath.Abs(core)
 	if err != nil {
 		return err

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package download
+package dumpfiles
 
 import (
 	"context"
@@ -17,10 +17,10 @@ import (
 	"example.io/coredump/pkg/util/bytesize"
 )
 
-// toMinimalFile writes the parts of a core that stack traces need to a file in a directory, and
+// ToMinimalFile writes the parts of a core that stack traces need to a file in a directory, and
 // returns its path. It never replaces a file. If the programs are copied, it keeps the file of an
 // earlier run, so that a further run can add missing programs.
-func (p *ProgramFiles) toMinimalFile(ctx context.Context, dir string) (string, error) {
+func (p *ProgramFiles) ToMinimalFile(ctx context.Context, dir string) (string, error) {
 	name, _, err := fileName(p.Dump)
 	if err != nil {
 		return "", err
@@ -28,7 +28,7 @@ func (p *ProgramFiles) toMinimalFile(ctx context.Context, dir string) (string, e
 	name += ".minimal.core"
 	path := filepath.Join(dir, name)
 	if info, err := os.Lstat(path); err == nil {
-		if p.forSharing && info.Mode().IsRegular() {
+		if p.ForSharing && info.Mode().IsRegular() {
 			return path, nil
 		}
 		return "", fmt.Errorf("create %s: file exists", path)
