@@ -8,13 +8,12 @@
 //	podstate, rollout    interpret the status of a pod, and the versions of a workload
 //	cluster              reads the records, and the objects of Kubernetes (objects)
 //	inquiry              collects the log (crashlog) and the Events of one crash or run
-//	now                  finds the workloads that fail now
+//	triage               finds the workloads that fail now
 //	answer               adds the dumps and the group, and relates a crash to what fails now
 //	facts, pages         print the answer as JSON and HTML; commands/info prints text
 //
-// The other packages serve downloads and debuggers: fetch, gdbremote, debuginfod, symbols and
-// variables. cli and apierror have what all commands share, and clustertest a fake API server for
-// their tests.
+// The other packages serve downloads and debuggers: dumpfiles, fetch, gdbremote, debuginfod,
+// symbolize and variables. cli and apierror have what all commands share.
 //
 // Where to begin a change:
 //
@@ -27,7 +26,7 @@
 //	advice for a restriction of the pod      explain/restrictions.go
 //	an exit without a record                 inquiry/runs.go
 //	when a container has recovered           podstate/health.go
-//	when a workload fails, or is linked      now/state.go, now/evidence.go, now/link.go
+//	when a workload fails, or is linked      triage/state.go, triage/evidence.go, triage/link.go
 //	when a rollout is blamed or rolled back  rollout/judge.go, rollout/advice.go
 //	what a rollout has changed               rollout/settings.go
 //	when notify sends a message              commands/notify/event.go and loops.go

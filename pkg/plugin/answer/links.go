@@ -7,7 +7,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
-	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/plugin/triage"
 )
 
 // noteOtherGroups adds the result of otherGroups to the explanation of g, or of one of its crashes.
@@ -23,7 +23,7 @@ func (r Reader) noteOtherGroups(e *explain.Explanation, g *v1alpha1.CrashGroup, 
 }
 
 // noteLink adds the result of link to the explanation of a group.
-func (r Reader) noteLink(e *explain.Explanation, s *now.State) {
+func (r Reader) noteLink(e *explain.Explanation, s *triage.State) {
 	e.Notes = append(e.Notes, r.link(s)...)
 	if c := failingCause(s); c != nil && r.LinksCause {
 		e.Cause = explain.Workload{Namespace: c.Namespace, Name: c.Workload}
@@ -31,8 +31,8 @@ func (r Reader) noteLink(e *explain.Explanation, s *now.State) {
 }
 
 // failingCause returns the cause of a state if the command info can explain it, or else nil.
-func failingCause(s *now.State) *now.State {
-	if c := s.Cause(); c != nil && c.Status == now.Failing && cluster.IsWorkloadName(c.Workload) {
+func failingCause(s *triage.State) *triage.State {
+	if c := s.Cause(); c != nil && c.Status == triage.Failing && cluster.IsWorkloadName(c.Workload) {
 		return c
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 	"example.io/coredump/pkg/util/userpath"
 )
 
@@ -27,7 +27,7 @@ type Sources struct {
 func (s *Sources) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&s.Executable, "executable", "", "path of the crashed executable on your machine")
 	f.StringVar(&s.Sysroot, "sysroot", "", "directory on your machine with the files of the crashed container")
-	f.StringSliceVar(&s.SymbolPaths, "symbol-path", nil, symbols.PathHelp)
+	f.StringSliceVar(&s.SymbolPaths, "symbol-path", nil, symbolize.PathHelp)
 }
 
 // ProgramFiles is like Downloader.NewProgramFiles, for files that are also searched in s. It

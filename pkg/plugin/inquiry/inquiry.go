@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package inquiry explains one record or one run of a container with its log and its Events, for
-// packages now and answer. A missing permission or a slow server only removes a part.
+// packages triage and answer. A missing permission or a slow server only removes a part.
 package inquiry
 
 import (

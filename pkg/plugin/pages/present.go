@@ -15,7 +15,7 @@ import (
 )
 
 // maxPresentLines limits the size of the first page. It fits the details of all workloads for which
-// package now reads logs.
+// package triage reads logs.
 const maxPresentLines = 200
 
 // Present is the result of Cluster.Present: what fails now.

@@ -14,7 +14,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/dumpfiles"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 )
 
 // These scripts define the function select, for gdb and for delve.
@@ -60,7 +60,7 @@ func (o *options) findOrigin(ctx context.Context, d *dumpfiles.Downloader, dump 
 	}
 	// In a stripped program, only the names show which functions report the error. openLocally
 	// reports the files that are missing.
-	if resolver, err := symbols.OpenPaths(d.NewFinder(), paths); err == nil && o.image == "" {
+	if resolver, err := symbolize.OpenPaths(d.NewFinder(), paths); err == nil && o.image == "" {
 		defer resolver.Close()
 		resolver.Crash(ctx, c)
 	}

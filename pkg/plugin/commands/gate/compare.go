@@ -15,7 +15,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/explain"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 )
 
 // compare describes the crashes of the rollout in a group, or returns nil if none counts. records
@@ -102,10 +102,10 @@ func (c *check) joinBuilds(addSymbols func(*v1alpha1.CrashGroup) *v1alpha1.PodCr
 	for i := range c.groups {
 		g := &c.groups[i]
 		c.stripped[g.Name] = !crash.NamesBug(g.Status.Frames)
-		keys[i] = symbols.KeyOf(g, addSymbols(g))
+		keys[i] = symbolize.KeyOf(g, addSymbols(g))
 		g.Spec.Workload = c.workload.Name // the crashes of the primary of Flagger count as its own
 	}
-	for i, joined := range symbols.JoinBuilds(c.groups, keys) {
+	for i, joined := range symbolize.JoinBuilds(c.groups, keys) {
 		if isCurrent(c.groups[i]) {
 			c.groups[i] = joined
 		}

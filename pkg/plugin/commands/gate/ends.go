@@ -17,8 +17,8 @@ import (
 	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/plugin/podstate"
+	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )
@@ -191,7 +191,7 @@ func (c *check) unreadyPod() string {
 func whyNotReady(ctx context.Context, s *cluster.Session, name string) string {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
-	state := now.Workload(ctx, s, name, "")
+	state := triage.Workload(ctx, s, name, "")
 	if state == nil || state.Reason == "" {
 		return ""
 	}

@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -31,7 +31,7 @@ type options struct {
 	failIfWorse bool
 	exitCodes   bool
 	output      string
-	symbols     symbols.Flags
+	symbols     symbolize.Flags
 }
 
 // Command returns the command gate.

@@ -17,7 +17,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/facts"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 )
 
 const long = `info shows the workloads of a namespace that fail now, each cause before its consequences. With a NAME or
@@ -49,7 +49,7 @@ as long as that is stored.`
 // options are the flags of the command info.
 type options struct {
 	filter  cluster.Filter
-	symbols symbols.Flags
+	symbols symbolize.Flags
 	output  facts.Output
 	all     bool
 

@@ -12,7 +12,7 @@ import (
 
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/words"
 )
@@ -42,7 +42,7 @@ func (o *options) overview(ctx context.Context, s *cluster.Session) error {
 	case !storage.ValidNamespace(namespace):
 		return cli.Usagef("invalid namespace %q", namespace)
 	}
-	overview, err := now.Read(ctx, s, namespace)
+	overview, err := triage.Read(ctx, s, namespace)
 	if err != nil {
 		if code := cli.ExitCode(ctx, err); code != cli.ExitForbidden && code != cli.ExitInterrupted {
 			return cli.Errorf(cli.ExitIncomplete, "%w", err)
@@ -64,10 +64,10 @@ func (o *options) overview(ctx context.Context, s *cluster.Session) error {
 }
 
 // moreCommand returns a line with the command for the first failure, or "".
-func moreCommand(a *cli.App, o *now.Overview) string {
+func moreCommand(a *cli.App, o *triage.Overview) string {
 	for _, n := range o.Namespaces {
 		for _, f := range n.Failures {
-			if f.Status == now.Failing && cluster.IsWorkloadName(f.Workload) {
+			if f.Status == triage.Failing && cluster.IsWorkloadName(f.Workload) {
 				return fmt.Sprintf("More: kubectl coredump info %s %s\n", f.Workload, a.Scope(f.Namespace))
 			}
 		}
@@ -77,7 +77,7 @@ func moreCommand(a *cli.App, o *now.Overview) string {
 
 // lastDay returns a line about the records of the last day, or "" if they are unknown. Below a
 // failure, their absence is not worth a line.
-func lastDay(a *cli.App, o *now.Overview) string {
+func lastDay(a *cli.App, o *triage.Overview) string {
 	switch {
 	case o.LastDay == nil, o.LastDay.Groups == 0 && o.Failing > 0:
 		return ""

@@ -16,7 +16,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/facts"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 )
 
 // options are the flags of the command list.
@@ -32,7 +32,7 @@ type options struct {
 	output        facts.Output
 	group         bool
 	watch         bool
-	symbols       symbols.Flags
+	symbols       symbolize.Flags
 }
 
 // lister lists crashes or crash groups.
@@ -47,7 +47,7 @@ type lister struct {
 	firstWithoutDump time.Time
 	table            *tableWriter
 	omittedColumns   *[]string // nil before the first row
-	resolver         *symbols.Resolver
+	resolver         *symbolize.Resolver
 	gaps             *cluster.Gaps
 	noted            map[string]bool // see noteOnce
 }

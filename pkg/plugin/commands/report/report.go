@@ -17,7 +17,7 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/pages"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 )
 
 const long = `report writes what is known about a crash as one HTML file, for a ticket, a colleague or a vendor. For a
@@ -43,7 +43,7 @@ type options struct {
 	filter  cluster.Filter
 	output  string
 	withLog bool
-	symbols symbols.Flags
+	symbols symbolize.Flags
 }
 
 // Command returns the command report.

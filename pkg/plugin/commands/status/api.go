@@ -19,7 +19,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/plugin/triage"
 )
 
 // checkAPI lists one record. The pods of the API server only explain the result.
@@ -51,15 +51,15 @@ func (in *installation) checkAPI(ctx context.Context) (row, error) {
 		r.add(broken, "the APIService is available, but requests fail", failure)
 	}
 	for _, d := range ofProgram(in.deployments, apiServer) {
-		p := now.Assess(d, ofProgram(in.pods, apiServer), in.now)
-		if p.Status == now.Running {
+		p := triage.Assess(d, ofProgram(in.pods, apiServer), in.now)
+		if p.Status == triage.Running {
 			continue
 		}
 		if failure != "" {
 			p.Explain(ctx, in.Session)
 		}
 		r.note(in.describe(p)...)
-		if p.Status == now.Starting && p.ReadyPods == 0 {
+		if p.Status == triage.Starting && p.ReadyPods == 0 {
 			r.verdict = starting
 		}
 	}
@@ -94,13 +94,13 @@ func try(ctx context.Context, request *rest.Request) (failure string, err error)
 // checkStore returns a row if the store of quickStart exists, and is not ready.
 func (in *installation) checkStore(ctx context.Context) (rows []row) {
 	for _, s := range ofProgram(in.statefulSets, quickStart) {
-		p := now.Assess(s, ownedBy(in.pods, s), in.now)
-		if p.Status == now.Running {
+		p := triage.Assess(s, ownedBy(in.pods, s), in.now)
+		if p.Status == triage.Running {
 			continue
 		}
 		p.Explain(ctx, in.Session)
 		r := row{"Store", starting, in.describe(p)}
-		if p.Status == now.Starting {
+		if p.Status == triage.Starting {
 			r.add(starting, "The nodes and the API need this store. Try again in a minute.")
 		} else {
 			r.add(broken, "See docs/install.md#the-store-of-quickstart")

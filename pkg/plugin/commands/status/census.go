@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/plugin/triage"
 )
 
 // eventRules contains the reasons with which even a ready node handler reports a problem. An Event
@@ -48,7 +48,7 @@ type fault struct {
 	reason string
 	nodes  []string
 	event  *corev1.Event
-	pod    now.Part
+	pod    triage.Part
 }
 
 // verdict returns ok for a note, and otherwise problem.
@@ -75,7 +75,7 @@ func (in *installation) takeCensus(d *appsv1.DaemonSet) (c census) {
 			continue
 		}
 		c.ready++
-		p := now.AssessOnNode(d, pods[n.Name], n.Status.Conditions[i].LastTransitionTime.Time, in.now)
+		p := triage.AssessOnNode(d, pods[n.Name], n.Status.Conditions[i].LastTransitionTime.Time, in.now)
 		reports := in.currentEvents(events[n.Name], pods[n.Name])
 		reportsFault := false
 		for _, reason := range cli.SortedKeys(reports) {
@@ -86,7 +86,7 @@ func (in *installation) takeCensus(d *appsv1.DaemonSet) (c census) {
 		switch {
 		case pods[n.Name] == nil:
 			c.withoutHandler = append(c.withoutHandler, n.Name)
-		case p.Status == now.Failing:
+		case p.Status == triage.Failing:
 			c.add(n.Name, fault{reason: p.Reason + p.InContainer(), pod: p})
 		case reportsFault:
 		case p.ReadyPods > 0:
@@ -113,11 +113,11 @@ func (c *census) add(node string, f fault) {
 
 // currentEvents returns the newest Event of each reason that still counts.
 func (in *installation) currentEvents(events []*corev1.Event, pods []*corev1.Pod) map[string]*corev1.Event {
-	slices.SortFunc(events, now.ByLastSeen)
+	slices.SortFunc(events, triage.ByLastSeen)
 	newest := map[string]*corev1.Event{}
 	for _, e := range events {
 		rule, known := eventRules[e.Reason]
-		if !known || in.now.Sub(now.LastSeen(e)) > rule.lifetime {
+		if !known || in.now.Sub(triage.LastSeen(e)) > rule.lifetime {
 			continue
 		}
 		if slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return isFromCurrentRun(e, p) }) {
@@ -133,7 +133,7 @@ func isFromCurrentRun(e *corev1.Event, p *corev1.Pod) bool {
 	replaced := p.DeletionTimestamp != nil || p.Status.Phase != corev1.PodRunning
 	restarted := slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
 		isHandler := c.Name == p.Spec.Containers[0].Name
-		return isHandler && c.State.Running != nil && c.State.Running.StartedAt.After(now.LastSeen(e))
+		return isHandler && c.State.Running != nil && c.State.Running.StartedAt.After(triage.LastSeen(e))
 	})
 	return !replaced && !restarted && strings.HasSuffix(e.ReportingInstance, p.Name)
 }

@@ -13,7 +13,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -31,7 +31,7 @@ func (in *installation) checkGC(ctx context.Context) row {
 	}
 	c := all[0]
 	jobs := ownedBy(in.jobs, c)
-	slices.SortStableFunc(jobs, now.NewestFirst)
+	slices.SortStableFunc(jobs, triage.NewestFirst)
 	completed := lastCompletion(jobs) // the CronJob's status can lack a Job that a user has created
 	success := duration.Later(completed, cmp.Or(c.Status.LastSuccessfulTime, &metav1.Time{}).Time)
 	r := row{name: "gc"}
@@ -53,11 +53,11 @@ func (in *installation) checkGC(ctx context.Context) row {
 	// A failed Job can outlive a later one that has succeeded.
 	superseded := len(jobs) > 0 && success.After(duration.Later(completed, jobs[0].CreationTimestamp.Time))
 	if len(jobs) > 0 && jobs[0].Status.CompletionTime == nil && !superseded {
-		if p := now.Assess(jobs[0], ownedBy(in.pods, jobs[0]), in.now); p.Status != now.Running {
+		if p := triage.Assess(jobs[0], ownedBy(in.pods, jobs[0]), in.now); p.Status != triage.Running {
 			p.Explain(ctx, in.Session)
 			p.Workload = "job/" + jobs[0].Name // not the name of the CronJob, which has no log
 			r.note(in.describe(p)...)
-			if p.Status == now.Failing {
+			if p.Status == triage.Failing {
 				r.verdict = problem
 			}
 		}

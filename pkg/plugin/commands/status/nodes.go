@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -68,10 +68,10 @@ func (in *installation) explainMissing(ctx context.Context, r *row, sets []*apps
 	var lacking row // about the DaemonSets that lack pods
 	for _, d := range sets {
 		if wanted := d.Status.DesiredNumberScheduled + d.Status.NumberMisscheduled; len(ownedBy(in.pods, d)) < int(wanted) {
-			p := now.Assess(d, nil, in.now)
+			p := triage.Assess(d, nil, in.now)
 			p.Explain(ctx, in.Session)
 			lacking.add(starting, in.describe(p)...)
-			if p.Status == now.Failing {
+			if p.Status == triage.Failing {
 				lacking.add(problem, see(handlerSection))
 			}
 		}
@@ -110,7 +110,7 @@ func (in *installation) describeFault(ctx context.Context, f *fault) []string {
 		heading = "Note for " + heading
 	}
 	if e := f.event; e != nil {
-		quote := fmt.Sprintf("  Event of %s, %s: %s", f.nodes[0], in.ago(now.LastSeen(e)), e.Message)
+		quote := fmt.Sprintf("  Event of %s, %s: %s", f.nodes[0], in.ago(triage.LastSeen(e)), e.Message)
 		return []string{heading + cli.Enclose(" ", eventRules[e.Reason].advice, ""), quote}
 	}
 	return []string{heading + " " + see(handlerSection), in.quotePod(ctx, f)}

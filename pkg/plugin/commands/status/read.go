@@ -70,7 +70,7 @@ func read(ctx context.Context, s *cluster.Session) (*installation, error) {
 	g.Go(list(ctx, "StatefulSets", &in.statefulSets, own.StatefulSets))
 	g.Go(list(ctx, "CronJobs", &in.cronJobs, own.CronJobs))
 	g.Go(list(ctx, "Jobs", &in.jobs, own.Jobs))
-	g.Go(list(ctx, "Events", new([]*corev1.Event), own.Warnings)) // the session keeps them for package now
+	g.Go(list(ctx, "Events", new([]*corev1.Event), own.Warnings)) // the session keeps them for package triage
 	g.Go(list(ctx, "the Events of nodes", &in.nodeEvents, s.Objects(metav1.NamespaceDefault).Warnings))
 	err = g.Wait()
 	in.now = s.Now()

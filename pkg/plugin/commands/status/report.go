@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/now"
+	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -35,7 +35,7 @@ var wording = [...]struct{ word, sentence string }{
 	broken:   {"FAILS", "does not work."},
 }
 
-// maxLine limits the bytes of a line. It exceeds a quote of now.Part with the name of its pod.
+// maxLine limits the bytes of a line. It exceeds a quote of triage.Part with the name of its pod.
 const maxLine = 2300
 
 // row is the result for one program. Its first line is the summary. Lines can contain any text, and
@@ -85,7 +85,7 @@ func printLine(w io.Writer, prefix, line string) {
 }
 
 // describe returns a line with the state of a workload, and one with its best quote.
-func (in *installation) describe(p now.Part) []string {
+func (in *installation) describe(p triage.Part) []string {
 	return []string{p.Workload + p.InContainer() + ": " + p.Summary(in.now), cli.Enclose("  ", cmp.Or(p.Quotes...), "")}
 }
 

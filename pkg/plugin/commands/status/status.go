@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package status contains the command status, which says whether the installation works. nodes.go,
-// api.go and gc.go each return a row of the report. Package now decides whether a pod fails.
+// api.go and gc.go each return a row of the report. Package triage decides whether a pod fails.
 package status
 
 import (

@@ -19,9 +19,9 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
-	"example.io/coredump/pkg/plugin/now"
 	"example.io/coredump/pkg/plugin/pages"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
+	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -30,7 +30,7 @@ import (
 const extraTimeout = 3 * time.Second
 
 // groupsTimeout is shorter in tests.
-var groupsTimeout = now.GroupsTimeout
+var groupsTimeout = triage.GroupsTimeout
 
 // shownFiles are the files of a crash context that pages show, in their order.
 var shownFiles = []string{contextarchive.PodFile, contextarchive.ContainerFile}
@@ -40,7 +40,7 @@ type data struct {
 	*cluster.Session
 	scope   string         // namespace; empty for all namespaces
 	target  cluster.Target // limits the first page
-	symbols *symbols.Resolver
+	symbols *symbolize.Resolver
 }
 
 var _ pages.Cluster = (*data)(nil)
@@ -86,8 +86,8 @@ func (d *data) showsAll() bool { return d.target.Name()+d.target.Labels == "" }
 
 // Present implements pages.Cluster.
 func (d *data) Present(ctx context.Context, groups []v1alpha1.CrashGroup) pages.Present {
-	only := now.Selection{Name: d.target.Name(), Labels: d.target.Labels}
-	o, err := now.ReadWithGroups(ctx, d.Session, d.scope, only, groups)
+	only := triage.Selection{Name: d.target.Name(), Labels: d.target.Labels}
+	o, err := triage.ReadWithGroups(ctx, d.Session, d.scope, only, groups)
 	if err != nil {
 		return pages.Present{Problem: "What fails now is unknown: " + cli.Message(err)}
 	}

@@ -18,7 +18,7 @@ import (
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/clustertest"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/test/required"
@@ -123,7 +123,7 @@ func TestPagesHaveSymbols(t *testing.T) {
 	c := clustertest.New(t, Command)
 	program := stacktest.Build(t, 1)
 	stripped := c.CrashStripped("checkout", "v1", time.Hour, program, "parse")
-	var flags symbols.Flags
+	var flags symbolize.Flags
 	set := Command(c.App()).Flags()
 	if set.Lookup("symbol-path") == nil {
 		t.Error("ui lacks --symbol-path")

@@ -16,12 +16,12 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/clustertest"
 	"example.io/coredump/pkg/plugin/pages"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 )
 
 func TestFirstPageNeedsFewRequestsInSequence(t *testing.T) {
 	page := httptest.NewRecorder()
-	var flags symbols.Flags
+	var flags symbolize.Flags
 	// This is ui without its listener, for which package synctest cannot wait.
 	run := func(ctx context.Context, s *cluster.Session, _ []string) error {
 		resolver, err := flags.Open(s.App.ErrOut, "")

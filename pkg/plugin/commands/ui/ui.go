@@ -22,14 +22,14 @@ import (
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/pages"
-	"example.io/coredump/pkg/plugin/symbols"
+	"example.io/coredump/pkg/plugin/symbolize"
 )
 
 // options are the flags of the command ui.
 type options struct {
 	allNamespaces, noBrowser bool
 	filter                   cluster.Filter
-	symbols                  symbols.Flags
+	symbols                  symbolize.Flags
 }
 
 // Command returns the command ui.

@@ -1,9 +1,9 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package symbols adds the functions and lines of stripped programs to crashes and crash groups,
+// Package symbolize adds the functions and lines of stripped programs to crashes and crash groups,
 // for all commands that show stacks. A command adds Flags, and opens a Resolver with them.
-package symbols
+package symbolize
 
 import (
 	"context"

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package now finds the workloads that fail now, and puts causes before their consequences. It
+// Package triage finds the workloads that fail now, and puts causes before their consequences. It
 // needs only the role view, and uses the records of crashes if the cluster has them.
 //
 // Read returns the Overview of a namespace, Workload the State of one workload, and Assess that of
@@ -15,7 +15,7 @@
 //   - A request that fails removes only its part of the answer. Only the pods are required.
 //
 // The JSON names are a part of the interface of the plugin.
-package now
+package triage
 
 import (
 	"cmp"
