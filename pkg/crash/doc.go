@@ -50,7 +50,7 @@
 //	the level or meaning of a log line       pkg/stacktrace/logline; its roles determine groups
 //	when a logged trace is the cause         pkg/stacktrace/logtrace/logged.go
 //	evidence about an exit                   podexit/evidence.go
-//	which exit a core explains               join.go, podexit/core.go
+//	which exit a core explains               crashrun/join.go, podexit/core.go
 //	which exit a core file explains          pkg/node/decide/join.go
 //	the cause of an OOM kill, and advice     memory/kill.go, memory/blame.go, memory/next.go
 //	the Python variable that holds memory    pkg/stacktrace/language/python/heap.go

@@ -18,7 +18,7 @@
 // Where to begin a change:
 //
 //	a new source of facts about a crash      explain/evidence.go
-//	which failure of a run has the title     podstate/join.go, and join.go in pkg/crash
+//	which failure of a run has the title     podstate/join.go, pkg/crash/crashrun
 //	the timeline of a run                    inquiry/course.go, explain/timeline.go
 //	which log is shown                       cluster/logs.go
 //	which heap dump or file is offered       explain/offer.go

@@ -13,6 +13,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/util/bytesize"
 )
 
@@ -118,7 +119,7 @@ func Reason(spec *v1alpha1.CoreDumpSpec, s *v1alpha1.CrashSummary) string {
 func core(c podCrash) any {
 	switch s := c.Status.Core; {
 	case s.State == v1alpha1.CoreStored:
-		return coreSize(s.Size, crash.IsTruncated(c))
+		return coreSize(s.Size, crashrun.IsTruncated(c))
 	case s.State == v1alpha1.CorePending:
 		return "pending"
 	case s.Reason == "":

@@ -13,6 +13,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
@@ -161,7 +162,7 @@ func (h *Handler) lastDump(exit *exits.Exit) (last time.Time, err error) {
 	if exit.Ending == v1alpha1.EndingWorkerKilled {
 		return last, nil
 	}
-	recent := func(at time.Time) bool { return crash.SoonAfterDump(at, exit.Finished) }
+	recent := func(at time.Time) bool { return crashrun.SoonAfterDump(at, exit.Finished) }
 	bySignal := crash.ExitSignal(exit.Code).Fatal()
 	use := exit.Identity.Exec
 	// In this order, an entry cannot be missed: noteCrash precedes its removal.

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/node/dumpdir"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/publish"
@@ -37,7 +38,7 @@ import (
 
 const (
 	// exitWait is the time for which a new core file waits for an exit.
-	exitWait = crash.ExitAfterDump
+	exitWait = crashrun.ExitAfterDump
 	// verdictWait is the longest time for which a core file waits for the verdict about an exit,
 	// which needs kube-apiserver.
 	verdictWait = time.Minute
@@ -94,7 +95,7 @@ func (h *Handler) claimBeforeVerdict(ctx context.Context, j *job) {
 // an error, a later call can find further ones.
 func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
 	e := j.Exit
-	from := duration.Later(e.Created, e.Finished.Add(-crash.ExitAfterDump))
+	from := duration.Later(e.Created, e.Finished.Add(-crashrun.ExitAfterDump))
 	wanted := func(id string, finished time.Time) bool {
 		own := e.Join != nil && e.Join.FileID == id
 		free := own || !h.opts.Exits.IsJoined(id)

@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 )
 
 // nodeExits is like exits, but adds no record if a node would let the core stand for the end.
@@ -18,7 +19,7 @@ func (l doubleLoop) nodeExits(first, last int) {
 	e, _ := l.evidence(first)
 	p := &l.Crashes[0].Spec.Process
 	dumped := startOfRun(first).Add(time.Duration(l.coreAt)*time.Second + time.Duration(p.DumpMilliseconds)*time.Millisecond)
-	if crash.SoonAfterDump(dumped, e.Finished) && (!crash.IsIncidental(p) || crash.ExitSignal(e.Code).Fatal()) {
+	if crashrun.SoonAfterDump(dumped, e.Finished) && (!crashrun.IsIncidental(p) || crash.ExitSignal(e.Code).Fatal()) {
 		e.Dumped = true
 		e.DumpTime = dumped
 	}

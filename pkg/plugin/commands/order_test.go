@@ -16,7 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/plugin/podstate"
@@ -133,7 +133,7 @@ func (r randomRun) play(t *testing.T) (l doubleLoop, hasExit bool) {
 		e.SetLog(text, lastwords.Trace(text, e.Finished))
 		e.Events = podexit.ReadEvents(&e.Run, "app", l.Events)
 		e.Others.Previous = previous
-		if dumped := startOfRun(n).Add(time.Duration(r.core) * time.Second); r.core > 0 && crash.SoonAfterDump(dumped, e.Finished) {
+		if dumped := startOfRun(n).Add(time.Duration(r.core) * time.Second); r.core > 0 && crashrun.SoonAfterDump(dumped, e.Finished) {
 			e.Dumped = true
 			e.DumpTime = dumped
 		}

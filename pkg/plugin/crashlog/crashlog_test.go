@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/crash/lastwords"
 )
 
@@ -32,7 +32,7 @@ func TestFailedProbeDoesNotHideTheLog(t *testing.T) {
 	const probe = "Startup probe failed: 503"
 	exit := &v1alpha1.ContainerExit{Ending: v1alpha1.EndingStartupProbe}
 	finished, _ := time.Parse(time.RFC3339Nano, strings.TrimSpace(stamp))
-	run := crash.End{Finished: finished, Kill: exit.Ending}
+	run := crashrun.End{Finished: finished, Kill: exit.Ending}
 	for text, want := range map[string]string{
 		"a\nb\nwaiting for postgres": "kubelet: " + probe + "|end of the log: waiting for postgres",
 		probe:                        "kubelet: " + probe, // nodes store this instead of an empty log
@@ -92,7 +92,7 @@ func TestExcerptOfAKillHasTheLinesBeforeTheStop(t *testing.T) {
 				probe.StopSeconds = &c.stop
 			}
 			end := start.Add(100 * time.Second)
-			run := crash.End{Started: start, Finished: end, Code: 143, Kill: probe.Type, Stop: crash.StopOf(probe, end)}
+			run := crashrun.End{Started: start, Finished: end, Code: 143, Kill: probe.Type, Stop: crashrun.StopOf(probe, end)}
 			lines := OfExit(&v1alpha1.ContainerExit{Ending: probe.Type}, log, lastwords.Words{}).InRun("pod", run).Lines()
 			if got := strings.Join(lines, "|"); got != c.want {
 				t.Errorf("the excerpt is %q, want %q", got, c.want)

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/duration"
@@ -24,7 +24,7 @@ const lastBeforeKill = 2
 // before the kill, and then the last line before the kill, which often says what the program was
 // waiting for. Either can be the cause. It also has an uncaught error that does not explain the
 // exit code.
-func (l Log) InRun(podUID string, run crash.End) Log {
+func (l Log) InRun(podUID string, run crashrun.End) Log {
 	l.PodUID = podUID
 	l.Run = run
 	if run.Kill == "" && !lastwords.IsStopCode(run.Code) {
@@ -85,7 +85,7 @@ func present(lines ...Line) []Line {
 }
 
 // IsFrom reports whether Text is the whole end of a run in a pod.
-func (l Log) IsFrom(podUID string, run crash.End) bool {
+func (l Log) IsFrom(podUID string, run crashrun.End) bool {
 	return !run.Finished.IsZero() && l.PodUID == podUID && l.Run.Finished.Equal(run.Finished)
 }
 

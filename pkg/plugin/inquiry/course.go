@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/crash/text"
@@ -64,7 +65,7 @@ func (r Reader) AddCourse(ctx context.Context, to *explain.Evidence, c *v1alpha1
 // otherKills returns a sentence about the kills by a probe in the Events of a container, or "" if
 // the run of a crash is known to have one. The kubelet omits those Events late in a loop, so the
 // sentence does not say how this run has ended. course can be nil.
-func (r Reader) otherKills(ctx context.Context, course *crash.Course, c *v1alpha1.PodCrash) string {
+func (r Reader) otherKills(ctx context.Context, course *crashrun.Course, c *v1alpha1.PodCrash) string {
 	if course != nil && course.Killed() && course.Kill != v1alpha1.EndingKubelet {
 		return ""
 	}
@@ -95,7 +96,7 @@ func with(records []v1alpha1.PodCrash, c *v1alpha1.PodCrash) []v1alpha1.PodCrash
 }
 
 // exitOf returns the record of the exit that belongs to a crash, or nil.
-func exitOf(c *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha1.PodCrash) *v1alpha1.PodCrash {
+func exitOf(c *v1alpha1.PodCrash, pair crashrun.Pair, records []v1alpha1.PodCrash) *v1alpha1.PodCrash {
 	if c.Spec.Process.Exit != nil {
 		return c
 	}
@@ -104,7 +105,7 @@ func exitOf(c *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha1.PodCrash) 
 	}
 	for i, other := range records { // an OOM kill is in no pair
 		exit := other.Spec.Process.Exit
-		if exit != nil && exit.Ending != v1alpha1.EndingWorkerKilled && crash.SameRun(other.Spec.ContainerID, c.Spec.ContainerID) {
+		if exit != nil && exit.Ending != v1alpha1.EndingWorkerKilled && crashrun.SameRun(other.Spec.ContainerID, c.Spec.ContainerID) {
 			return &records[i]
 		}
 	}
@@ -115,8 +116,8 @@ func exitOf(c *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha1.PodCrash) 
 // The runs of a loop are alike, so it prefers the one that has written the log, which can be nil,
 // and then the one of which the record has the times. That run must have the core of the answer,
 // unless it is a kill that the answer explains without the core.
-func courseOfExit(c, exit *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha1.PodCrash, log *crashlog.Log) *crash.Course {
-	ends := []crash.End{crash.RecordedEnd(exit, exit.Spec.Process.Time.Time)}
+func courseOfExit(c, exit *v1alpha1.PodCrash, pair crashrun.Pair, records []v1alpha1.PodCrash, log *crashlog.Log) *crashrun.Course {
+	ends := []crashrun.End{crashrun.RecordedEnd(exit, exit.Spec.Process.Time.Time)}
 	if log != nil && log.IsFrom(exit.Spec.PodUID, log.Run) {
 		ends = slices.Insert(ends, 0, log.Run)
 	}
@@ -124,23 +125,23 @@ func courseOfExit(c, exit *v1alpha1.PodCrash, pair crash.Pair, records []v1alpha
 	if c != exit {
 		core = c
 	}
-	var course *crash.Course
+	var course *crashrun.Course
 	for _, end := range ends {
-		course = crash.CourseOf(end, recordOf(end, exit, records), records)
+		course = crashrun.CourseOf(end, recordOf(end, exit, records), records)
 		explainsKill := c == exit && course.Killed()
 		if core == nil || explainsKill || course.CoresLike(core) != nil {
 			return course
 		}
 	}
 	if pair.Core != nil {
-		course = crash.CourseOf(pair.End, exit, records)
+		course = crashrun.CourseOf(pair.End, exit, records)
 		course.Estimated = true
 	}
 	return course
 }
 
 // recordOf returns the record of an exit that begins with an end, or else like.
-func recordOf(end crash.End, like *v1alpha1.PodCrash, records []v1alpha1.PodCrash) *v1alpha1.PodCrash {
+func recordOf(end crashrun.End, like *v1alpha1.PodCrash, records []v1alpha1.PodCrash) *v1alpha1.PodCrash {
 	for i, c := range records {
 		if c.Spec.Process.Time.Time.Equal(end.Finished) && crash.GroupSignature(&c) == crash.GroupSignature(like) {
 			return &records[i]
@@ -157,7 +158,7 @@ func (r Reader) addCourseOfCore(ctx context.Context, to *explain.Evidence, c *v1
 		if run.Terminated == nil || run.Lost() {
 			continue
 		}
-		course := crash.CourseOf(run.End(podexit.Events{}), nil, records)
+		course := crashrun.CourseOf(run.End(podexit.Events{}), nil, records)
 		if course.CrashTime(c).IsZero() {
 			continue
 		}
@@ -185,14 +186,14 @@ func (r Reader) addCourseOfRun(
 	}
 	if hidesStop := run.DumpsCore() && end.Stop.Time.IsZero(); hidesStop { // the kill is only a guess
 		end.Kill = ""
-		end.Stop = crash.Stop{}
+		end.Stop = crashrun.Stop{}
 	}
 	exit := ended.Record
-	endsWithCore := func(core v1alpha1.PodCrash) bool { return run.JoinEnd(end, &core, r.Now()) == crash.OwnRun }
+	endsWithCore := func(core v1alpha1.PodCrash) bool { return run.JoinEnd(end, &core, r.Now()) == crashrun.OwnRun }
 	if !ended.verdict.IsCrash() || end.CanFollowCore() && slices.ContainsFunc(records, endsWithCore) {
 		exit = nil
 	}
-	if course := crash.CourseOf(end, exit, records); course.Killed() || course.HasTwoFailures() {
+	if course := crashrun.CourseOf(end, exit, records); course.Killed() || course.HasTwoFailures() {
 		to.Course = course
 		to.ExitLog = ended.Log
 		to.ProbeBefore = end.ProbeBefore(c)
@@ -214,7 +215,7 @@ func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1
 		return
 	}
 	records := with(r.RecordsAround(ctx, c), c)
-	crashed, first := crash.FirstAfter(records, kill.Time)
+	crashed, first := crashrun.FirstAfter(records, kill.Time)
 	sameGroup := first != nil && crash.GroupSignature(first) == crash.GroupSignature(c)
 	if !sameGroup || kill.Time.Before(r.earliestStop(ctx, c, crashed)) {
 		return
@@ -223,9 +224,9 @@ func (r Reader) addCourseOfKill(ctx context.Context, to *explain.Evidence, c *v1
 	if inherits := omitted && endWithCores(runs, records, kill.Time); last.After(crashed) && !inherits {
 		return
 	}
-	stop := crash.Stop{Probe: kill.Ending, Time: kill.Time, Threshold: roleIn(runs).Timing(kill.Ending).Threshold}
-	end := crash.End{Started: kill.Time, Finished: crashed, Code: crash.UnknownCode, Forced: true, Kill: kill.Ending, Stop: stop}
-	to.Course = crash.CourseOf(end, nil, records)
+	stop := crashrun.Stop{Probe: kill.Ending, Time: kill.Time, Threshold: roleIn(runs).Timing(kill.Ending).Threshold}
+	end := crashrun.End{Started: kill.Time, Finished: crashed, Code: crashrun.UnknownCode, Forced: true, Kill: kill.Ending, Stop: stop}
+	to.Course = crashrun.CourseOf(end, nil, records)
 	to.Course.Estimated = true
 	to.ProbeBefore = end.ProbeBefore(first)
 }
@@ -281,7 +282,7 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 		return
 	}
 	run := &podexit.Run{Started: course.Started, Finished: course.Finished}
-	if course.Code == crash.UnknownCode { // the last failure precedes the kill
+	if course.Code == crashrun.UnknownCode { // the last failure precedes the kill
 		run.Started = course.Stop.Time.Add(-usualGrace)
 	}
 	events := r.events(ctx, c.Namespace, c.Spec.PodUID, c.Spec.ContainerName, run, io.Discard)
@@ -289,7 +290,7 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 	isStop := events.Probe != "" && (!events.Implied || events.Failing || course.Killed())
 	if isStop && course.Stop.Time.IsZero() && !course.Estimated {
 		runs, _ := r.RunsAround(ctx, c)
-		course.Stop = crash.Stop{Probe: events.Probe, Time: events.Stop, Threshold: roleIn(runs).Timing(events.Probe).Threshold}
+		course.Stop = crashrun.Stop{Probe: events.Probe, Time: events.Stop, Threshold: roleIn(runs).Timing(events.Probe).Threshold}
 	}
 	if needsOutput && course.Killed() && events.Output != "" {
 		output := lastwords.Words{Lines: events.OutputLines()}
@@ -298,7 +299,7 @@ func (r Reader) addStop(ctx context.Context, to *explain.Evidence, c *v1alpha1.P
 }
 
 // canHaveStop reports whether a probe has ended a run, or can have preceded its uncaught error.
-func canHaveStop(course *crash.Course) bool {
+func canHaveStop(course *crashrun.Course) bool {
 	exit := course.Exit
 	uncaught := exit != nil && crash.IsUncaught(exit) && !exit.Spec.Process.DuringStop()
 	return course.Kill.ByProbe() || course.Stop.Probe != "" || uncaught && course.Kill == ""

@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -50,7 +51,7 @@ func (r *reader) findChildCrash(ctx context.Context, w *workload, run *inquiry.R
 // probeBefore returns explain.Evidence.ProbeBefore for a record of a workload, which can be nil. It
 // sends requests only for a core in a container with a probe.
 func (r *reader) probeBefore(ctx context.Context, w *workload, c *v1alpha1.PodCrash) v1alpha1.Ending {
-	if c == nil || !crash.IsCoreCrash(c) || podexit.RoleOf(w.finding.pod, c.Spec.ContainerName).ProbeAfter == 0 {
+	if c == nil || !crashrun.IsCoreCrash(c) || podexit.RoleOf(w.finding.pod, c.Spec.ContainerName).ProbeAfter == 0 {
 		return ""
 	}
 	var evidence explain.Evidence
@@ -66,7 +67,7 @@ func otherFailure(child cluster.ChildCrash, title string, run *podstate.Run) str
 		when = ", " + duration.Words(run.EndTime().Sub(at)) + " before the exit"
 	}
 	how := " after the crash"
-	if child.Join == crash.Repeat {
+	if child.Join == crashrun.Repeat {
 		how = ", probably after the same crash"
 	}
 	if child.Exit != nil { // late in a loop, only the record names the probe
@@ -87,7 +88,7 @@ func (s *State) AlsoCrashes(c *v1alpha1.PodCrash) bool {
 	if s.child.InGroupOf(c) {
 		return !s.child.Explains()
 	}
-	return s.Crashes && s.Container == c.Spec.ContainerName && crash.IsIncidental(&c.Spec.Process)
+	return s.Crashes && s.Container == c.Spec.ContainerName && crashrun.IsIncidental(&c.Spec.Process)
 }
 
 // ParentQuotes returns the error in the log of a container that has ended after the crash of a

@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -168,7 +169,7 @@ func isOwnedBy(c *v1alpha1.PodCrash, uid types.UID) bool {
 func runningPod(pods []*corev1.Pod, c *v1alpha1.PodCrash) *corev1.Pod {
 	for _, p := range pods {
 		for _, run := range podstate.RunsOf(p) {
-			if run.Running != nil && p.DeletionTimestamp == nil && crash.SameRun(run.ID, c.Spec.ContainerID) {
+			if run.Running != nil && p.DeletionTimestamp == nil && crashrun.SameRun(run.ID, c.Spec.ContainerID) {
 				return p
 			}
 		}

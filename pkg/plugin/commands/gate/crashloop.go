@@ -67,7 +67,7 @@ func (c *check) findLoops() (found []Loop) {
 }
 
 // groupOf returns the group of the newest record with the exit code of an end, or "". A recent core
-// stands in for that record, because a wrapper can change the code. crash.End.Join is too strict
+// stands in for that record, because a wrapper can change the code. crashrun.End.Join is too strict
 // here: a loop without a group fails the gate, and older nodes do not record how long a dump took.
 func (c *check) groupOf(pod string, e *end) string {
 	var same, wrapped []*v1alpha1.PodCrash

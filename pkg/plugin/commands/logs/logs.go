@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashrun"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/crashlog"
@@ -116,7 +116,7 @@ func (o *options) find(ctx context.Context, s *cluster.Session, args []string) (
 // with its crash. anyRun also accepts another run of the loop that has had both failures. c can be
 // nil.
 func logOfExit(ctx context.Context, s *cluster.Session, c *v1alpha1.PodCrash, anyRun bool) (log crashlog.Log, ok bool) {
-	if c == nil || !crash.IsCoreCrash(c) {
+	if c == nil || !crashrun.IsCoreCrash(c) {
 		return log, false
 	}
 	s = s.ForAnswer() // several steps need the pod and its Events

@@ -1,13 +1,14 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package crash
+package crashrun
 
 import (
 	"slices"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -68,7 +69,7 @@ func CourseOf(end End, exit *v1alpha1.PodCrash, records []v1alpha1.PodCrash) *Co
 // CoresLike returns the element of Cores with the group of a record, or nil.
 func (c *Course) CoresLike(record *v1alpha1.PodCrash) *Cores {
 	for i := range c.Cores {
-		if GroupSignature(c.Cores[i].Record) == GroupSignature(record) {
+		if crash.GroupSignature(c.Cores[i].Record) == crash.GroupSignature(record) {
 			return &c.Cores[i]
 		}
 	}

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package crash
+package crashrun
 
 import (
 	"path"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 )
 
 // ExitAfterDump is the time from the end of a dump within which the exit of its container belongs
@@ -72,7 +73,7 @@ type End struct {
 
 // CanFollowCore reports whether the record of a core can stand for the end. None stands for a kill,
 // unless the exit code shows that a signal with a core came first, or was the stop signal.
-func (e End) CanFollowCore() bool { return !e.Forced || ExitSignal(e.Code).Fatal() }
+func (e End) CanFollowCore() bool { return !e.Forced || crash.ExitSignal(e.Code).Fatal() }
 
 // CanJoin reports whether Join can relate any core to the end.
 func (e End) CanJoin() bool { return e.CanFollowCore() || e.Kill != "" }
@@ -103,7 +104,7 @@ func (e End) Join(c *v1alpha1.PodCrash, repeatsWait bool, now time.Time) Join {
 	switch {
 	case e.includes(c):
 		return e.joinInRun(c, c.LastTime())
-	case hasOtherCause && repeatsWait && p.PID != 1 && !ExitSignal(e.Code).Fatal():
+	case hasOtherCause && repeatsWait && p.PID != 1 && !crash.ExitSignal(e.Code).Fatal():
 		return Beside
 	case !e.CanFollowCore(), !e.canRepeat(p):
 	case c.LastTime().After(e.Finished):
@@ -128,7 +129,7 @@ func (e End) joinInRun(c *v1alpha1.PodCrash, at time.Time) Join {
 	hadWorked := at.Sub(e.Started) > helperTime && !e.NeverReady
 	noticed := survived <= probeTime && !e.Stop.PassedSince(dumped)
 	switch {
-	case !e.CanJoin(), ExitSignal(e.Code).Fatal():
+	case !e.CanJoin(), crash.ExitSignal(e.Code).Fatal():
 	case IsIncidental(p):
 		return Beside
 	case e.Kill != "" && (endsInDump || e.Stop.Precedes(at)):
@@ -196,8 +197,8 @@ func (e End) includesAt(c *v1alpha1.PodCrash, at time.Time) bool {
 // canRepeat reports whether the exit code fits the crash of a process in another run. The first
 // process has no parent that could change the code, and another signal suggests another cause.
 func (e End) canRepeat(p *v1alpha1.Process) bool {
-	fromParent := p.PID != 1 && !IsSignal(e.Code)
-	return fromParent || e.Code == ExitCode(p)
+	fromParent := p.PID != 1 && !crash.IsSignal(e.Code)
+	return fromParent || e.Code == crash.ExitCode(p)
 }
 
 // LastCrash returns the record with the last crash of a workload, including repeats, or nil. Within

@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package crash
+package crashrun
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -86,9 +87,9 @@ func (p Pair) weight() int {
 
 // groupMembers returns the records that have the group of a crash.
 func groupMembers(c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) (members []*v1alpha1.PodCrash) {
-	group := GroupSignature(c)
+	group := crash.GroupSignature(c)
 	for i := range records {
-		if r := &records[i]; r.Spec.Process.HasGroup() && GroupSignature(r) == group {
+		if r := &records[i]; r.Spec.Process.HasGroup() && crash.GroupSignature(r) == group {
 			members = append(members, r)
 		}
 	}
@@ -135,7 +136,7 @@ func pairUntil(a, b *v1alpha1.PodCrash, until time.Time) Pair {
 // a time, so they get the other facts of the first run.
 func recordedEnds(c *v1alpha1.PodCrash) (ends []End) {
 	exit := c.Spec.Process.Exit
-	if exit == nil || exit.StartTime == nil || ExitSignal(exit.Code).Fatal() || KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory {
+	if exit == nil || exit.StartTime == nil || crash.ExitSignal(exit.Code).Fatal() || crash.KindOf("", c.Status.Summary) == v1alpha1.ErrorOutOfMemory {
 		return nil
 	}
 	for _, at := range crashTimes(c) {
