@@ -15,7 +15,7 @@
 //
 // The rule determines which crashes share a group. Its first version is frozen in package
 // firstrule. Five further packages use the results: crashgroup counts the crashes of each group,
-// timeline relates them to versions, crashloop finds the beginning of a loop, table defines the
+// crashversion relates them to versions, crashloop finds the beginning of a loop, table defines the
 // columns of lists, and memory explains the memory usage before an OOM kill. Package lastwords
 // chooses the lines of a log that say why, and the class of their error. Package podexit explains
 // an exit from what Kubernetes knows about it, and optout reads whether a pod may be recorded.
@@ -56,7 +56,7 @@
 //	the Python variable that holds memory    pkg/stacktrace/language/python/heap.go
 //	the Java field that holds memory         pkg/stacktrace/hprof; its name is in label.go
 //	when a crash loop has begun              crashloop/series.go
-//	a version's name, or a known crash       timeline/names.go, timeline/known.go
+//	a version's name, or a known crash       crashversion/names.go and known.go
 //	what a shortened record keeps            finish.go
 //	the frame at which debug opens           cause.go
 //	a column of a table                      table/columns.go

@@ -8,20 +8,20 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 )
 
 func TestAssess(t *testing.T) {
-	versions := func(v1, v2 bool) []timeline.Version {
-		return []timeline.Version{{Revision: "v1", Created: noon.Add(-40 * day), Running: v1}, {Revision: "v2", Created: noon.Add(-time.Minute), Running: v2}}
+	versions := func(v1, v2 bool) []crashversion.Version {
+		return []crashversion.Version{{Revision: "v1", Created: noon.Add(-40 * day), Running: v1}, {Revision: "v2", Created: noon.Add(-time.Minute), Running: v2}}
 	}
-	rollback := []timeline.Version{{Revision: "v0", Created: noon.Add(-50 * day), Running: true}, versions(false, false)[0]}
+	rollback := []crashversion.Version{{Revision: "v0", Created: noon.Add(-50 * day), Running: true}, versions(false, false)[0]}
 	uncertain := versions(true, true)
 	uncertain[0].Uncertain = true
 	for _, c := range []struct {
 		name, function string
 		first, last    time.Duration // ages of the crashes in v1
-		known          []timeline.Version
+		known          []crashversion.Version
 		want, present  string
 	}{
 		{"loop", "parse", time.Hour, 5 * time.Minute, nil, "recent: new, only in v1", ""},

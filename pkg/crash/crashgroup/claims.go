@@ -11,7 +11,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -20,13 +20,13 @@ import (
 // workload, because other bugs show which versions ran. known contains the versions that the
 // cluster knows, if any; all groups must then be of one workload. from is the time since which all
 // crashes have been counted. If it is zero, that is the time of the first crash.
-func UpdateClaims(groups []*v1alpha1.CrashGroup, known []timeline.Version, from, now time.Time) {
+func UpdateClaims(groups []*v1alpha1.CrashGroup, known []crashversion.Version, from, now time.Time) {
 	workloads := map[string][]*v1alpha1.CrashGroup{}
 	var first, merged time.Time // merged is the last time of a crash without a group
 	for _, g := range groups {
 		key := g.Namespace + "/" + g.Spec.Workload
 		if v := g.Status.Versions; len(v) > 0 && v[0].Revision == "" { // such as a Job: the image is the version
-			key += " " + timeline.Repository(v[0].Image)
+			key += " " + crashversion.Repository(v[0].Image)
 		}
 		workloads[key] = append(workloads[key], g)
 		if first.IsZero() || g.Status.FirstTime.Time.Before(first) {
@@ -43,7 +43,7 @@ func UpdateClaims(groups []*v1alpha1.CrashGroup, known []timeline.Version, from,
 	from = duration.Later(from, merged)
 	exits := exitsRecordedSince(groups)
 	for _, groups := range workloads {
-		t := timeline.New(&timeline.Workload{Versions: known}, groups, now)
+		t := crashversion.New(&crashversion.Workload{Versions: known}, groups, now)
 		for _, g := range groups {
 			observed := from
 			if isExit(g) {
@@ -56,7 +56,7 @@ func UpdateClaims(groups []*v1alpha1.CrashGroup, known []timeline.Version, from,
 	}
 }
 
-func updateClaims(t *timeline.Timeline, g *v1alpha1.CrashGroup, all []*v1alpha1.CrashGroup, now time.Time) {
+func updateClaims(t *crashversion.Timeline, g *v1alpha1.CrashGroup, all []*v1alpha1.CrashGroup, now time.Time) {
 	s := &g.Status
 	s.NewIn = ""
 	s.NewInDisplayName = ""

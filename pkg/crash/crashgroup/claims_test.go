@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 )
 
 // crashOf returns a crash of a revision of the Deployment.
@@ -22,7 +22,7 @@ func crashOf(revision string, at time.Time, function string) *v1alpha1.PodCrash 
 }
 
 // claims returns the claims about the first crash.
-func claims(t *testing.T, rollouts []timeline.Version, from, now time.Time, crashes ...*v1alpha1.PodCrash) (newIn, endedWith string) {
+func claims(t *testing.T, rollouts []crashversion.Version, from, now time.Time, crashes ...*v1alpha1.PodCrash) (newIn, endedWith string) {
 	t.Helper()
 	var s Set
 	add(&s, crashes...)
@@ -39,7 +39,7 @@ func claims(t *testing.T, rollouts []timeline.Version, from, now time.Time, cras
 }
 
 func TestFirstCrashOfHealthyWorkloadIsNewInItsVersion(t *testing.T) {
-	rollouts := []timeline.Version{
+	rollouts := []crashversion.Version{
 		{Revision: "old", Label: "1.14.1", Created: noon.AddDate(0, 0, -41)},
 		{Revision: "new", Label: "1.14.2", Created: noon, Running: true},
 	}
@@ -57,7 +57,7 @@ func TestFirstCrashOfHealthyWorkloadIsNewInItsVersion(t *testing.T) {
 }
 
 func TestRollbackEndsBugOfNewVersion(t *testing.T) {
-	rollouts := []timeline.Version{
+	rollouts := []crashversion.Version{
 		{Revision: "old", Image: "registry.example.com/checkout:1.14.1", Created: noon.Add(-time.Hour), Running: true},
 		{Revision: "new", Image: "registry.example.com/checkout:1.14.2", Created: noon},
 	}
@@ -69,7 +69,7 @@ func TestRollbackEndsBugOfNewVersion(t *testing.T) {
 }
 
 func TestCrashLoopStaysNewInItsVersion(t *testing.T) {
-	rollouts := []timeline.Version{
+	rollouts := []crashversion.Version{
 		{Revision: "old", Label: "1.14.1", Created: noon.Add(-time.Hour)},
 		{Revision: "new", Label: "1.14.2", Created: noon, Running: true},
 	}
@@ -84,7 +84,7 @@ func TestCrashLoopStaysNewInItsVersion(t *testing.T) {
 
 // Nodes of release 21d51f4 found fewer names.
 func TestBugIsNotNewIfAGroupWithoutNamesCanHaveIt(t *testing.T) {
-	rollouts := []timeline.Version{{Revision: "old", Created: noon.AddDate(0, 0, -41)}, {Revision: "new", Created: noon, Running: true}}
+	rollouts := []crashversion.Version{{Revision: "old", Created: noon.AddDate(0, 0, -41)}, {Revision: "new", Created: noon, Running: true}}
 	named := newGroup("1", crashOf("new", noon.Add(time.Second), "parse"))
 	named.Status.Rule = 2
 	for revision, want := range map[string]string{"old": "", "new": "1.14.2"} {
@@ -98,7 +98,7 @@ func TestBugIsNotNewIfAGroupWithoutNamesCanHaveIt(t *testing.T) {
 }
 
 func TestBugHasNotEndedWhileItsVersionRuns(t *testing.T) {
-	rollouts := []timeline.Version{
+	rollouts := []crashversion.Version{
 		{Revision: "old", Label: "1.14.1", Created: noon.AddDate(0, 0, -41)},
 		{Revision: "new", Label: "1.14.2", Created: noon},
 	}

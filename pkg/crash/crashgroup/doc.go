@@ -11,6 +11,6 @@
 //
 // Publish lets the groups that different versions of the rule find for one bug share their past.
 // UpdateClaims names the versions, and finds those that introduced and repaired a bug, with the
-// help of package timeline. Assess decides from these claims and from facts whether a group is new
-// or has ended, and Describe says so in sentences.
+// help of package crashversion. Assess decides from these claims and from facts whether a group is
+// new or has ended, and Describe says so in sentences.
 package crashgroup

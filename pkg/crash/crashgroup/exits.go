@@ -15,7 +15,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/cause"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 )
 
 // Containers that end without a core are recorded only since an administrator has enabled that. The
@@ -39,7 +39,7 @@ func IsPlainExit(g *v1alpha1.CrashGroup) bool {
 func CanBeOutage(g *v1alpha1.CrashGroup) bool {
 	const fewIncidents = 3
 	first := &g.Status.Versions[0]
-	late := first.FirstTime.Sub(timeline.Began(first)) > timeline.StartPeriod
+	late := first.FirstTime.Sub(crashversion.Began(first)) > crashversion.StartPeriod
 	return late && g.Status.Incidents <= fewIncidents && IsPlainExit(g)
 }
 
@@ -109,5 +109,5 @@ func predatesRecords(g *v1alpha1.CrashGroup) bool {
 	s := &g.Status
 	since := s.ExitsRecordedSince
 	return since != nil && s.FirstTime.Sub(since.Time) < day && len(s.Versions) > 0 &&
-		timeline.Began(&s.Versions[0]).Before(since.Time)
+		crashversion.Began(&s.Versions[0]).Before(since.Time)
 }

@@ -10,12 +10,12 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )
 
-// naming formats the display name of a version. It is bare or timeline.WithNoun.
+// naming formats the display name of a version. It is bare or crashversion.WithNoun.
 type naming func(name string) string
 
 // bare is the naming for tables and for gate, which lack the space for a noun.
@@ -28,7 +28,7 @@ func FirstSeen(g *v1alpha1.CrashGroup, now time.Time) string { return firstSeen(
 // FirstSeenWithNoun is like FirstSeen, but says "version 1.1.0". Both classify the group's frames,
 // which is slow, so call them only for the groups that are shown.
 func FirstSeenWithNoun(g *v1alpha1.CrashGroup, now time.Time) string {
-	return firstSeen(g, now, timeline.WithNoun)
+	return firstSeen(g, now, crashversion.WithNoun)
 }
 
 func firstSeen(g *v1alpha1.CrashGroup, now time.Time, name naming) string {
@@ -48,7 +48,7 @@ func NameOf(s *v1alpha1.CrashGroupStatus, v *v1alpha1.CrashVersion) string {
 	if v.DisplayName != "" {
 		return v.DisplayName
 	}
-	return timeline.FieldName(v, s.Versions...)
+	return crashversion.FieldName(v, s.Versions...)
 }
 
 // NewIn returns the display name of the version that introduced the bug, or "".

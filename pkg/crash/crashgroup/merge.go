@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -20,14 +20,14 @@ import (
 type counter struct {
 	Group
 	days     map[string]int64
-	versions map[timeline.ID]*v1alpha1.CrashVersion
+	versions map[crashversion.ID]*v1alpha1.CrashVersion
 	nodes    map[string]*v1alpha1.CrashNode
 }
 
 func newCounter() *counter {
 	return &counter{
 		Group: Group{Hours: map[string]uint32{}}, days: map[string]int64{},
-		versions: map[timeline.ID]*v1alpha1.CrashVersion{}, nodes: map[string]*v1alpha1.CrashNode{},
+		versions: map[crashversion.ID]*v1alpha1.CrashVersion{}, nodes: map[string]*v1alpha1.CrashNode{},
 	}
 }
 
@@ -81,9 +81,9 @@ func (c *counter) add(g *Group) {
 		c.Hours[date] |= hours
 	}
 	for _, v := range o.Versions {
-		known := c.versions[timeline.IDOf(&v)]
+		known := c.versions[crashversion.IDOf(&v)]
 		if known == nil {
-			c.versions[timeline.IDOf(&v)] = &v
+			c.versions[crashversion.IDOf(&v)] = &v
 			continue
 		}
 		known.Count += v.Count
@@ -128,7 +128,7 @@ func (c *counter) group() *Group {
 		s.Versions = append(s.Versions, *v)
 	}
 	slices.SortFunc(s.Versions, func(a, b v1alpha1.CrashVersion) int {
-		return cmp.Or(a.FirstTime.Compare(b.FirstTime.Time), timeline.Compare(timeline.IDOf(&a), timeline.IDOf(&b)))
+		return cmp.Or(a.FirstTime.Compare(b.FirstTime.Time), crashversion.Compare(crashversion.IDOf(&a), crashversion.IDOf(&b)))
 	})
 	if more := len(s.Versions) - v1alpha1.MaxGroupVersions; more > 0 {
 		s.Versions = slices.Delete(s.Versions, 1, 1+more)

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 )
 
 func TestNoveltyNeedsProof(t *testing.T) {
@@ -24,8 +24,8 @@ func TestNoveltyNeedsProof(t *testing.T) {
 		"after a quiet month": {func(*status) {}, true, ""},
 		"old":                 {func(s *status) { s.FirstTime.Time = noon.Add(-3 * day) }, false, ""},
 		"first day":           {firstDay, false, "earlier crashes are known only for 3 hours"},
-		"upgrade":             {func(s *status) { s.PastUncertain = true }, false, timeline.DoubtUpgrade},
-		"stripped":            {func(s *status) { s.Frames = nil }, false, timeline.DoubtUnnamed},
+		"upgrade":             {func(s *status) { s.PastUncertain = true }, false, crashversion.DoubtUpgrade},
+		"stripped":            {func(s *status) { s.Frames = nil }, false, crashversion.DoubtUnnamed},
 		"stops gate on the first day": {func(s *status) {
 			firstDay(s)
 			s.Workload = &v1alpha1.WorkloadStatus{Introduced: true}

@@ -9,7 +9,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 )
 
 // shortDays is the number of days that a short group covers, including the current one.
@@ -26,7 +26,7 @@ func Short(g *v1alpha1.CrashGroup, now time.Time) *v1alpha1.CrashGroup {
 	s.Days = slices.DeleteFunc(slices.Clone(s.Days), func(d v1alpha1.CrashDay) bool { return d.Date < first })
 	s.Versions = slices.Clone(s.Versions)
 	for i := range s.Versions {
-		s.Versions[i].ImageID = timeline.Digest(s.Versions[i].ImageID)
+		s.Versions[i].ImageID = crashversion.Digest(s.Versions[i].ImageID)
 	}
 	s.Nodes = slices.Clone(s.Nodes)
 	for i, n := range s.Nodes {

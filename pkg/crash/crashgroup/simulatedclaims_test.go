@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 )
 
 // score counts claims.
@@ -62,7 +62,7 @@ func TestClaimsAreRight(t *testing.T) {
 				if groups[0] == nil {
 					continue
 				}
-				for i, rollouts := range [][]timeline.Version{nil, s.rollouts()} {
+				for i, rollouts := range [][]crashversion.Version{nil, s.rollouts()} {
 					UpdateClaims(groups, rollouts, s.observed, s.now)
 					claims[2*i].add(groups[0].Status.NewIn, s.introduced(groups[0]))
 					claims[2*i+1].add(groups[0].Status.EndedWith, s.repaired())

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -156,7 +156,7 @@ func (s *simulation) crash(bug int) {
 }
 
 // rollouts returns the last 11 versions, as the cluster knows them.
-func (s *simulation) rollouts() (all []timeline.Version) {
+func (s *simulation) rollouts() (all []crashversion.Version) {
 	started := map[int]time.Time{}
 	numbers := map[int]int64{}
 	var number int64
@@ -172,7 +172,7 @@ func (s *simulation) rollouts() (all []timeline.Version) {
 	last := s.phases[len(s.phases)-1]
 	for v := max(0, s.versions-11); v < s.versions; v++ {
 		if start, ran := started[v]; ran {
-			all = append(all, timeline.Version{
+			all = append(all, crashversion.Version{
 				Revision: revisionOf(v), Created: start, Number: numbers[v], Running: v == last.new || v == last.old && last.share < 1,
 			})
 		}

@@ -11,7 +11,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -90,7 +90,7 @@ func (h *History) Repetition(g *v1alpha1.CrashGroup) (first, third Failure, foun
 			}
 			failures[c] = append(failures[c], f)
 			earliest := !found || f.Time.Before(third.Time)
-			if len(failures[c]) == timeline.LoopFailures && earliest {
+			if len(failures[c]) == crashversion.LoopFailures && earliest {
 				first = failures[c][0]
 				third = f
 				found = true
@@ -101,8 +101,8 @@ func (h *History) Repetition(g *v1alpha1.CrashGroup) (first, third Failure, foun
 }
 
 // IsSteady reports whether the history consists of loops of one group, and none of its failures can
-// still become the beginning of another loop. That loop then needs timeline.LoopFailures further
-// failures.
+// still become the beginning of another loop. That loop then needs crashversion.LoopFailures
+// further failures.
 func (h *History) IsSteady(group string) bool {
 	other := func(f Failure) bool { return f.Group != group }
 	for _, s := range h.Series {

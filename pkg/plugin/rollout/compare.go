@@ -12,7 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/util/safetext"
 	"example.io/coredump/pkg/util/words"
 )
@@ -91,15 +91,15 @@ func differences(from, to settings, of string) (found []string) {
 func shortImage(image, other string) string {
 	name, _, _ := strings.Cut(image, "@")
 	otherName, _, _ := strings.Cut(other, "@")
-	repository := timeline.Repository(image)
+	repository := crashversion.Repository(image)
 	tag := strings.TrimPrefix(name[len(repository):], ":")
 	switch {
-	case repository != timeline.Repository(other):
+	case repository != crashversion.Repository(other):
 		return clean(name)
 	case name == otherName:
-		return clean(cmp.Or(timeline.Digest(image), tag, "latest"))
+		return clean(cmp.Or(crashversion.Digest(image), tag, "latest"))
 	}
-	return clean(cmp.Or(tag, timeline.Digest(image), "latest"))
+	return clean(cmp.Or(tag, crashversion.Digest(image), "latest"))
 }
 
 func clean(text string) string { return safetext.Line(text, maxText) }

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/util/duration"
 )
 
@@ -35,8 +35,8 @@ func (w *Workload) SetPods(pods []corev1.Pod, crashes []v1alpha1.PodCrash) {
 	}
 	began := w.firstSign(starts, newest.Created)
 	renumbered := v.Renumbered() || newest.Created.After(v.Created)
-	mayBeRetry := w.Argo && len(pods) > 0                // "kubectl argo rollouts retry" keeps the number
-	waited := began.Sub(newest.Created) > timeline.Trial // as with OnDelete
+	mayBeRetry := w.Argo && len(pods) > 0                    // "kubectl argo rollouts retry" keeps the number
+	waited := began.Sub(newest.Created) > crashversion.Trial // as with OnDelete
 	v.Started = newest.Created
 	if renumbered || mayBeRetry || waited {
 		v.Started = duration.Later(v.Started, began)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
@@ -255,7 +255,7 @@ func (s *State) Summary(now time.Time) string {
 	if s.Restarts > 0 {
 		text += ", " + words.Count(s.Restarts, "restart")
 	}
-	text += cli.Enclose(", since ", timeline.WithNoun(s.BeganWith), "")
+	text += cli.Enclose(", since ", crashversion.WithNoun(s.BeganWith), "")
 	if s.ReadyPods > 0 {
 		text += "; " + words.Count(s.ReadyPods, "pod") + " ready"
 	}

@@ -15,7 +15,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashloop"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
@@ -46,7 +46,7 @@ type check struct {
 	// loops is the result of findLoops.
 	loops []Loop
 	// timeline is that of workload and groups.
-	timeline *timeline.Timeline
+	timeline *crashversion.Timeline
 }
 
 // from returns the later of a time and --since.
@@ -64,7 +64,7 @@ func (c *check) result() *Result {
 	version := v1alpha1.CrashVersion{Image: current.Image, Version: current.Label, Revision: current.Revision}
 	r := &Result{
 		Workload: c.workload.Name, Revision: current.Revision, Pods: c.workload.Pods,
-		Version: timeline.FieldName(&version),
+		Version: crashversion.FieldName(&version),
 		Since:   metav1.NewTime(c.from(current.Started)), Crashes: []Crash{},
 	}
 	r.NotStarted = len(c.pods) > 0 && !slices.ContainsFunc(c.pods, hasStarted)

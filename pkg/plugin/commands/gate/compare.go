@@ -13,7 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/plugin/symbolize"
 )
@@ -29,7 +29,7 @@ func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, st
 	}
 	for _, v := range g.Status.Versions {
 		if c.isEarlier(v) {
-			found.FirstVersion = cmp.Or(found.FirstVersion, timeline.FieldName(&v, g.Status.Versions...))
+			found.FirstVersion = cmp.Or(found.FirstVersion, crashversion.FieldName(&v, g.Status.Versions...))
 		}
 	}
 	found.Pods = c.recentPods(records, started)
@@ -51,7 +51,7 @@ func (c *check) compare(g *v1alpha1.CrashGroup, records []*v1alpha1.PodCrash, st
 		return (crashgroup.CouldBe(g, &o) || c.stripped[g.Name] && crashgroup.CouldBe(&o, g)) && slices.ContainsFunc(o.Status.Versions, c.isEarlier)
 	}):
 		found.Kind = Unclear
-		found.Reason = timeline.DoubtUnnamed
+		found.Reason = crashversion.DoubtUnnamed
 	case doubt != "":
 		found.Kind = Unclear
 		found.Reason = doubt

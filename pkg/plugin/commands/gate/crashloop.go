@@ -12,9 +12,9 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/crash/podexit"
-	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
 )
@@ -40,7 +40,7 @@ func loopFailures(p *corev1.Pod, s *corev1.ContainerStatus) int32 {
 	if s.State.Running == nil {
 		failures++
 	}
-	if s.Ready || isOver(p) || failures < timeline.LoopFailures { // an init container is ready once it has succeeded
+	if s.Ready || isOver(p) || failures < crashversion.LoopFailures { // an init container is ready once it has succeeded
 		return 0
 	}
 	return failures
@@ -110,7 +110,7 @@ func loopsOf(all []Loop, group string) (found []Loop) {
 // inProbeLoop reports whether a liveness probe keeps killing a container that is ready between the
 // kills. e is its last end.
 func (c *check) inProbeLoop(p *corev1.Pod, s *corev1.ContainerStatus, e *end) bool {
-	if s.State.Running == nil || isOver(p) || s.RestartCount < timeline.LoopFailures {
+	if s.State.Running == nil || isOver(p) || s.RestartCount < crashversion.LoopFailures {
 		return false
 	}
 	if e.Recovered(c.now) {
@@ -126,7 +126,7 @@ func (c *check) inProbeLoop(p *corev1.Pod, s *corev1.ContainerStatus, e *end) bo
 		oftenEnough := c.now.Sub(p.CreationTimestamp.Time)/time.Duration(s.RestartCount) < crash.LoopEndsAfter/2
 		return oftenEnough && looksLikeLivenessKill(p, e)
 	}
-	return c.probeKills(exits, e) >= timeline.LoopFailures
+	return c.probeKills(exits, e) >= crashversion.LoopFailures
 }
 
 // probeKills returns the number of kills by a probe in the minutes until an end, or 0 if that end

@@ -13,8 +13,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/crash/podexit"
-	"example.io/coredump/pkg/crash/timeline"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/podstate"
@@ -87,7 +87,7 @@ func (c *check) unrecorded(since time.Time) (crashed, others int) {
 	for _, ends := range c.ends {
 		for _, e := range ends {
 			switch {
-			case explained[e], !e.since(duration.Later(since, c.now.Add(-timeline.Trial))):
+			case explained[e], !e.since(duration.Later(since, c.now.Add(-crashversion.Trial))):
 			case crash.ExitSignal(e.Terminated.ExitCode).Fatal():
 				crashed++
 			case e.failures == 0:

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/duration"
@@ -226,7 +226,7 @@ const maxCauses = 3
 
 func printResult(w io.Writer, r *Result, scope string) {
 	fmt.Fprintln(w, cli.Line(r.Message)+withHint(r.NotStartedReason, r.unreadyPod, scope))
-	if slices.ContainsFunc(r.Crashes, func(c Crash) bool { return c.Reason == timeline.DoubtUnnamed }) {
+	if slices.ContainsFunc(r.Crashes, func(c Crash) bool { return c.Reason == crashversion.DoubtUnnamed }) {
 		fmt.Fprintln(w, "To compare stripped programs, specify each build with --symbol-path, or set DEBUGINFOD_URLS.")
 	}
 	if r.Has(New, Unclear, Worse) {

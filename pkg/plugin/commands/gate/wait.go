@@ -15,7 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/util/duration"
@@ -135,7 +135,7 @@ func (w *watch) timedOut(now time.Time) bool { return w.timeout > 0 && now.Sub(w
 func (w *watch) isFinal(out io.Writer, c *check, r *Result) (bool, error) {
 	w.first = cmp.Or(w.first, r)
 	if r.Workload == w.first.Workload && r.Revision != w.first.Revision {
-		return false, fmt.Errorf("%s has replaced %s during the check", timeline.WithNoun(r.DisplayName), w.first.DisplayName)
+		return false, fmt.Errorf("%s has replaced %s during the check", crashversion.WithNoun(r.DisplayName), w.first.DisplayName)
 	}
 	switch r.exitCode(w.failIfWorse) {
 	case cli.ExitNewCrash:

@@ -14,7 +14,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/explain"
@@ -37,11 +37,11 @@ func (d describer) group(g *v1alpha1.CrashGroup, e *explain.Explanation) {
 	d.field("State", crashgroup.Assess(g, now).Activity())
 	d.field("History", beginning)
 	d.field("Now", present)
-	d.field("New in", timeline.WithNoun(crashgroup.NewIn(s)))
+	d.field("New in", crashversion.WithNoun(crashgroup.NewIn(s)))
 	d.field("Crashes", fmt.Sprint(s.Count))
 	d.field("First crash", fmt.Sprintf("%s (%s)", ago(s.FirstTime), s.FirstTime.UTC().Format(time.RFC3339)))
 	d.field("Last crash", fmt.Sprintf("%s (%s)", ago(s.LastTime), s.LastTime.UTC().Format(time.RFC3339)))
-	d.field("Ended with", timeline.WithNoun(crashgroup.EndedWith(s)))
+	d.field("Ended with", crashversion.WithNoun(crashgroup.EndedWith(s)))
 	var versions, nodes []string
 	counts := map[string]int64{} // a restart shares the name of its version
 	for _, v := range slices.Backward(s.Versions) {

@@ -13,7 +13,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/crashloop"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -74,7 +74,7 @@ func (w *workload) events(all []v1alpha1.CrashGroup, sent map[string]alert) (eve
 			loops = w.addSlowLoop(loops, e)
 		}
 		i := slices.IndexFunc(loops, func(l event) bool {
-			sameNews := l.loopBegan.Sub(e.start).Abs() <= timeline.StartPeriod && l.version == e.version
+			sameNews := l.loopBegan.Sub(e.start).Abs() <= crashversion.StartPeriod && l.version == e.version
 			return l.Name == g.Name && (sameNews || !immediate || plainExit)
 		})
 		switch {

@@ -17,7 +17,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashloop"
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/rollout"
 	"example.io/coredump/pkg/util/duration"
 )
@@ -131,7 +131,7 @@ func (n *notifier) readHistories(ctx context.Context, all map[string]*workload) 
 	for _, w := range all {
 		var lead time.Duration
 		if w.hasRolloutInWindow() {
-			lead = timeline.StartPeriod
+			lead = crashversion.StartPeriod
 		}
 		for _, g := range w.groups {
 			if canBeginLoop(g, w.now) {
@@ -201,7 +201,7 @@ func (n *notifier) noteSteadyLoops(w *workload) {
 	for _, g := range w.groups {
 		var nextLoop int64
 		if w.history.IsSteady(g.Name) {
-			nextLoop = g.Status.Count + timeline.LoopFailures
+			nextLoop = g.Status.Count + crashversion.LoopFailures
 		}
 		n.update(g.Namespace, func(ns *namespace) {
 			if s, known := ns.seen[g.Name]; known {

@@ -10,7 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/pkg/crash/timeline"
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/util/words"
 )
@@ -53,8 +53,8 @@ func tagsOf(container string, specs []corev1.PodSpec) (tags []string) {
 		}
 		image := spec.Containers[i].Image
 		name, _, _ := strings.Cut(image, "@")
-		tag := strings.TrimPrefix(name[len(timeline.Repository(name)):], ":")
-		if tag = cmp.Or(tag, timeline.Digest(image), "latest"); !slices.Contains(tags, tag) {
+		tag := strings.TrimPrefix(name[len(crashversion.Repository(name)):], ":")
+		if tag = cmp.Or(tag, crashversion.Digest(image), "latest"); !slices.Contains(tags, tag) {
 			tags = append(tags, tag)
 		}
 	}

@@ -1,9 +1,8 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package timeline knows which versions of a workload ran when, and what that proves about a bug.
-// Lists, pages, gate and notify all answer from it. The manual calls this only "versions". What it
-// calls a timeline, the course of one run, is in pkg/plugin/explain.
+// Package crashversion knows which versions of a workload ran when, and what that proves about a
+// bug. Lists, pages, gate and notify all answer from it.
 //
 // A Timeline joins the versions that crashed, which the crash groups contain, with the versions
 // that the cluster knows, if the caller has a Workload. It names each version, and decides
@@ -14,4 +13,4 @@
 //   - Knows accepts a bug only if the workload has provably run with it.
 //
 // The package sends no requests and reads no clock. Package rollout reads a Workload.
-package timeline
+package crashversion
