@@ -17,6 +17,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	explain "example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/stacktrace"
@@ -39,7 +40,7 @@ func (h *host) summarize(program ...string) (s *v1alpha1.CrashSummary, location 
 	must(h.t, h.spool.Remove(e.Name()))
 	r := &stacktrace.Report{}
 	must(h.t, json.Unmarshal(b, r))
-	return explain.Summary(r.Crash, r), explain.Location(r)
+	return explain.Summary(r.Crash, r), signature.Location(r)
 }
 
 // longDirectory returns a directory with a path of 250 bytes or more. The paths of 20,000 files in

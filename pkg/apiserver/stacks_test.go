@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 )
 
 func TestListWithoutStacks(t *testing.T) {
@@ -27,7 +28,7 @@ func TestListWithoutStacks(t *testing.T) {
 		for query, stacks := range map[string]int{"": 1, "?stacks=true": 1, "?stacks=false": 0} {
 			var list v1alpha1.PodCrashList // has the same summary
 			f.get("admin", api+"/namespaces/shop/"+resource+query, &list)
-			if s := list.Items[0].Status.Summary; len(s.Stacks) != stacks || crash.CrashedIn(s) != "parse (http.c:7)" || s.Signature == "" {
+			if s := list.Items[0].Status.Summary; len(s.Stacks) != stacks || text.CrashedIn(s) != "parse (http.c:7)" || s.Signature == "" {
 				t.Errorf("%s%s: summary = %+v, want %d stacks, a crash in parse (http.c:7) and a signature",
 					resource, query, s, stacks)
 			}

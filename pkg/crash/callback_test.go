@@ -46,7 +46,7 @@ func TestCallbacksOfALibraryHaveTheirOwnGroups(t *testing.T) {
 
 func TestOtherCallersOfAnExecutableKeepTheBlame(t *testing.T) {
 	claimed := nullPointer("reply||/app/server command|/src/a.c|/usr/lib/libshop.so")
-	crash.SetRoles(claimed, nil, regexp.MustCompile("libshop"))
+	frames.SetRoles(claimed, nil, regexp.MustCompile("libshop"))
 	for name, r := range map[string]*stacktrace.Report{
 		"module":               nullPointer("reply||/app/server command|/src/a.c|/app/tax.so"),
 		"directory of modules": nullPointer("reply||/app/server command|/src/a.c|/app/modules/libtax.so"),
@@ -104,7 +104,7 @@ func TestKnownCallbackIsNotNewAfterTheUpgrade(t *testing.T) {
 		"same bug":             {order, order, nil, false},
 		"far from the library": {deep, deep, nil, false},
 		"second bug":           {order, "on_refund||/app/server", nil, true},
-		"history of an old gc": {order, order, crash.Frames(calls(inLoop)), true},
+		"history of an old gc": {order, order, frames.Convert(calls(inLoop)), true},
 		"stripped":             {"||/app/server", "||/app/server", nil, true},
 	} {
 		old := byFourthRule(recordOf(nullPointer(c.before + inLoop)))
@@ -142,7 +142,7 @@ func TestNewErrorInAFunctionInheritsNothingFromAnother(t *testing.T) {
 func TestKnownBugKeepsItsPastAfterTheAnnotationHelpers(t *testing.T) {
 	r := nullPointer("verify|/src/a.c|/app/server ship|/src/a.c|/app/server main|/src/a.c|/app/server")
 	before := recordOf(r)
-	crash.SetRoles(r, regexp.MustCompile("^verify$"), nil)
+	frames.SetRoles(r, regexp.MustCompile("^verify$"), nil)
 	if s := groupAfter(before, recordOf(r), nil); len(s.RelatedGroups) != 1 || s.PastUncertain {
 		t.Errorf("the group is %+v, want one with the past of verify", s)
 	}

@@ -11,6 +11,7 @@ import (
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/crash/signature"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -96,8 +97,8 @@ func TestCauseIsTheInnermostFunctionOfTheProgram(t *testing.T) {
 			s.Code = "address not mapped"
 			s.Address = "0x8"
 		}
-		if got, _, _ := strings.Cut(CrashedIn(s), " ("); got != c.want && CrashedIn(s) != c.want {
-			t.Errorf("%s: %s, want %s", name, CrashedIn(s), c.want)
+		if got, _, _ := strings.Cut(text.CrashedIn(s), " ("); got != c.want && text.CrashedIn(s) != c.want {
+			t.Errorf("%s: %s, want %s", name, text.CrashedIn(s), c.want)
 		}
 	}
 }
@@ -111,7 +112,7 @@ func TestDeadlockIsCausedByTheMainGoroutine(t *testing.T) {
 			{ThreadIDs: []int64{1}, State: "select (no cases)", Frames: parse(t, "runtime.gopark@server:runtime/a.go main.wait@server:/src/a.go")},
 		},
 	}
-	if got := CrashedIn(s); got != "main.wait (a.go)" {
+	if got := text.CrashedIn(s); got != "main.wait (a.go)" {
 		t.Errorf("blames %s", got)
 	}
 }
@@ -120,10 +121,10 @@ func TestCallsDescribesFunctionsWithLines(t *testing.T) {
 	frames := stack("parse", "handle", "main", "start")
 	frames[0].File = "/src/http.c"
 	frames[0].Line = 212
-	if got, want := FormatCalls(frames, 3), "parse (http.c:212), called from handle, main"; got != want {
+	if got, want := text.Calls(frames, 3), "parse (http.c:212), called from handle, main"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if got := FormatCalls(stack("", "main"), 2); got != "" {
+	if got := text.Calls(stack("", "main"), 2); got != "" {
 		t.Errorf("%q without a name", got)
 	}
 }

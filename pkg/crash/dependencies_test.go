@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 )
@@ -92,7 +93,7 @@ func TestCrashedInNamesTheUserAndThePackage(t *testing.T) {
 		set.Add("a", c)
 		s := c.Status.Summary
 		row := crash.GroupCrashedIn(crashgroup.Short(&set.Groups()[0].CrashGroup, time.Now()))
-		if listed := crash.CrashedIn(crash.WithoutStacks("", s)); listed != want || row != want || !strings.Contains(s.Text, want) {
+		if listed := text.CrashedIn(crash.WithoutStacks("", s)); listed != want || row != want || !strings.Contains(s.Text, want) {
 			t.Errorf("%q is listed as %q, and its group as %q, want %q", s.Text, listed, row, want)
 		}
 	}
@@ -117,11 +118,11 @@ func TestExtensionOfPythonKeepsItsLine(t *testing.T) {
 			Stacks: []stacktrace.Stack{{Count: 1, Frames: stack}},
 		}).Status.Summary
 		short := crash.WithoutStacks("SIGSEGV", s)
-		if listed := crash.Text("SIGSEGV", short); s.Text != "null pointer in "+want || listed != s.Text {
+		if listed := text.Sentence("SIGSEGV", short); s.Text != "null pointer in "+want || listed != s.Text {
 			t.Errorf("the text is %q, and %q in lists, want a null pointer in %s", s.Text, listed, want)
 		}
-		if listed := crash.CrashedIn(short); listed != crash.CrashedIn(s) {
-			t.Errorf("%q is listed as %q, want %q", s.Text, listed, crash.CrashedIn(s))
+		if listed := text.CrashedIn(short); listed != text.CrashedIn(s) {
+			t.Errorf("%q is listed as %q, want %q", s.Text, listed, text.CrashedIn(s))
 		}
 		origin := crash.OriginOf(s).Frames
 		if hasLine := strings.Contains(want, "geo.c"); hasLine != (len(origin) > 0) || hasLine && origin[0].Function != "latitude" {
@@ -145,7 +146,7 @@ func TestFullJavaScriptHeapHasOneGroup(t *testing.T) {
 	if crash.GroupSignature(script) != crash.GroupSignature(task) {
 		t.Error("a garbage collection outside the script has another group")
 	}
-	if s := task.Status.Summary; s.Text != "JavaScript heap is full" || crash.CrashedIn(s) != "" {
-		t.Errorf("%q is listed as %q, want a full heap without a function", s.Text, crash.CrashedIn(s))
+	if s := task.Status.Summary; s.Text != "JavaScript heap is full" || text.CrashedIn(s) != "" {
+		t.Errorf("%q is listed as %q, want a full heap without a function", s.Text, text.CrashedIn(s))
 	}
 }

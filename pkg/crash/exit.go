@@ -81,8 +81,8 @@ func exitCause(e *v1alpha1.ContainerExit, trace *logtrace.Trace) *logtrace.Trace
 	return trace
 }
 
-// SetDetails adds what replaces the location of an exit without a stack, after SetExit. CrashedIn
-// returns it. Empty details change nothing.
+// SetDetails adds what replaces the location of an exit without a stack, after SetExit.
+// text.CrashedIn returns it. Empty details change nothing.
 func SetDetails(s *v1alpha1.CrashSummary, details string) {
 	if details != "" && frames.LacksStack(s.Frames) {
 		s.Details = details

@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/test/corpus"
 	"example.io/coredump/test/required"
@@ -58,7 +59,7 @@ func TestExitSaysWhatEndedTheContainer(t *testing.T) {
 		released := *stored // as the API server of release 21d51f4 returns it
 		released.ErrorKind = ""
 		for _, s := range []*v1alpha1.CrashSummary{stored, &released} {
-			if kind, text := crash.KindOf("", s), crash.Text("", s); kind != test.kind || text != test.text || s.Text != text {
+			if kind, text := crash.KindOf("", s), text.Sentence("", s); kind != test.kind || text != test.text || s.Text != text {
 				t.Errorf("the summary is %s: %q, stored as %q, want %s: %q", kind, text, s.Text, test.kind, test.text)
 			}
 		}
@@ -130,7 +131,7 @@ func TestLogExplainsOnlyCoresOfDotNetAndRuby(t *testing.T) {
 		crash.SetGroup(c)
 		before := crash.GroupSignature(c)
 		crash.AddLogTrace(c, nil, traceOf(map[string]string{"dotnet": dotNet, "ruby": rubyBug}[scenario]))
-		if got := crash.Text(c.Spec.Process.SignalName, c.Status.Summary); got != want || !slices.Contains(crash.Group(c).EarlierSignatures, before) {
+		if got := text.Sentence(c.Spec.Process.SignalName, c.Status.Summary); got != want || !slices.Contains(crash.Group(c).EarlierSignatures, before) {
 			t.Errorf("%v is %q in the group %+v, want %q after the group %s", c.Labels, got, crash.Group(c), want, before)
 		}
 	}

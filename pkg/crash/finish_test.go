@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
@@ -76,11 +77,11 @@ func TestShortenedRecordKeepsTheFault(t *testing.T) {
 	torch, _ := largeCrashes(t)
 	s := finished(t, torch.Report, nil)
 	if _, i, found := Fault("SIGBUS", s); !found || !strings.Contains(s.Frames[i].Module, "libtorch_cpu") {
-		t.Errorf("Fault = %d, %t; want a frame in libtorch_cpu of %q", i, found, FormatFrames(s.Frames))
+		t.Errorf("Fault = %d, %t; want a frame in libtorch_cpu of %q", i, found, text.Frames(s.Frames))
 	}
 	released := Summary(torch.Report.Crash, torch.Report)
 	if _, i, found := Fault("SIGBUS", released); found {
-		t.Errorf("Fault = %d, want none, because it is omitted in %q", i, FormatFrames(released.Frames))
+		t.Errorf("Fault = %d, want none, because it is omitted in %q", i, text.Frames(released.Frames))
 	}
 }
 
@@ -93,7 +94,7 @@ func TestInlinedFaultKeepsItsModule(t *testing.T) {
 	stack[100] = stacktrace.Frame{Function: "parse", File: "/src/parse.c"}
 	s := finished(t, &stacktrace.Report{Crash: serverCrash(), Stacks: []stacktrace.Stack{{Frames: stack}}}, nil)
 	const want = "#21 std::copy\n... 1 frames omitted ...\n#23 f from /lib/libm.so.6"
-	if got := strings.Join(FormatFrames(s.Frames), "\n"); !strings.Contains(got, want) {
+	if got := strings.Join(text.Frames(s.Frames), "\n"); !strings.Contains(got, want) {
 		t.Errorf("the stack lacks %q:\n%s", want, got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/text"
 )
 
 // podCrash returns a crash of /app/server with a stack in the format of parse.
@@ -88,7 +89,7 @@ func TestStackOverflowHasOneGroup(t *testing.T) {
 		c.Status.Summary.Frames[2].Omitted = 50000
 	}
 	if GroupSignature(list) != GroupSignature(item) {
-		t.Errorf("groups of %q and %q", CrashedIn(list.Status.Summary), CrashedIn(item.Status.Summary))
+		t.Errorf("groups of %q and %q", text.CrashedIn(list.Status.Summary), text.CrashedIn(item.Status.Summary))
 	}
 }
 

@@ -82,7 +82,7 @@ func TestHangNamesThreadsAndFunctions(t *testing.T) {
 
 func TestReportOfSnapshotNamesNoCrashingThread(t *testing.T) {
 	r := &stacktrace.Report{Crash: corefile.CrashInfo{Threads: 1}, Stacks: []stacktrace.Stack{waiting("poll", stacktrace.Wait{For: "an event"}, 1)}}
-	if got, want := FormatReport(r), "Thread 1 (waiting for an event):\n#0  poll at /src/bank.cc:31\n\n"; got != want {
+	if got, want := text.Report(r), "Thread 1 (waiting for an event):\n#0  poll at /src/bank.cc:31\n\n"; got != want {
 		t.Errorf("%q, must be %q", got, want)
 	}
 }
@@ -117,14 +117,14 @@ func TestThreadsOfHangAreMarkedAndComeFirst(t *testing.T) {
 	r.Stacks = append(r.Stacks, waiting("pay", mutexOf(40), 30), waiting("fetch", idle, 40))
 	r.Goroutines = []stacktrace.Stack{{Count: 1, IDs: []int64{40}, State: "select", Frames: r.Stacks[1].Frames}}
 	s := Summary(r.Crash, r)
-	got := []string{string(s.HangRole), FormatThreads(&s.Stacks[0]), FormatThreads(&s.Stacks[1]), FormatThreads(&s.Stacks[2])}
+	got := []string{string(s.HangRole), text.Threads(&s.Stacks[0]), text.Threads(&s.Stacks[1]), text.Threads(&s.Stacks[2])}
 	want := []string{
 		"Blocked", "Thread 40 (waiting for an event) [blocking]", "Thread 30 (waiting for a mutex held by thread 40) [blocked]", "Goroutine 40 (select)",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the first stacks are %q, must be %q", got, want)
 	}
-	if text := FormatReport(r); strings.Count(text, " [block") != 3 || strings.Index(text, "[blocking]") > strings.Index(text, "Thread 2 ") {
+	if text := text.Report(r); strings.Count(text, " [block") != 3 || strings.Index(text, "[blocking]") > strings.Index(text, "Thread 2 ") {
 		t.Errorf("three stacks must be marked, before the idle ones:\n%s", text)
 	}
 }
@@ -141,7 +141,7 @@ func TestSnapshotsOfRelease21d51f4ShowTheirHang(t *testing.T) {
 		s := &v1alpha1.CrashSummary{
 			Text: "Snapshot of a running process with 3 threads", Hang: sentence, Frames: []v1alpha1.CrashFrame{{Function: "main", File: "bank.cc", Line: 64}},
 		}
-		if got := CrashedIn(WithoutStacks("", s)); got != want {
+		if got := text.CrashedIn(WithoutStacks("", s)); got != want {
 			t.Errorf("%q is listed as %q, must be %q", sentence, got, want)
 		}
 	}

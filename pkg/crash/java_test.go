@@ -9,6 +9,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -30,8 +31,8 @@ func TestFullJavaHeapIsNamed(t *testing.T) {
 			t.Errorf("%s: %q, want %q", reporter, got, want)
 		}
 		// The method is not the bug, so other dumps of it must be kept.
-		if full := reporter == "MemAllocator::allocate"; (Location(r) == "") != full {
-			t.Errorf("%s: location %q", reporter, Location(r))
+		if full := reporter == "MemAllocator::allocate"; (signature.Location(r) == "") != full {
+			t.Errorf("%s: location %q", reporter, signature.Location(r))
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -27,14 +29,14 @@ func TestFaultBelowJavaHasANativeOrigin(t *testing.T) {
 		stack[1].Function = stacktrace.SignalFrame
 		stack[1].Signal = "SIGSEGV"
 		stack[len(stack)-1].Line = 0
-		s := &v1alpha1.CrashSummary{ErrorKind: v1alpha1.ErrorFault, Code: "address not mapped", Address: "0x0", Frames: crash.Frames(stack)}
+		s := &v1alpha1.CrashSummary{ErrorKind: v1alpha1.ErrorFault, Code: "address not mapped", Address: "0x0", Frames: frames.Convert(stack)}
 		for _, s := range []*v1alpha1.CrashSummary{s, crash.WithoutStacks("SIGABRT", s)} {
-			if got, want := crash.Text("SIGABRT", s), "null pointer in "+c.place; got != want {
+			if got, want := text.Sentence("SIGABRT", s), "null pointer in "+c.place; got != want {
 				t.Errorf("Text with %d frames = %q, want %q", len(s.Frames), got, want)
 			}
 		}
-		if got := crash.OriginOf(s).Frames; len(got) == 0 || crash.FormatFrame(&got[0]) != c.origin {
-			t.Errorf("OriginOf(%s) = %q, want %s first", c.native, crash.FormatFrames(got), c.origin)
+		if got := crash.OriginOf(s).Frames; len(got) == 0 || text.Frame(&got[0]) != c.origin {
+			t.Errorf("OriginOf(%s) = %q, want %s first", c.native, text.Frames(got), c.origin)
 		}
 	}
 }

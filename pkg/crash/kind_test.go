@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -64,7 +65,7 @@ func TestTextsOfStoredCrashes(t *testing.T) {
 		{"SIGABRT", "sent by tkill", "", "abort __check_assertion grow", "failed assertion in grow", "grow"},
 	} {
 		s := stored(c.code, c.address, c.calls)
-		if text, in := Text(c.signal, s), CrashedIn(s); text != c.text || in != c.crashedIn {
+		if text, in := text.Sentence(c.signal, s), text.CrashedIn(s); text != c.text || in != c.crashedIn {
 			t.Errorf("%s (%s) in %s: got %q and %q, want %q and %q", c.signal, c.code, c.calls, text, in, c.text, c.crashedIn)
 		}
 	}
@@ -78,7 +79,7 @@ func TestMissingPageNamesItsFile(t *testing.T) {
 	} {
 		s := stored("nonexistent physical address", "0x7f3460619cdc", "fill_batch")
 		s.MappedFile = file
-		if got := ReasonOf("SIGBUS", s); got != want {
+		if got := text.Reason("SIGBUS", s); got != want {
 			t.Errorf("%q: got %q, want %q", file, got, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/corefile"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -20,11 +21,11 @@ func TestLocationIsOnlyEqualForTheSameCalls(t *testing.T) {
 	report := func(frames ...stacktrace.Frame) *stacktrace.Report {
 		return &stacktrace.Report{Crash: corefile.CrashInfo{Signal: 11}, Complete: true, Stacks: []stacktrace.Stack{{Frames: frames}}}
 	}
-	was := Location(report(strlen, load, main))
-	if was == "" || was != Location(report(strlen, load, main)) {
+	was := signature.Location(report(strlen, load, main))
+	if was == "" || was != signature.Location(report(strlen, load, main)) {
 		t.Errorf("%q for the same crash", was)
 	}
-	if Location(report(call("", "/lib/libc.so.6", 1), call("", "/app/server", 2))) == "" {
+	if signature.Location(report(call("", "/lib/libc.so.6", 1), call("", "/app/server", 2))) == "" {
 		t.Error("no location for a stripped program")
 	}
 	another := report(strlen, load, main)
@@ -41,7 +42,7 @@ func TestLocationIsOnlyEqualForTheSameCalls(t *testing.T) {
 		"another line of a script":  {report(strlen, stacktrace.Frame{Function: "f", File: "a.py", Line: 1}), report(strlen, stacktrace.Frame{Function: "f", File: "a.py", Line: 2})},
 		"another function of a JIT": {report(strlen, stacktrace.Frame{Function: "f", File: "a.js"}), report(strlen, stacktrace.Frame{Function: "g", File: "a.js"})},
 	} {
-		if a, b := Location(r[0]), Location(r[1]); a == "" || b == "" || a == b {
+		if a, b := signature.Location(r[0]), signature.Location(r[1]); a == "" || b == "" || a == b {
 			t.Errorf("%s: %q and %q", name, a, b)
 		}
 	}
@@ -72,11 +73,11 @@ func TestNoLocationUnlessAllCallsAreKnown(t *testing.T) {
 		},
 	} {
 		r := &stacktrace.Report{Complete: true, Stacks: []stacktrace.Stack{{Frames: []stacktrace.Frame{main, main}}}}
-		if Location(r) == "" {
+		if signature.Location(r) == "" {
 			t.Fatal("no location")
 		}
-		if change(r); Location(r) != "" {
-			t.Errorf("%s: Location = %q, want none", name, Location(r))
+		if change(r); signature.Location(r) != "" {
+			t.Errorf("%s: Location = %q, want none", name, signature.Location(r))
 		}
 	}
 }

@@ -10,11 +10,12 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/cause"
+	"example.io/coredump/pkg/crash/frames"
 )
 
 func TestOriginIsInTheStackThatTheTitleNames(t *testing.T) {
 	stack := func(id int64, state string, role v1alpha1.HangRole, list string) v1alpha1.ThreadStack {
-		return v1alpha1.ThreadStack{ThreadIDs: []int64{id}, State: state, HangRole: role, Frames: crash.Frames(calls(list))}
+		return v1alpha1.ThreadStack{ThreadIDs: []int64{id}, State: state, HangRole: role, Frames: frames.Convert(calls(list))}
 	}
 	const wait = "futex_wait||/lib/libc.so.6 "
 	threads := []v1alpha1.ThreadStack{
@@ -22,7 +23,7 @@ func TestOriginIsInTheStackThatTheTitleNames(t *testing.T) {
 		stack(9, "", v1alpha1.HangDeadlocked, wait+"transfer|a.c|/app"),
 		stack(1, "chan send", v1alpha1.HangBlocked, "runtime.gopark|proc.go main.send|a.go"),
 	}
-	idle := crash.Frames(calls(wait + "serve|a.c|/app"))
+	idle := frames.Convert(calls(wait + "serve|a.c|/app"))
 	for _, c := range []struct {
 		summary           v1alpha1.CrashSummary
 		thread, goroutine int64
@@ -32,7 +33,7 @@ func TestOriginIsInTheStackThatTheTitleNames(t *testing.T) {
 		{v1alpha1.CrashSummary{Text: cause.Snapshot, Frames: idle, HangTitle: "Deadlock in transfer (a.c:2)"}, 9, 0, "transfer"},
 		{v1alpha1.CrashSummary{Text: cause.Snapshot, Frames: idle, HangTitle: "Blocked in main.send (a.go:2)"}, 7, 1, "main.send"},
 		{v1alpha1.CrashSummary{Text: "abort", Frames: idle, HangTitle: "Deadlock in transfer (a.c:2)"}, 7, 0, "serve"},
-		{v1alpha1.CrashSummary{Text: "abort", Frames: crash.Frames(calls("runtime.checkdead|proc.go"))}, 7, 1, "main.send"},
+		{v1alpha1.CrashSummary{Text: "abort", Frames: frames.Convert(calls("runtime.checkdead|proc.go"))}, 7, 1, "main.send"},
 	} {
 		c.summary.TID = 7
 		c.summary.Stacks = threads

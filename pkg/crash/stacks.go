@@ -11,6 +11,7 @@ import (
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/crash/hang"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -46,7 +47,7 @@ func setFrames(s *v1alpha1.CrashSummary, stack []stacktrace.Frame, b cause.Blame
 
 // setTrace sets the trace to at most n lines.
 func setTrace(s *v1alpha1.CrashSummary, n int) {
-	s.Trace = FormatFrames(s.Frames)
+	s.Trace = text.Frames(s.Frames)
 	s.Trace = s.Trace[:min(len(s.Trace), n)]
 }
 
@@ -120,8 +121,8 @@ func mostUseful(stack []stacktrace.Frame, b cause.Blame, n int) (keep func(i int
 }
 
 // WithoutStacks returns a small copy of a summary for lists. It contains no modules and no stacks
-// except the frames that CrashedIn and Text need. ReasonOf returns the same for both. signal is the
-// name of the signal that ended the process.
+// except the frames that text.CrashedIn and text.Sentence need. text.Reason returns the same for
+// both. signal is the name of the signal that ended the process.
 func WithoutStacks(signal string, s *v1alpha1.CrashSummary) *v1alpha1.CrashSummary {
 	if s == nil {
 		return nil
@@ -133,10 +134,10 @@ func WithoutStacks(signal string, s *v1alpha1.CrashSummary) *v1alpha1.CrashSumma
 	small.Trace = nil
 	c := cause.Of(s)
 	blamed := c.Cause().Plain()
-	whole := CrashedIn(s)
+	whole := text.CrashedIn(s)
 	for n := 2; ; n *= 2 { // inlined functions need the frame of their caller
 		small.Frames = blamed[:min(n, len(blamed))]
-		if n >= len(blamed) || CrashedIn(&small) == whole {
+		if n >= len(blamed) || text.CrashedIn(&small) == whole {
 			break
 		}
 	}
@@ -149,7 +150,7 @@ func WithoutStacks(signal string, s *v1alpha1.CrashSummary) *v1alpha1.CrashSumma
 	if cause.IsExit(s) { // its error does not depend on frames
 		return &small
 	}
-	if reason := ReasonOf(signal, s); reason != ReasonOf(signal, &small) {
+	if reason := text.Reason(signal, s); reason != text.Reason(signal, &small) {
 		small.Reason = reason
 	}
 	return &small

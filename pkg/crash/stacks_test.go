@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -88,9 +89,9 @@ func TestShortenedStackKeepsTheProgram(t *testing.T) {
 	info.HasAddress = false
 	info.Fault = false
 	s := Summary(info, r)
-	if len(s.Frames) > 30 || s.Text != "abort in f30x (y:31), called from f31x (y:32)" || CrashedIn(s) != "f30x (y:31)" {
+	if len(s.Frames) > 30 || s.Text != "abort in f30x (y:31), called from f31x (y:32)" || text.CrashedIn(s) != "f30x (y:31)" {
 		t.Errorf("text %q, crashed in %q; want an abort in f30x called from f31x, and at most 30 frames:\n%s",
-			s.Text, CrashedIn(s), strings.Join(s.Trace, "\n"))
+			s.Text, text.CrashedIn(s), strings.Join(s.Trace, "\n"))
 	}
 	r.Stacks[0].Frames[30].Function = "other"
 	if Summary(info, r).Signature == s.Signature {
@@ -140,7 +141,7 @@ Goroutines 7 8 (chan receive):
 #0  f0x at /src/y:1
 
 `
-	if got := FormatReport(r); got != want {
-		t.Errorf("FormatReport returned:\n%s\nwant:\n%s", got, want)
+	if got := text.Report(r); got != want {
+		t.Errorf("text.Report returned:\n%s\nwant:\n%s", got, want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 )
 
@@ -26,7 +27,7 @@ func TestStoredCrashesNameTheUsersFunctionOrNone(t *testing.T) {
 			t.Errorf("%s has the group %+v, want one that names %s of rule 2", r.Name, key, second)
 		}
 		if strings.HasPrefix(r.Name, "causes/") {
-			sentence := crash.Text(c.Spec.Process.SignalName, c.Status.Summary)
+			sentence := text.Sentence(c.Spec.Process.SignalName, c.Status.Summary)
 			groups[sentence] = append(groups[sentence], key.Signature)
 		}
 	}

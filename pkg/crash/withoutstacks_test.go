@@ -9,6 +9,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 )
 
 func TestSummaryWithoutStacksHasTheSameCause(t *testing.T) {
@@ -31,7 +32,7 @@ func TestSummaryWithoutStacksHasTheSameCause(t *testing.T) {
 	} {
 		test.summary.Stacks = append(test.summary.Stacks, v1alpha1.ThreadStack{Frames: []v1alpha1.CrashFrame{main}})
 		small := crash.WithoutStacks("SIGSEGV", &test.summary)
-		if got, before := crash.CrashedIn(small), crash.CrashedIn(&test.summary); got != before || got != test.want {
+		if got, before := text.CrashedIn(small), text.CrashedIn(&test.summary); got != before || got != test.want {
 			t.Errorf("%s: %q, before %q, want %q", name, got, before, test.want)
 		}
 		if len(small.Frames) > 2 || small.Stacks != nil {

@@ -11,7 +11,7 @@ import (
 	"strconv"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 )
 
@@ -53,14 +53,14 @@ func CompareBacktrace(s *v1alpha1.CrashSummary, output string) error {
 		if depth < maxDepth && isPhysical(stack, i) {
 			at := slices.IndexFunc(rest, func(g []string) bool { return "0x"+g[1] == f.Address })
 			if at < 0 {
-				return fmt.Errorf("bt lacks frame %d of info, %s, at %s", depth, crash.FormatFrame(&f), f.Address)
+				return fmt.Errorf("bt lacks frame %d of info, %s, at %s", depth, text.Frame(&f), f.Address)
 			}
 			if extra := slices.IndexFunc(rest[:at], isExtra); extra >= 0 && !gap {
 				return fmt.Errorf("info lacks the frame %s", rest[extra][0])
 			}
 			hasSymbol := f.Function != "" && f.Language != string(stacktrace.Go) // gdb does not read the tables of Go
 			if hasSymbol && rest[at][2] == "??" {
-				return fmt.Errorf("bt lacks the name of frame %d of info, %s", depth, crash.FormatFrame(&f))
+				return fmt.Errorf("bt lacks the name of frame %d of info, %s", depth, text.Frame(&f))
 			}
 			rest = rest[at+1:]
 			gap = false

@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/test/required"
 )
 
@@ -38,5 +39,5 @@ func TestStoredStacksAreExplainedNoWorse(t *testing.T) {
 // explain applies the current rules to a stored stack.
 func explain(c v1alpha1.PodCrash) Result {
 	crash.SetGroup(&c)
-	return Result{c, []string{crash.Text(c.Spec.Process.SignalName, c.Status.Summary)}}
+	return Result{c, []string{text.Sentence(c.Spec.Process.SignalName, c.Status.Summary)}}
 }

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/test/required"
 )
 
@@ -42,7 +43,7 @@ func TestCrashHasOneTitleEverywhere(t *testing.T) {
 			var groups crashgroup.Set
 			groups.Add("id", &c)
 			group := crashgroup.Short(crashgroup.Publish(groups.Groups())[0], time.Now())
-			info := crash.Text(signal, c.Status.Summary)
+			info := text.Sentence(signal, c.Status.Summary)
 			// Without named functions, info prints the stored text of the release.
 			oldWords := filepath.Base(file) == "21d51f4.jsonl" && info == c.Status.Summary.Text
 			if !oldWords && !strings.HasPrefix(info, want) {

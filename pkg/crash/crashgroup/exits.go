@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/crashversion"
+	"example.io/coredump/pkg/crash/frames"
 )
 
 // Containers that end without a core are recorded only since an administrator has enabled that. The
@@ -30,7 +31,7 @@ func isUncaught(g *v1alpha1.CrashGroup) bool { return crash.GroupExitKind(g) == 
 func IsPlainExit(g *v1alpha1.CrashGroup) bool {
 	code, _ := strconv.Atoi(strings.TrimSpace(strings.TrimPrefix(g.Status.Reason, cause.ExitCode)))
 	signaled := crash.IsSignal(int32(code)) && g.Status.Ending == ""
-	hasStack := len(g.Status.Frames) > 0 && !crash.LacksStack(g.Status.Frames)
+	hasStack := len(g.Status.Frames) > 0 && !frames.LacksStack(g.Status.Frames)
 	return crash.GroupExitKind(g) == v1alpha1.ErrorExit && !signaled && !hasStack
 }
 

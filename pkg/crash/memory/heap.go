@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/util/words"
 )
@@ -91,7 +91,7 @@ func (h *heap) holders() (all []Holder) {
 	if h.Python == nil {
 		for _, f := range slices.Concat(h.Functions, h.Goroutines) {
 			call := []v1alpha1.CrashFrame{{Function: f.Function, File: f.File, Line: f.Line, Dependency: f.Dependency}}
-			text := crash.FormatCalls(call, 1)
+			text := text.Calls(call, 1)
 			if f.Count > 0 {
 				text = "stacks of about " + words.Count(f.Count, "goroutine") + " that wait in " + text
 			}
@@ -169,7 +169,7 @@ func (e *Explanation) describeThreads(h heap, when string) {
 	for _, t := range h.Threads {
 		var calls []string
 		for i := range t.Frames {
-			calls = append(calls, crash.FormatCalls(t.Frames[i:], 1))
+			calls = append(calls, text.Calls(t.Frames[i:], 1))
 		}
 		e.add("A thread was in %s, %s.", strings.Join(calls, ", reached through "), when)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 )
 
 // samples returns samples in MiB with equal intervals. The last one is a second before the end.
@@ -73,7 +74,7 @@ func TestKillIsExplained(t *testing.T) {
 		{"no profile", withHeap(v1alpha1.HeapProfile{Disabled: true}, 0), 512, "510 of 512 MiB after steady growth", noProfile},
 	} {
 		c := exit(137, "OOMKilled", test.limit, test.usage)
-		if got := crash.CrashedIn(c.Status.Summary); got != test.details {
+		if got := text.CrashedIn(c.Status.Summary); got != test.details {
 			t.Errorf("%s: CrashedIn = %q, want %q", test.name, got, test.details)
 		}
 		text := strings.Join(Explain(c).Lines(), " ")

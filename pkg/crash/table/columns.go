@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashrun"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/util/bytesize"
 )
 
@@ -34,7 +35,7 @@ var CoreDumpColumns = []Column[dump]{
 	{"Executable", "Name of the program that crashed.", Always, func(d dump) any { return Executable(d.Spec.Process) }},
 	{"Error", errorHelp, Always, func(d dump) any { return Reason(&d.Spec, d.Status.Summary) }},
 	{"Crashed In", "Function that crashed, and its line, or the hang in a snapshot.", Always,
-		func(d dump) any { return crash.CrashedIn(d.Status.Summary) }},
+		func(d dump) any { return text.CrashedIn(d.Status.Summary) }},
 	{"Size", "Size of the core, and whether it is truncated.", Always,
 		func(d dump) any { return coreSize(d.Status.Size, d.Status.Truncated) }},
 	{"Age", "Time since the crash.", Always, func(d dump) any { return &d.Spec.Process.Time }},
@@ -43,7 +44,7 @@ var CoreDumpColumns = []Column[dump]{
 	{"Truncated", "Whether a part of the core is missing.", Wide, func(d dump) any { return d.Status.Truncated }},
 	{"Pod-UID", "UID of the pod.", Wide, func(d dump) any { return d.Spec.PodUID }},
 	{"Signal", "Signal that ended the process.", Wide, func(d dump) any { return signal(d.Spec.Process) }},
-	{"Crash", "Error and crash location.", Wide, func(d dump) any { return crash.Text(d.Spec.Process.SignalName, d.Status.Summary) }},
+	{"Crash", "Error and crash location.", Wide, func(d dump) any { return text.Sentence(d.Spec.Process.SignalName, d.Status.Summary) }},
 }
 
 // PodCrashColumns are the columns of "kubectl get podcrashes" and "kubectl coredump list".
@@ -55,14 +56,14 @@ var PodCrashColumns = []Column[podCrash]{
 	{"Executable", "Name of the program that crashed.", Always, func(c podCrash) any { return Executable(c.Spec.Process) }},
 	{"Error", errorHelp, Always, func(c podCrash) any { return Reason(&c.Spec, c.Status.Summary) }},
 	{"Crashed In", "Function that crashed, and its line, or the hang in a snapshot.", Always,
-		func(c podCrash) any { return crash.CrashedIn(c.Status.Summary) }},
+		func(c podCrash) any { return text.CrashedIn(c.Status.Summary) }},
 	{"Core", "Size of the stored core, pending if it is not stored yet, or the reason why there is none.", Always, core},
 	{"Age", "Time since the crash, or since its last repeat.", Always, func(c podCrash) any { return &metav1.Time{Time: c.LastTime()} }},
 	{"Node", "Node on which the process ran.", Wide, func(c podCrash) any { return c.Spec.NodeName }},
 	{"Count", "Number of crashes: this one and its repeats.", Wide, func(c podCrash) any { return c.Count() }},
 	{"Pod-UID", "UID of the pod.", Wide, func(c podCrash) any { return c.Spec.PodUID }},
 	{"Signal", "Signal that ended the process.", Wide, func(c podCrash) any { return signal(c.Spec.Process) }},
-	{"Crash", "Error and crash location.", Wide, func(c podCrash) any { return crash.Text(c.Spec.Process.SignalName, c.Status.Summary) }},
+	{"Crash", "Error and crash location.", Wide, func(c podCrash) any { return text.Sentence(c.Spec.Process.SignalName, c.Status.Summary) }},
 	{"Workload", "Controller of the pod.", Wide, func(c podCrash) any { return c.Status.Workload }},
 	{"Group", "Name of the crash group.", Wide, func(c podCrash) any { return optionalName(c.Status.Group) }},
 }
@@ -108,12 +109,12 @@ func Reason(spec *v1alpha1.CoreDumpSpec, s *v1alpha1.CrashSummary) string {
 		return p.SignalName + " (snapshot)"
 	}
 	if p.Manual {
-		return cmp.Or(crash.ReasonOf(p.SignalName, s), p.SignalName) + " (" + p.Remark() + ")"
+		return cmp.Or(text.Reason(p.SignalName, s), p.SignalName) + " (" + p.Remark() + ")"
 	}
 	if p.Remark() != "" { // no error of the program
 		return signal(p)
 	}
-	return cmp.Or(crash.DumpLabel(spec.Capture), crash.ReasonOf(p.SignalName, s), signal(p))
+	return cmp.Or(crash.DumpLabel(spec.Capture), text.Reason(p.SignalName, s), signal(p))
 }
 
 func core(c podCrash) any {

@@ -9,6 +9,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/spool"
@@ -30,7 +31,7 @@ func (h *Handler) linkSnapshot(ctx context.Context, j *job) error {
 		snapshot.Hang = s.Hang
 		snapshot.HangTitle = s.HangTitle
 		if crash.NamesBug(crash.SummaryCause(s)) {
-			snapshot.Location = crash.CrashedIn(s)
+			snapshot.Location = text.CrashedIn(s)
 		}
 	}
 	if err := h.opts.Exits.AddSnapshot(id.ContainerID, snapshot); err != nil {

@@ -15,8 +15,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	runtimeapi "k8s.io/cri-api/pkg/apis/runtime/v1"
 
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/podexit"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -166,7 +166,7 @@ func (f *fixture) watch(t *testing.T, d time.Duration) (texts []string) {
 	f.opts.Exits.Run(ctx, f.Handler.Exited)
 	for _, c := range f.reports {
 		if c.Exit != nil {
-			texts = append(texts, crash.Text("", c.PodCrash().Status.Summary))
+			texts = append(texts, text.Sentence("", c.PodCrash().Status.Summary))
 		}
 	}
 	return texts

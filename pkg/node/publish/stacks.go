@@ -11,7 +11,7 @@ import (
 	"io/fs"
 	"sync"
 
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/stacktrace"
@@ -47,7 +47,7 @@ func DecodeStacks(output []byte) (*stacktrace.Report, error) {
 func SaveStacks(e *spool.Entry, r *stacktrace.Report) error {
 	const maxNames = 1 << 20
 	if names, err := e.ReadFile(spool.ThreadsFile, maxNames); err == nil { // only if the dump is kept
-		r.Names = crash.ParseThreadNames(names)
+		r.Names = text.ParseThreadNames(names)
 	}
 	saved := *r
 	saved.BuildIDs = nil // without the files, they have no meaning
@@ -56,7 +56,7 @@ func SaveStacks(e *spool.Entry, r *stacktrace.Report) error {
 	if err != nil {
 		return fmt.Errorf("save stack traces: %w", err)
 	}
-	return errors.Join(e.WriteFile(jsonFile, b), e.WriteFile(textFile, []byte(crash.FormatReport(r))))
+	return errors.Join(e.WriteFile(jsonFile, b), e.WriteFile(textFile, []byte(text.Report(r))))
 }
 
 // importing limits the memory: many processes can crash at the same time.

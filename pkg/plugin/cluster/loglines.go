@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/crashlog"
 )
@@ -65,7 +66,7 @@ func (s *Session) LogLines(ctx context.Context, rows []runtime.Object, timeout t
 func lacksLocation(row runtime.Object) bool {
 	switch row := row.(type) {
 	case *v1alpha1.PodCrash:
-		return row.Spec.Process.HasGroup() && crash.CrashedIn(row.Status.Summary) == ""
+		return row.Spec.Process.HasGroup() && text.CrashedIn(row.Status.Summary) == ""
 	case *v1alpha1.CrashGroup:
 		return crash.GroupCrashedIn(row) == ""
 	}

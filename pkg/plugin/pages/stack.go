@@ -12,6 +12,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/frames"
+	crashtext "example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/safetext"
 	"example.io/coredump/pkg/util/words"
@@ -40,11 +42,11 @@ func runningStack(all []v1alpha1.CrashFrame) node {
 
 // foldedStack hides the inner frames behind a title.
 func foldedStack(title string, inner, cause []v1alpha1.CrashFrame) node {
-	if len(inner)+len(cause) == 0 || crash.LacksStack(cause) {
+	if len(inner)+len(cause) == 0 || frames.LacksStack(cause) {
 		return nil
 	}
 	marked := len(cause) - len(crash.WithoutLibraryCall(cause))
-	lines := frames(cause, marked)
+	lines := frameLines(cause, marked)
 	own, start := crash.SplitStart(cause)
 	last := min(maxFrames, len(own))
 	rest := words.Count(crash.Depth(cause[last:]), "more call")
@@ -52,7 +54,7 @@ func foldedStack(title string, inner, cause []v1alpha1.CrashFrame) node {
 		rest = words.Count(len(start), "call") + " that start the thread"
 	}
 	return all(class("div", "stack",
-		fold(title, frames(inner, -1)),
+		fold(title, frameLines(inner, -1)),
 		all(lines[:last]...),
 		fold(rest, lines[last:])), missingNames(own))
 }
@@ -70,8 +72,9 @@ func missingNames(cause []v1alpha1.CrashFrame) node {
 	return nil
 }
 
-// frames returns a line for each frame. marked is the index of the function with the bug, or -1.
-func frames(all []v1alpha1.CrashFrame, marked int) []node {
+// frameLines returns a line for each frame. marked is the index of the function with the bug, or
+// -1.
+func frameLines(all []v1alpha1.CrashFrame, marked int) []node {
 	lines := make([]node, len(all))
 	for i, f := range all {
 		lines[i] = frame(f, i == marked)
@@ -99,7 +102,7 @@ func frame(f v1alpha1.CrashFrame, isCause bool) node {
 	at := path.Base(f.Module)
 	switch {
 	case f.File != "":
-		at = crash.FormatSource(&f)
+		at = crashtext.Source(&f)
 	case f.Module == "":
 		at = f.Address
 	case f.Function == "":
@@ -133,11 +136,11 @@ func thread(t v1alpha1.ThreadStack) node {
 		function, _ := explain.Place(crash.Cause(t.Frames, true), "")
 		title := join(", ", words.Count(t.Count, noun), t.State, t.Activity) + " in "
 		return el("details", nil, el("summary", nil, text(title), el("code", nil, text(function))),
-			class("div", "stack", frames(t.Frames, -1)...))
+			class("div", "stack", frameLines(t.Frames, -1)...))
 	}
 	role := class("span", "tag t0", text(strings.ToLower(string(t.HangRole))))
 	t.HangRole = "" // the tag replaces the mark in the title
-	return all(el("p", nil, role, text(" "+crash.FormatThreads(&t))), runningStack(t.Frames))
+	return all(el("p", nil, role, text(" "+crashtext.Threads(&t))), runningStack(t.Frames))
 }
 
 // snapshotStacks returns the stacks of the threads that have a part in the hang, or else that of
@@ -165,12 +168,12 @@ func stackText(s *v1alpha1.CrashSummary) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", s.Text)
 	if s.Hang != "" {
-		fmt.Fprintf(&b, "%s\n\nThread %d%s:\n", s.Hang, s.TID, crash.FormatRole(s.HangRole))
+		fmt.Fprintf(&b, "%s\n\nThread %d%s:\n", s.Hang, s.TID, crashtext.Role(s.HangRole))
 	}
-	fmt.Fprintf(&b, "%s\n", strings.Join(crash.FormatFrames(s.Frames), "\n"))
+	fmt.Fprintf(&b, "%s\n", strings.Join(crashtext.Frames(s.Frames), "\n"))
 	for _, t := range s.Stacks {
-		title := crash.FormatThreads(&t)
-		fmt.Fprintf(&b, "\n%s:\n%s\n", title, strings.Join(crash.FormatFrames(t.Frames), "\n"))
+		title := crashtext.Threads(&t)
+		fmt.Fprintf(&b, "\n%s:\n%s\n", title, strings.Join(crashtext.Frames(t.Frames), "\n"))
 	}
 	return b.String()
 }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/frames"
 )
 
 // state says how urgent a crash group is. The smallest one is the most urgent.
@@ -117,7 +117,7 @@ func findSuspiciousNodes(all []assessedGroup) {
 		g := &all[i]
 		// A node that is only full kills many containers, and runtimes can lose the reason of a
 		// kill.
-		if len(g.Status.Nodes) != 1 || g.state == hasEnded || crash.LacksStack(g.Status.Frames) {
+		if len(g.Status.Nodes) != 1 || g.state == hasEnded || frames.LacksStack(g.Status.Frames) {
 			continue
 		}
 		e := only[g.Status.Nodes[0].Name]

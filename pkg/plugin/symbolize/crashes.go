@@ -12,6 +12,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 )
@@ -53,7 +54,7 @@ func (r *Resolver) Crash(ctx context.Context, c *v1alpha1.PodCrash) (found bool)
 		r.fail(f)
 	}
 	if found {
-		s.Text = crash.Text(c.Spec.Process.SignalName, s)
+		s.Text = text.Sentence(c.Spec.Process.SignalName, s)
 	}
 	return found
 }

@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/symbols"
 )
@@ -70,7 +70,7 @@ func (file *module) functions(f v1alpha1.CrashFrame, address uint64, isCaller bo
 	if isCaller && (f.Function == "" || file.function(address) != f.Function || file.function(address-1) == f.Function) {
 		address--
 	}
-	found := crash.Frames(file.frames[address])
+	found := frames.Convert(file.frames[address])
 	if len(found) == 0 {
 		return []v1alpha1.CrashFrame{f}
 	}

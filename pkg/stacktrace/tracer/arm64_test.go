@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/corefile"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
@@ -41,7 +41,7 @@ func TestFramesOfARM64HaveSignaturesAndVectors(t *testing.T) {
 		t.Fatal(err)
 	}
 	var names []string
-	for _, f := range crash.Frames(r.Stacks[0].Frames) {
+	for _, f := range frames.Convert(r.Stacks[0].Frames) {
 		names = append(names, f.Function)
 	}
 	if got, want := strings.Join(names, " "), "price total checkout scale sum _start"; got != want {

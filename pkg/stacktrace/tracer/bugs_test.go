@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/kerneltest"
 	"example.io/coredump/test/required"
@@ -24,7 +25,7 @@ static void drop_cart(char *p) { free(p); }
 static void drop_mail(char *p) { item = p; free(p); }
 static void (*volatile handlers[])(char *) = {drop_cart, drop_mail};
 int main(int argc, char **argv) { handlers[argc - 1](argv[0] + 1); return argc; }`, "-O2", "-w")
-	if location := crash.Location(trace(t, kerneltest.Core(t, nil, program))); location != "" {
+	if location := signature.Location(trace(t, kerneltest.Core(t, nil, program))); location != "" {
 		t.Errorf("location %q", location)
 	}
 }
@@ -69,7 +70,7 @@ func TestBugsInTheSameInstructionAreDistinguished(t *testing.T) {
 				if got := crash.FormatCause(r, 2); !strings.Contains(got, bug) {
 					t.Errorf("blames %q for %s", got, bug)
 				}
-				location := crash.Location(r)
+				location := signature.Location(r)
 				if other := locations[location]; location == "" || other != "" && other != bug {
 					t.Errorf("%s has the location %q, like %q", bug, location, other)
 				}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
@@ -34,7 +35,7 @@ func traceMemory(t *testing.T, h *kerneltest.Held, memory io.ReaderAt) *stacktra
 	h.Finish()
 	if want := trace(t, h.Core.Name()); !reflect.DeepEqual(r, want) {
 		t.Errorf("the trace of the process differs from that of its core. It recognized the files %q, the core %q:\n%s",
-			r.BuildIDs, want.BuildIDs, crash.FormatReport(r))
+			r.BuildIDs, want.BuildIDs, text.Report(r))
 	}
 	return r
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/test/kerneltest"
@@ -76,7 +77,7 @@ func TestJavaStackHasOnlyCertainMethods(t *testing.T) {
 				if !strings.Contains(problems, c.problem) || c.problem == "" && problems != "" {
 					t.Errorf("got the problems %q, want %q", problems, c.problem)
 				}
-				if location := crash.Location(r); (location == "") != (c.problem != "") {
+				if location := signature.Location(r); (location == "") != (c.problem != "") {
 					t.Errorf("location %q: only a complete stack can show that a crash is a repeat", location)
 				}
 			})

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
@@ -32,7 +33,7 @@ func TestSummarySaysHowManyThreadsAreMissing(t *testing.T) {
 		if missing == 0 || len(problems) != 1 || !strings.Contains(problems[0], fmt.Sprintf(" %d threads", missing)) {
 			t.Errorf("%v: the stacks of %d threads are missing, but the problems are %q", args, missing, problems)
 		}
-		if crash.Location(r) == "" {
+		if signature.Location(r) == "" {
 			t.Errorf("%v: the crash has no location", args)
 		}
 	}
@@ -62,7 +63,7 @@ func TestOmittedPythonFunctionsAreCounted(t *testing.T) {
 			calls += 1 + f.Omitted
 		}
 	}
-	if location := crash.Location(r); calls != 200 || location != "" {
+	if location := signature.Location(r); calls != 200 || location != "" {
 		t.Errorf("got %d calls and location %q, want 200 calls, and no location, because some are unknown", calls, location)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
@@ -23,7 +25,7 @@ func trace(t *testing.T, core string) *stacktrace.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%.20000s", crash.FormatReport(r))
+	t.Logf("%.20000s", text.Report(r))
 	return r
 }
 
@@ -32,7 +34,7 @@ func TestStacksOfThreadsHaveNamesAndLines(t *testing.T) {
 	stacktest.Run(t, "gcc", "-O2", "-g", "-fomit-frame-pointer", "-pthread", "testdata/server.c", "-o", program)
 	r := trace(t, kerneltest.Core(t, nil, program))
 	var got []string
-	for _, line := range crash.FormatFrames(crash.Frames(r.Stacks[0].Frames)) {
+	for _, line := range text.Frames(frames.Convert(r.Stacks[0].Frames)) {
 		got = append(got, strings.ReplaceAll(line, filepath.Dir(program), ""))
 	}
 	text := strings.Join(got, "\n")
@@ -65,8 +67,8 @@ func TestScriptsHaveTheirOwnFrames(t *testing.T) {
 	}
 	for _, command := range commands {
 		t.Run(command[0], func(t *testing.T) {
-			cause := crash.Cause(crash.Frames(trace(t, kerneltest.Core(t, nil, command...)).Stacks[0].Frames), true)
-			if got := crash.FormatCalls(cause, 2); !strings.HasPrefix(got, "total (abort.") || !strings.Contains(got, "called from checkout (abort.") {
+			cause := crash.Cause(frames.Convert(trace(t, kerneltest.Core(t, nil, command...)).Stacks[0].Frames), true)
+			if got := text.Calls(cause, 2); !strings.HasPrefix(got, "total (abort.") || !strings.Contains(got, "called from checkout (abort.") {
 				t.Errorf("cause = %q, want total called from checkout, in the script", got)
 			}
 		})
@@ -78,7 +80,7 @@ func TestGoroutinesAreGroupedByStateAndStack(t *testing.T) {
 	stacktest.Run(t, "go", "build", "-ldflags=-s -w", "-o", program, "./testdata/goroutines")
 	// With one processor, the program only crashes when all other goroutines wait.
 	r := trace(t, kerneltest.Core(t, []string{"GOTRACEBACK=crash", "GOMAXPROCS=1"}, program))
-	if got := crash.FormatCalls(crash.Cause(crash.Frames(r.Stacks[0].Frames), true), 2); !strings.HasPrefix(got, "main.total (main.go:") {
+	if got := text.Calls(crash.Cause(frames.Convert(r.Stacks[0].Frames), true), 2); !strings.HasPrefix(got, "main.total (main.go:") {
 		t.Errorf("cause = %q, want main.total in main.go", got)
 	}
 	for _, s := range r.Goroutines {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
 	"example.io/coredump/test/kerneltest"
@@ -24,7 +25,7 @@ func hang(t *testing.T, core string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Log(crash.FormatReport(r))
+	t.Log(text.Report(r))
 	return numbers.ReplaceAllString(crash.Summary(r.Crash, r).Hang, "${1}N")
 }
 

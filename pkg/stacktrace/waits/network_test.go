@@ -6,7 +6,7 @@ package waits_test
 import (
 	"testing"
 
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 )
 
 // The child reports when the request has been sent, and its parent sleeps.
@@ -27,7 +27,7 @@ submit_pod()`
 
 func TestSnapshotNamesARequestWithoutTimeout(t *testing.T) {
 	const want = "Waiting for the network in submit_pod (<string>:6)"
-	if got := crash.CrashedIn(snapshot(t, "/usr/bin/python3", "-c", request)); got != want {
+	if got := text.CrashedIn(snapshot(t, "/usr/bin/python3", "-c", request)); got != want {
 		t.Errorf("the title is %q, want %q", got, want)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
 	"example.io/coredump/test/required"
@@ -42,7 +43,7 @@ func snapshot(t *testing.T, program string, args ...string) *v1alpha1.CrashSumma
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Log(crash.FormatReport(r))
+	t.Log(text.Report(r))
 	return crash.Summary(r.Crash, r)
 }
 
@@ -70,8 +71,8 @@ func TestSnapshotsShowHangs(t *testing.T) {
 	} {
 		t.Run(c.argument, func(t *testing.T) {
 			s := snapshot(t, c.program, c.argument)
-			first := crash.CausedIn(crash.Cause(s.Stacks[0].Frames, true)) + crash.FormatRole(s.Stacks[0].HangRole)
-			for i, got := range []string{crash.CrashedIn(crash.WithoutStacks("", s)), s.Hang, first} {
+			first := crash.CausedIn(crash.Cause(s.Stacks[0].Frames, true)) + text.Role(s.Stacks[0].HangRole)
+			for i, got := range []string{text.CrashedIn(crash.WithoutStacks("", s)), s.Hang, first} {
 				if got = numbers.ReplaceAllString(got, "${1}N"); got != c.want[i] {
 					t.Errorf("%q, must be %q", got, c.want[i])
 				}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/node/capture/snapshot/snapshottest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
@@ -22,6 +23,6 @@ func TestCoreShowsDeadlock(t *testing.T) {
 	want := regexp.MustCompile(`^Deadlock: thread (\d+) waits in transfer \(deadlock.c:\d+\) for a mutex held by thread (\d+), ` +
 		`which waits in transfer \(deadlock.c:\d+\) for a mutex held by thread (\d+)$`)
 	if got := crash.Summary(report.Crash, report).Hang; !want.MatchString(got) {
-		t.Errorf("Hang = %q, want a match of %s\n%s", got, want, crash.FormatReport(report))
+		t.Errorf("Hang = %q, want a match of %s\n%s", got, want, text.Report(report))
 	}
 }

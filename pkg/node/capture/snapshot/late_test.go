@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/node/capture/snapshot/snapshottest"
 	"example.io/coredump/pkg/stacktrace/stacktest"
 	"example.io/coredump/pkg/stacktrace/tracer"
@@ -31,7 +32,7 @@ func TestThreadThatDidNotPauseIsNoNullPointer(t *testing.T) {
 
 	report, err := tracer.Trace(stacktest.Files(t, path))
 	must(t, err)
-	text := crash.FormatReport(report)
+	text := text.Report(report)
 	if !strings.Contains(text, "#0  <did not pause in time>") || strings.Contains(text, "null") {
 		t.Errorf("want a stack that says that it is unknown, and no null pointer:\n%s", text)
 	}

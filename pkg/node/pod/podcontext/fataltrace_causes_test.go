@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 )
 
 // The file has the group and the text of each log. Run the test with E2E_UPDATE=1 to write it
@@ -33,8 +34,8 @@ func TestCausesOfSamples(t *testing.T) {
 		c.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: 1}
 		crash.SetExit(c, trace)
 		summary := c.Status.Summary
-		if planted := strings.Contains(strings.Join(summary.Trace, "\n"), "culprit"); planted && !strings.Contains(crash.CrashedIn(summary), "culprit") {
-			t.Errorf("%s crashed in %s, want the function culprit", s.name, crash.CrashedIn(summary))
+		if planted := strings.Contains(strings.Join(summary.Trace, "\n"), "culprit"); planted && !strings.Contains(text.CrashedIn(summary), "culprit") {
+			t.Errorf("%s crashed in %s, want the function culprit", s.name, text.CrashedIn(summary))
 		}
 		fmt.Fprintf(&results, "%-20s %.6s %s\n", s.name, crash.GroupSignature(c), summary.Text)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/signature"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/publish"
 )
@@ -49,7 +50,7 @@ func seriesOf(c *publish.Crash, f *file) series {
 		key.container += "/" + remark
 	}
 	if c.Trace != nil && c.LogTrace == nil {
-		key.stack = crash.Location(c.Trace)
+		key.stack = signature.Location(c.Trace)
 	}
 	if s := f.Crash.Status.Summary; key.stack == "" && s != nil {
 		key.stack = s.Signature

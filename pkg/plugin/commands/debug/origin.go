@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/plugin/symbolize"
@@ -72,7 +73,7 @@ func (o *options) findOrigin(ctx context.Context, d *dumpfiles.Downloader, dump 
 		if origin.Goroutine != 0 {
 			thread = fmt.Sprintf("goroutine %d", origin.Goroutine)
 		}
-		fmt.Fprintf(w, "Look first at %s, in %s.\n", cli.Line(crash.FormatFrame(&origin.Frames[0])), thread)
+		fmt.Fprintf(w, "Look first at %s, in %s.\n", cli.Line(text.Frame(&origin.Frames[0])), thread)
 		if isScript && o.debugger != "lldb" {
 			fmt.Fprintln(w, "With these arguments, the debugger opens at the innermost frame. To begin at that function, pipe the commands into debug.")
 		}

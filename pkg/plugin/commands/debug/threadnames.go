@@ -7,7 +7,7 @@ import (
 	"context"
 	"time"
 
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/dumpfiles"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -24,7 +24,7 @@ func startThreadNames(ctx context.Context, p *dumpfiles.ProgramFiles) (wait func
 		ctx, cancel := context.WithTimeout(ctx, threadNamesTimeout)
 		defer cancel()
 		data, _ := p.ContextFile(ctx, p.Dump, contextarchive.ThreadsFile)
-		names <- crash.ParseThreadNames(data)
+		names <- text.ParseThreadNames(data)
 	}()
 	return func() map[int64]string { return <-names }
 }

@@ -13,6 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/memory"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/pkg/util/duration"
@@ -101,7 +102,7 @@ func stackSection(s explain.Stack, n int) section {
 	if n > 2 {
 		fault = safe(s.Fault)
 	}
-	lines := slices.Concat(fault, safe(crash.FormatFrames(own)...))
+	lines := slices.Concat(fault, safe(text.Frames(own)...))
 	switch {
 	case n < 2:
 		lines = nil
@@ -122,7 +123,7 @@ func firstFrames(s explain.Stack, n int) []string {
 	shown := slices.Clone(s.Frames[:min(len(s.Frames), n-1)])
 	for ; ; shown = shown[:len(shown)-1] { // each gap needs a line
 		shown[len(shown)-1].Omitted = 0
-		if len(crash.FormatFrames(shown)) < n {
+		if len(text.Frames(shown)) < n {
 			break
 		}
 	}
@@ -130,7 +131,7 @@ func firstFrames(s explain.Stack, n int) []string {
 	if s.MayContinue {
 		more = "at least " + more
 	}
-	return append(safe(crash.FormatFrames(shown)...), "... "+more)
+	return append(safe(text.Frames(shown)...), "... "+more)
 }
 
 // logSection returns the end of the log, unless the head quotes all of it.

@@ -8,7 +8,8 @@ import (
 	"io"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
+	"example.io/coredump/pkg/crash/frames"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
 )
@@ -16,7 +17,7 @@ import (
 func (d describer) summary(c *v1alpha1.PodCrash) {
 	s := c.Status.Summary
 	snapshot := c.Spec.Process.Snapshot
-	if !crash.LacksStack(s.Frames) { // otherwise it repeats the exit code
+	if !frames.LacksStack(s.Frames) { // otherwise it repeats the exit code
 		d.field("Code", s.Code)
 	}
 	d.field("Address", s.Address)
@@ -50,26 +51,26 @@ func (d describer) summary(c *v1alpha1.PodCrash) {
 // stacks writes the stacks of all threads. The first one has the given title.
 func (d describer) stacks(c *v1alpha1.PodCrash, title string) {
 	s := c.Status.Summary
-	if len(s.Frames) > 0 && !crash.LacksStack(s.Frames) {
-		d.section(title + cli.Line(cli.Enclose(" (", s.Activity, ")")+crash.FormatRole(s.HangRole)))
+	if len(s.Frames) > 0 && !frames.LacksStack(s.Frames) {
+		d.section(title + cli.Line(cli.Enclose(" (", s.Activity, ")")+text.Role(s.HangRole)))
 		d.trace(s.Frames)
 		d.lines(cli.Enclose("  ", explain.StackNote(c), ""))
 	}
 	for _, stack := range s.Stacks {
-		d.section(cli.Line(crash.FormatThreads(&stack)))
+		d.section(cli.Line(text.Threads(&stack)))
 		d.trace(stack.Frames)
 	}
 	if len(s.Others) > 0 {
 		d.section("Other threads")
 		for _, o := range s.Others {
-			fmt.Fprintf(d.w, "  %-9d %s\n", o.TID, cli.Line(crash.FormatFrame(&o.CrashFrame)))
+			fmt.Fprintf(d.w, "  %-9d %s\n", o.TID, cli.Line(text.Frame(&o.CrashFrame)))
 		}
 	}
 }
 
 // trace writes the frames of a stack.
 func (d describer) trace(frames []v1alpha1.CrashFrame) {
-	for _, frame := range crash.FormatFrames(frames) {
+	for _, frame := range text.Frames(frames) {
 		fmt.Fprintf(d.w, "  %s\n", cli.Line(frame))
 	}
 }
@@ -79,7 +80,7 @@ func DescribeSnapshot(w io.Writer, a *cli.App, c *v1alpha1.PodCrash) {
 	d := describer{w: w, app: a}
 	fmt.Fprintln(w, cli.Line(c.Name))
 	if s := c.Status.Summary; s != nil {
-		d.lines(crash.Text("", s), s.Hang)
+		d.lines(text.Sentence("", s), s.Hang)
 		for _, problem := range s.Problems {
 			d.field("Incomplete", problem)
 		}

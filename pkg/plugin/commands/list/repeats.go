@@ -13,7 +13,9 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/crash/table"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/cluster"
 )
 
@@ -47,8 +49,8 @@ func stackOf(c *v1alpha1.PodCrash) string {
 	s := c.Spec
 	parts := []string{c.Namespace, c.Status.Workload, c.Status.Group, s.ContainerName, s.Process.SignalName, s.Process.Remark(), s.Process.Executable}
 	parts = append(parts, crash.DumpLabel(s.Capture))
-	if summary := c.Status.Summary; summary != nil && !crash.LacksStack(summary.Frames) { // a list without stacks contains only the first frames
-		parts = append(append(parts, summary.Signature, crash.CrashedIn(summary)), crash.FormatFrames(summary.Frames)...)
+	if summary := c.Status.Summary; summary != nil && !frames.LacksStack(summary.Frames) { // a list without stacks contains only the first frames
+		parts = append(append(parts, summary.Signature, text.CrashedIn(summary)), text.Frames(summary.Frames)...)
 	}
 	return strings.Join(parts, "\x00")
 }

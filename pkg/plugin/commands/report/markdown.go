@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashgroup"
+	"example.io/coredump/pkg/crash/text"
 	"example.io/coredump/pkg/plugin/answer"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -119,7 +119,7 @@ func (t ticket) end(name string) {
 		t.verbatim(t.Timeline.Heading, t.Timeline.Text()...)
 	}
 	for _, s := range t.Stacks {
-		lines := crash.FormatFrames(slices.Concat(s.Reporting, s.Frames))
+		lines := text.Frames(slices.Concat(s.Reporting, s.Frames))
 		if s.Fault != "" {
 			lines = slices.Insert(lines, 0, s.Fault)
 		}
