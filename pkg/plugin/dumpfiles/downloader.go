@@ -16,7 +16,6 @@ import (
 	"sync/atomic"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/debuginfod"
@@ -115,7 +114,7 @@ func fileName(d *v1alpha1.CoreDump) (name, suffix string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if file := crash.DumpFileName(d.Spec.Capture); file != "" {
+	if file := storage.DumpFileName(d.Spec.Capture); file != "" {
 		return key.Container + "-" + key.ID, "-" + file, nil
 	}
 	return key.Container + "-" + fileWord(path.Base(d.Spec.Process.Executable), 64) + "-" + key.ID, "", nil

@@ -11,7 +11,6 @@ import (
 	"path"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/registry/download/tarball"
 	"example.io/coredump/pkg/storage"
 )
@@ -44,7 +43,7 @@ func (s *Server) files(parts []part) ([]tarball.File, error) {
 	contexts := &contextReader{checker: s.contexts}
 	for i, name := range tarball.Names(cores) {
 		p := parts[i]
-		if file := crash.DumpFileName(p.record.Spec.Capture); file != "" {
+		if file := storage.DumpFileName(p.record.Spec.Capture); file != "" {
 			name = path.Join(cores[i].Container, cores[i].ID, file) // each run of a JVM uses the same name
 		}
 		if p.coreError == "" {
