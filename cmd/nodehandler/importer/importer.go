@@ -17,7 +17,8 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/ibmarchive"
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/storage/drivers"
@@ -154,6 +155,7 @@ func (i *importer) archive(ctx context.Context, obj storage.Object) (core *uploa
 	// The process has chosen the host name by which core-dump-handler found the pod.
 	spec.Capture = v1alpha1.Capture{Mode: v1alpha1.CaptureFile, Identity: v1alpha1.IdentityClaimed, File: obj.Key, Handler: version.Get()}
 	core = &upload.Core{Record: a.Record, ID: storage.NewID(spec.Process.Time.Time, path.Base(obj.Key)), Size: a.Size()}
+	core.Summarize = publish.FileSummarizer(nil)
 	if !i.copy {
 		exists, err := i.dumps.Exists(ctx, core.Key())
 		if exists {

@@ -92,6 +92,9 @@ func TestImportCopiesAllDumpsOnce(t *testing.T) {
 	if st := web.Status; st.Size != 100_000 || st.Codec != "zst" || st.Truncated || st.Context == nil || len(st.Context.Files) != 6 {
 		t.Errorf("status %+v", st)
 	}
+	if s := web.Status.Summary; s == nil || s.Group == nil {
+		t.Errorf("the summary is %+v, want one with a group", s)
+	}
 
 	writes := i.target.Count(storagetest.OpPut)
 	out, err = i.run(t, true)

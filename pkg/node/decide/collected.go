@@ -13,9 +13,9 @@ import (
 	"example.io/coredump/pkg/node/spool"
 )
 
-// collectedCore is the entry of a core file from an emptyDir. It implements File, and needs only
-// two of the steps. Heap dumps and other snapshots from there have no exit to wait for, and take
-// all steps.
+// collectedCore is the entry of a core file from an emptyDir. It implements corequeue.File, and
+// needs only two of the steps. Heap dumps and other snapshots from there have no exit to wait for,
+// and take all steps.
 type collectedCore struct {
 	*dump
 	// finished is the time at which the process finished the file, and ready the end of the copy.

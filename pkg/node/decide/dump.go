@@ -18,8 +18,8 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -106,14 +106,16 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 	}
 	opened = &upload.Opened{Core: describe(c, st.Size()), File: f, Context: f.readContext}
 	if d.opts.Holders.applies(c) {
-		opened.FindHeap = func(ctx context.Context) *v1alpha1.HeapProfile { return d.opts.Holders.find(ctx, f, st.Size()) }
+		opened.FindHeap = func(ctx context.Context) *v1alpha1.CrashSummary {
+			return publish.HeapSummary(d.opts.Holders.find(ctx, f, st.Size()))
+		}
 	}
 	return opened, nil
 }
 
 // describe describes the uncompressed core of a crash, which has size bytes.
 func describe(c *publish.Crash, size int64) upload.Core {
-	return upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: size, Stacks: c.Trace, LogTrace: c.LogTrace}
+	return upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: size, Summarize: c.Summarize}
 }
 
 // file is the core of an entry, which does not change. It implements upload.File.
@@ -136,7 +138,7 @@ func (f *file) Close() error { return errors.Join(f.core.Close(), f.entry.Close(
 // the crash. An error of the records is only logged, because the disk may be full, and the removal
 // creates free space.
 func (f *file) Remove() error {
-	if f.crash.Meta.IsCrashFromVolume() { // openCoreFile has recorded it
+	if f.crash.Meta.IsCrashFromVolume() { // package corequeue has recorded it
 		return f.opts.Spool.Remove(f.crash.Entry)
 	}
 	r := f.opts.Recorder

@@ -11,8 +11,8 @@ import (
 
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/identity"
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
 

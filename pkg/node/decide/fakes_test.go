@@ -12,6 +12,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -97,3 +98,8 @@ func (s *crashStore) PutWithLog(ctx context.Context, k storage.CrashKey, c *v1al
 func (s *crashStore) PutCore(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash) error {
 	return s.Put(ctx, k, c)
 }
+
+// offerFunc is a corequeue.Pool.
+type offerFunc func(upload.Dump) bool
+
+func (f offerFunc) Offer(d upload.Dump) bool { return f(d) }

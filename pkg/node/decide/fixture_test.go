@@ -14,14 +14,15 @@ import (
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/podcopy"
+	"example.io/coredump/pkg/node/corequeue"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/publish/crashrecord"
 	"example.io/coredump/pkg/node/publish/modules"
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/test/required"
@@ -107,6 +108,9 @@ func (f *fixture) restart(t *testing.T, changes ...func(*Options)) {
 	for _, change := range changes {
 		change(&o)
 	}
+	o.Queue = corequeue.New(corequeue.Options{
+		Pool: offerFunc(o.Offer), Recorder: f, Reporter: f, Exits: o.Exits, LacksCores: o.LacksCores,
+	})
 	f.Handler = New(o)
 }
 

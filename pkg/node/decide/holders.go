@@ -58,7 +58,7 @@ func (s *HolderSearch) applies(c *publish.Crash) bool {
 	return s != nil && from != nil && from.Format == string(v1alpha1.FormatHPROF) && c.Outcome != nil && c.Outcome.Truncated == ""
 }
 
-// find implements upload.Opened.FindHeap for a dump of size bytes. It also sets the Heap of its
+// find searches a dump of size bytes, for upload.Opened.FindHeap. It also sets the Heap of its
 // crash, so that the crash record has the same result.
 func (s *HolderSearch) find(ctx context.Context, f *file, size int64) *v1alpha1.HeapProfile {
 	c := f.crash

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/test/required"
 )
 
@@ -82,7 +82,7 @@ func attempt(ctx context.Context, t *testing.T, d upload.Dump) *v1alpha1.JavaDum
 		return nil
 	}
 	if heap := o.FindHeap(ctx); heap != nil {
-		return heap.JavaDump
+		return heap.Heap.JavaDump
 	}
 	return nil
 }

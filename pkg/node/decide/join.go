@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/crashrun"
+	"example.io/coredump/pkg/node/corequeue"
 	"example.io/coredump/pkg/node/dumpdir"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/publish"
@@ -27,7 +28,7 @@ import (
 // A core file and the exit of its container are one crash. The kernel finishes the file before the
 // container ends, so they meet in this order:
 //
-//  1. A new file waits for exitWait before its upload (OfferFile).
+//  1. A new file waits for corequeue.ExitWait before its upload.
 //  2. The exit claims the last files of its run (claimFiles).
 //  3. If the last one explains the exit, the exit saves that it is joined. The crash is then recorded
 //     and reported, with the trace of the exit (join). All other files are uploaded alone.
@@ -37,15 +38,14 @@ import (
 // After a restart, a joined exit claims its files again, and continues at 4.
 
 const (
-	// exitWait is the time for which a new core file waits for an exit.
-	exitWait = crashrun.ExitAfterDump
 	// verdictWait is the longest time for which a core file waits for the verdict about an exit,
 	// which needs kube-apiserver.
 	verdictWait = time.Minute
 	// collectWait is the longest time for which an exit with a verdict waits for a core from an
 	// emptyDir, because a pod can keep such a file open.
 	collectWait = 15 * time.Minute
-	// filesOfProcess is the number of cores that a process can leave; see coreFile.duplicate.
+	// filesOfProcess is the number of cores that a process can leave; see Item.MarkDuplicate in
+	// package corequeue.
 	filesOfProcess = 2
 )
 
@@ -61,11 +61,17 @@ var errJoined = errors.New("the record of a core file describes the exit")
 //	joined    has an exits.Join, no claims    when its file is stored or lost
 //	alone     has neither                     with its own record
 type claims struct {
-	files []*coreFile
+	files []claimedFile
 	// searched is true if the dump directory has been searched.
 	searched bool
 	// verdictTime is the time at which the exit reached joinCoreFile with its verdict, or zero.
 	verdictTime time.Time
+}
+
+// claimedFile is a core file with the time at which its process finished it.
+type claimedFile struct {
+	*corequeue.Item
+	finished time.Time
 }
 
 // newClaims returns nil if no core file can explain an exit.
@@ -86,7 +92,7 @@ func (h *Handler) claimBeforeVerdict(ctx context.Context, j *job) {
 		return
 	}
 	_ = h.claimFiles(ctx, j) // joinCoreFile tries again
-	if files := j.claims.files; len(files) > 0 && time.Since(files[0].found) > verdictWait {
+	if files := j.claims.files; len(files) > 0 && time.Since(files[0].Found()) > verdictWait {
 		j.offerClaims()
 	}
 }
@@ -101,10 +107,9 @@ func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
 		free := own || !h.opts.Exits.IsJoined(id)
 		return free && !finished.Before(from) && !finished.After(e.Finished)
 	}
-	claim := func(d File, finished time.Time) {
-		if f := h.claim(d); f != nil {
-			f.finished = finished
-			j.claims.files = append(j.claims.files, f)
+	claim := func(d corequeue.File, finished time.Time) {
+		if f := h.opts.Queue.Claim(d); f != nil {
+			j.claims.files = append(j.claims.files, claimedFile{f, finished})
 		}
 	}
 	if h.opts.Files != nil && !j.claims.searched {
@@ -138,7 +143,7 @@ func (j *job) offerClaims() {
 		return
 	}
 	for _, f := range slices.Backward(j.claims.files) {
-		f.offerClaimed()
+		f.Offer()
 	}
 	j.claims = nil
 }
@@ -156,10 +161,10 @@ func (h *Handler) joinCoreFile(ctx context.Context, j *job) error {
 		if incomplete && time.Since(c.verdictTime) < collectWait {
 			return exits.ErrWaiting
 		}
-		slices.SortStableFunc(c.files, func(a, b *coreFile) int { return a.finished.Compare(b.finished) })
+		slices.SortStableFunc(c.files, func(a, b claimedFile) int { return a.finished.Compare(b.finished) })
 		if j.Exit.Join == nil && len(c.files) > 0 {
 			last := c.files[len(c.files)-1]
-			if err := h.join(ctx, j, last); err != nil {
+			if err := h.join(ctx, j, last.Item); err != nil {
 				klog.FromContext(ctx).Error(err, "[coredump] Failed to join a core file with its exit; recording both",
 					"dump", last.Path())
 			}
@@ -171,31 +176,27 @@ func (h *Handler) joinCoreFile(ctx context.Context, j *job) error {
 }
 
 // join joins an exit with a file that explains it, and records and reports their crash.
-func (h *Handler) join(ctx context.Context, j *job, f *coreFile) error {
-	o, err := f.File.Open()
+func (h *Handler) join(ctx context.Context, j *job, f *corequeue.Item) error {
+	core, err := f.Preview(func(d *v1alpha1.CoreDump) {
+		ofFile := d.Spec.Capture.Identity
+		j.Container.Fill(d)
+		d.Spec.Capture.Identity = ofFile
+		d.Spec.ClusterUID = j.ClusterUID
+	}, j.LogTrace)
 	if err != nil {
 		return err
 	}
-	defer o.File.Close()
-	ofFile := o.Record.Spec.Capture.Identity
-	j.Container.Fill(o.Record)
-	o.Record.Spec.Capture.Identity = ofFile
-	o.Record.Spec.ClusterUID = j.ClusterUID
-	o.LogTrace = j.LogTrace
-	if err := o.Preview(); err != nil {
-		return err
-	}
-	p := &o.Record.Spec.Process
-	joined := publish.NewFile(o.ID, o.Record)
+	p := &core.Record.Spec.Process
+	joined := publish.NewFile(core.ID, core.Record)
 	joined.LogTrace = j.LogTrace
 	if !joined.Container.Verified || !explains(p, j.Crash) {
 		return nil
 	}
-	if usage := j.Exit.Memory; usage != nil && crash.KindOf(p.SignalName, o.Record.Status.Summary) == v1alpha1.ErrorHeapFull {
+	if usage := j.Exit.Memory; usage != nil && crash.KindOf(p.SignalName, core.Record.Status.Summary) == v1alpha1.ErrorHeapFull {
 		p.Memory = &v1alpha1.CrashMemory{Limit: j.Exit.MemoryLimit, Samples: usage.Samples}
 	}
 	j.Exit.Identity = j.pod // with its confirmed settings
-	join := exits.Join{FileID: f.ID(), DumpID: o.ID, Record: o.Record, Verdict: j.Verdict}
+	join := exits.Join{FileID: f.ID(), DumpID: core.ID, Record: core.Record, Verdict: j.Verdict}
 	if err := h.opts.Exits.Join(j.Exit, join); err != nil {
 		return err
 	}
@@ -229,25 +230,23 @@ func (h *Handler) applyJoin(j *job) {
 	}
 	for _, f := range j.claims.files {
 		if f.ID() != join.FileID {
-			f.duplicate = f.hasProcess(&join.Record.Spec.Process)
+			if hasProcess(f.Item, &join.Record.Spec.Process) {
+				f.MarkDuplicate()
+			}
 			continue
 		}
-		f.joined = publish.NewFile(join.DumpID, join.Record)
-		f.joined.LogTrace = j.LogTrace
-		f.joined.Log = h.opts.Recorder.LogOf(j.Crash)
-		f.exit = j.Entry
-		j.coreFile = f
+		joined := publish.NewFile(join.DumpID, join.Record)
+		joined.LogTrace = j.LogTrace
+		joined.Log = h.opts.Recorder.LogOf(j.Crash)
+		f.Join(joined, j.Entry)
+		j.coreFile = f.Item
 	}
 }
 
-// hasProcess reports whether the file is known to contain a process of its run.
-func (f *coreFile) hasProcess(p *v1alpha1.Process) bool {
-	o, err := f.File.Open()
-	if err != nil {
-		return false
-	}
-	defer o.File.Close()
-	return o.Preview() == nil && p.PID != 0 && o.Record.Spec.Process.PID == p.PID
+// hasProcess reports whether a file is known to contain a process of its run.
+func hasProcess(f *corequeue.Item, p *v1alpha1.Process) bool {
+	core, err := f.Preview(nil, nil)
+	return err == nil && p.PID != 0 && core.Record.Spec.Process.PID == p.PID
 }
 
 // awaitCore returns the result of joinCoreFile. If the file of a joined exit is lost, it records
@@ -258,12 +257,12 @@ func (h *Handler) awaitCore(ctx context.Context, j *job) error {
 		return nil
 	}
 	if j.coreFile != nil { // otherwise it was lost before a restart
-		switch j.coreFile.offerClaimed() {
-		case fileStored:
+		switch j.coreFile.Offer() {
+		case corequeue.Stored:
 			return errJoined
-		case fileNew, fileClaimed, fileOffered:
+		case corequeue.Waiting, corequeue.Claimed, corequeue.Offered:
 			return exits.ErrWaiting
-		case fileLost:
+		case corequeue.Lost:
 		}
 	}
 	lost := publish.NewFile(join.DumpID, join.Record)

@@ -113,7 +113,7 @@ func (h *Handler) inspect(ctx context.Context, name string, b *backlog) error {
 		if c.Meta.IsCrashFromVolume() {
 			core, err := h.loadCollected(ctx, name, func(*publish.Crash) bool { return true })
 			if core != nil {
-				h.OfferFile(core)
+				h.opts.Queue.Offer(core)
 			}
 			return err
 		}

@@ -17,8 +17,8 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/pod/identity"
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 )
 
 func TestDumpIsOfferedRepeatedlyAndReportedOnce(t *testing.T) {

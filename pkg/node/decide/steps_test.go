@@ -12,8 +12,8 @@ import (
 
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 )
 
 // saveIdentity saves the identity in an entry, as the steps during a crash do.

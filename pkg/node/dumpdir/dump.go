@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 )
 
 // Dump is a finished file. It implements upload.Dump, and is safe for concurrent use.

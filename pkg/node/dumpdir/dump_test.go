@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 )
 
 func TestW8_ChangedDumpIsOfferedAgain(t *testing.T) {

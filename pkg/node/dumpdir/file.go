@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 )
 
 // File is a regular file that is open for reading. It also holds its directory open. Only one

@@ -20,7 +20,7 @@ import (
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/linux/corename"
 	"example.io/coredump/pkg/node/pod/identity"
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/test/required"
 )
 

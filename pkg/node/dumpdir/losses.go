@@ -14,7 +14,7 @@ import (
 
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 )
 
 // lossReporter reports crashes that get no dump, like reporting.Reporter. It must not block.

@@ -5,7 +5,7 @@ package dumpdir
 
 import (
 	"example.io/coredump/pkg/node/metrics"
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/pod/admission"
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 )
 
 // optOuts reads the settings of pods and namespaces. It is implemented by admission.Admitter.

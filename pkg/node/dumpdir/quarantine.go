@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 	"k8s.io/klog/v2"
 
-	"example.io/coredump/pkg/node/publish/upload"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 )
 
 const (

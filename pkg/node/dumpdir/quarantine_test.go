@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/test/required"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
-	"example.io/coredump/pkg/node/publish/upload"
+	"example.io/coredump/pkg/node/upload"
 )
 
 // wholeMounts describes the pods that have mounted the whole directory for an hour.

@@ -9,7 +9,6 @@
 //	reporting    creates the Events, metrics and log lines
 //	crashrecord  stores the record of the crash, also if there is no dump
 //	pace         decides when a crash loop gets its next record
-//	upload       stores the dump
 //	modules      stores the executable and the libraries
 package publish
 

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/spool"
 )
 
@@ -65,25 +64,6 @@ func TestOnlyTheCoreOfASnapshotHasItsStatus(t *testing.T) {
 	} {
 		if got := c.PodCrash().Status.Core.Snapshot; got != nil {
 			t.Errorf("%s: %+v, want no claim about a core", name, got)
-		}
-	}
-}
-
-func TestCoreWithoutSignalAndExitIsASnapshot(t *testing.T) {
-	exited := v1alpha1.Process{Exit: &v1alpha1.ContainerExit{}}
-	for name, c := range map[string]struct {
-		known v1alpha1.Process
-		info  corefile.CrashInfo
-		want  bool
-	}{
-		"gcore":              {info: corefile.CrashInfo{Threads: 2}, want: true},
-		"gdb after a fault":  {info: corefile.CrashInfo{Threads: 2, Signal: 11}},
-		"unreadable core":    {},
-		"signal in its name": {known: v1alpha1.Process{Signal: 6}, info: corefile.CrashInfo{Threads: 2}},
-		"exit":               {known: exited, info: corefile.CrashInfo{Threads: 2}},
-	} {
-		if FillProcess(&c.known, c.info); c.known.Snapshot != c.want {
-			t.Errorf("%s: the core is a snapshot: %t, want %t", name, c.known.Snapshot, c.want)
 		}
 	}
 }

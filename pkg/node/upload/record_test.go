@@ -19,7 +19,6 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/corefile/corefiletest"
-	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
 )
@@ -94,29 +93,14 @@ func TestRecordContainsCrashInfo(t *testing.T) {
 	}
 	for pod, rec := range stored {
 		p := rec.Spec.Process
-		s := rec.Status.Summary
 		p.Time = metav1.Time{}
 		want := v1alpha1.Process{Executable: "/app/server", Comm: "server", PID: 7, Signal: 11, SignalName: "SIGSEGV"}
 		if pod == "known" {
 			want = dumps[3].process
 		}
-		if p != want || rec.Status.PromisedSize != int64(len(core)) || rec.Status.Truncated ||
-			s == nil || s.Text != "null pointer, field at offset 8 in /app/server+0x1f2c (build-id 93939393...), thread 2 of 2" || s.Signature == "" {
-			t.Errorf("%s: process %+v, status %+v, summary %+v; want process %+v, a complete core, a null pointer and a signature",
-				pod, p, rec.Status, s, want)
+		if p != want || rec.Status.PromisedSize != int64(len(core)) || rec.Status.Truncated {
+			t.Errorf("%s: process %+v, status %+v; want process %+v and a complete core", pod, p, rec.Status, want)
 		}
-	}
-}
-
-// The process starts a thread between its stack traces and its core.
-func TestSummaryOfSnapshotIsFromTheMomentOfItsStacks(t *testing.T) {
-	core := corefiletest.Build(corefiletest.Process{Machine: elf.EM_X86_64, PID: 7, Threads: []corefiletest.Thread{{TID: 7}, {TID: 8}, {TID: 9}}})
-	stacks := &stacktrace.Report{Crash: corefile.CrashInfo{Class: elf.ELFCLASS64, PID: 7, Threads: 2}}
-	r := start(t, nil)
-	r.Offer(&fakeDump{pod: "hung", data: core, process: v1alpha1.Process{Snapshot: true}, stacks: stacks})
-	eventually(t, "the dump is processed", r.empty)
-	if s := r.stored(t)["hung"].Status.Summary; s.Threads != 2 || s.Text != "Snapshot of a running process with 2 threads" {
-		t.Errorf("the summary must describe the 2 threads of the stack traces: %+v", s)
 	}
 }
 
@@ -165,8 +149,8 @@ func TestInvalidCoreIsUploaded(t *testing.T) {
 	}
 	eventually(t, "all dumps are processed", r.empty)
 	got := r.stored(t)
-	if len(got) != 2 || !got["evil"].Status.Truncated || got["none"].Status.Summary != nil || got["none"].Status.Truncated {
-		t.Errorf("stored %+v, want 2 dumps: evil truncated, and none complete and without summary", got)
+	if len(got) != 2 || !got["evil"].Status.Truncated || got["none"].Status.Truncated {
+		t.Errorf("stored %+v, want 2 dumps: evil truncated, and none complete", got)
 	}
 }
 
@@ -210,6 +194,25 @@ func TestCorruptFileIsQuarantined(t *testing.T) {
 		eventually(t, "the dump is processed", r.empty)
 		if d.quarantined != c.want || d.removed() || len(r.stored(t)) != 0 || r.leftovers(t) != 0 {
 			t.Errorf("%s: quarantined as %q, removed %v", what, d.quarantined, d.removed())
+		}
+	}
+}
+
+func TestCoreWithoutSignalAndExitIsASnapshot(t *testing.T) {
+	exited := v1alpha1.Process{Exit: &v1alpha1.ContainerExit{}}
+	for name, c := range map[string]struct {
+		known v1alpha1.Process
+		info  corefile.CrashInfo
+		want  bool
+	}{
+		"gcore":              {info: corefile.CrashInfo{Threads: 2}, want: true},
+		"gdb after a fault":  {info: corefile.CrashInfo{Threads: 2, Signal: 11}},
+		"unreadable core":    {},
+		"signal in its name": {known: v1alpha1.Process{Signal: 6}, info: corefile.CrashInfo{Threads: 2}},
+		"exit":               {known: exited, info: corefile.CrashInfo{Threads: 2}},
+	} {
+		if FillProcess(&c.known, c.info); c.known.Snapshot != c.want {
+			t.Errorf("%s: the core is a snapshot: %t, want %t", name, c.known.Snapshot, c.want)
 		}
 	}
 }

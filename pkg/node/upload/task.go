@@ -111,7 +111,7 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 		CheckWritable: t.failures > 0 || t.pool.AccessError() != nil,
 	}
 	if o.FindHeap != nil {
-		o.findHeap = func() *v1alpha1.HeapProfile { return t.findHeap(ctx, o) }
+		o.findHeap = func() *v1alpha1.CrashSummary { return t.findHeap(ctx, o) }
 	}
 	var err error
 	if file := (&reader{o.File, t.progress}); t.stream {
@@ -150,7 +150,7 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 }
 
 // findHeap calls FindHeap of a dump, after it has started a worker that replaces the current one.
-func (t *task) findHeap(ctx context.Context, o *Opened) *v1alpha1.HeapProfile {
+func (t *task) findHeap(ctx context.Context, o *Opened) *v1alpha1.CrashSummary {
 	t.replaceWorker()
 	ctx, cancel := context.WithCancel(klog.NewContext(ctx, t.logger(ctx)))
 	defer cancel()

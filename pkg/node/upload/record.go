@@ -14,8 +14,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
-	"example.io/coredump/pkg/crash"
-	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage"
 )
@@ -43,7 +41,7 @@ func completeRecord(c *Core, b *body, obj storage.Object) (*v1alpha1.CoreDump, e
 		c.describe(b.info)
 	}
 	if c.findHeap != nil {
-		st.Summary = publish.HeapSummary(c.findHeap())
+		st.Summary = c.findHeap()
 	}
 	return d, nil
 }
@@ -70,17 +68,14 @@ func (o *Opened) Preview() error {
 	return err
 }
 
-// describe adds the summary, the group and the truncation to a record that has its size.
+// describe adds the process, the summary and the truncation to a record that has its size.
 func (c *Core) describe(info corefile.CrashInfo) {
 	d := c.Record
 	st := &d.Status
-	traced := info
-	if d.Spec.Process.Snapshot && c.Stacks != nil { // the core is later, and can have other threads
-		traced = c.Stacks.Crash
-	}
-	st.Summary = crash.Summary(traced, c.Stacks)
 	addCrashInfo(d, info)
-	crash.Finish(d.PodCrash(), traced, c.Stacks, c.LogTrace)
+	if c.Summarize != nil {
+		c.Summarize(d, info)
+	}
 	if st.Size < st.PromisedSize {
 		st.Truncated = true
 		st.TruncatedReason = cmp.Or(st.TruncatedReason, spool.ReasonIncomplete.Text())
@@ -96,7 +91,7 @@ func addCrashInfo(d *v1alpha1.CoreDump, info corefile.CrashInfo) {
 	if d.Spec.Capture.Mode == v1alpha1.CaptureFile {
 		correctNameFields(p, info)
 	}
-	publish.FillProcess(p, info)
+	FillProcess(p, info)
 }
 
 // correctNameFields corrects fields from the name of a core file with values from the core. The
@@ -112,5 +107,20 @@ func correctNameFields(p *v1alpha1.Process, info corefile.CrashInfo) {
 	}
 	if path.IsAbs(info.Executable) {
 		p.Executable = info.Executable
+	}
+}
+
+// FillProcess adds what the core contains about the process. Known values take precedence. A core
+// without a signal is a snapshot, unless the process is known to have ended.
+func FillProcess(p *v1alpha1.Process, info corefile.CrashInfo) {
+	p.Executable = cmp.Or(p.Executable, info.Executable, p.Comm)
+	p.Comm = cmp.Or(p.Comm, info.Comm)
+	p.PID = cmp.Or(p.PID, info.PID)
+	if p.Signal == 0 && info.Signal > 0 {
+		p.Signal = info.Signal
+		p.SignalName = corefile.SignalName(int(info.Signal))
+	}
+	if info.Continued() && p.Signal == 0 && p.Exit == nil {
+		p.Snapshot = true
 	}
 }

@@ -21,7 +21,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile/corefiletest"
-	"example.io/coredump/pkg/stacktrace"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
 	"example.io/coredump/pkg/storage/drivers/file"
@@ -42,9 +41,8 @@ type fakeDump struct {
 	openErr   error
 	context   func(context.Context) ([]contextarchive.File, error)
 	identify  func(context.Context, *v1alpha1.CoreDump) error // optional
-	findHeap  func(context.Context) *v1alpha1.HeapProfile
+	findHeap  func(context.Context) *v1alpha1.CrashSummary
 	process   v1alpha1.Process
-	stacks    *stacktrace.Report
 
 	mu          sync.Mutex
 	changed     bool // as seen by Unchanged and Remove
@@ -71,7 +69,7 @@ func (d *fakeDump) Open() (*Opened, error) {
 	rec.Spec.Process = d.process
 	rec.Spec.Process.Time = metav1.NewTime(crash)
 	rec.Status.PromisedSize = d.promised
-	core := Core{Record: rec, ID: storage.NewID(crash, d.pod), Codec: d.codec, Size: int64(len(d.data)), Stacks: d.stacks}
+	core := Core{Record: rec, ID: storage.NewID(crash, d.pod), Codec: d.codec, Size: int64(len(d.data))}
 	file := &fakeFile{Reader: bytes.NewReader(d.data), d: d}
 	return &Opened{Core: core, File: file, Identify: d.identify, Context: d.context, FindHeap: d.findHeap, Quarantine: file.Quarantine}, nil
 }

@@ -24,10 +24,10 @@ func TestSearchDelaysOnlyItsOwnRecordAndEndsAtShutdown(t *testing.T) {
 		o.Grace = 2 * testTimeout
 	})
 	searching := make(chan struct{})
-	java := &fakeDump{pod: "java", data: []byte("JAVA PROFILE"), findHeap: func(ctx context.Context) *v1alpha1.HeapProfile {
+	java := &fakeDump{pod: "java", data: []byte("JAVA PROFILE"), findHeap: func(ctx context.Context) *v1alpha1.CrashSummary {
 		close(searching)
 		<-ctx.Done()
-		return &v1alpha1.HeapProfile{JavaDump: &v1alpha1.JavaDump{Incomplete: true}}
+		return &v1alpha1.CrashSummary{Heap: &v1alpha1.HeapProfile{JavaDump: &v1alpha1.JavaDump{Incomplete: true}}}
 	}}
 	r.Offer(java)
 	<-searching

@@ -3,10 +3,10 @@
 
 // Package upload uploads the finished dumps of a node to the object store.
 //
-// The packages dumpdir and decide find the dumps by repeated scans (Scans), and offer them
-// to a Pool. The Pool completes the record of each dump, compresses the core, and commits both to
-// the store. Only then does it remove the dump from the node. It retries failed uploads without a
-// limit.
+// The packages dumpdir and decide find the dumps by repeated scans (Scans), and offer them to a
+// Pool. The Pool completes the record of each dump, compresses the core, and commits both to the
+// store. Only then does it remove the dump from the node. It retries failed uploads without a
+// limit. It does not analyze crashes: a dump brings its own Summarizer.
 package upload
 
 import (
@@ -16,8 +16,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/stacktrace"
-	"example.io/coredump/pkg/stacktrace/logtrace"
+	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/contextarchive"
 )
@@ -55,17 +54,19 @@ type Core struct {
 	Codec storage.Codec
 	// Size is the length of the file in bytes.
 	Size int64
-	// Stacks contains the stack traces, or is nil if they are unknown.
-	Stacks *stacktrace.Report
-	// LogTrace is the fatal trace in the log of the container, or nil.
-	LogTrace *logtrace.Trace
+	// Summarize is nil if the record gets no summary.
+	Summarize Summarizer
 	// IsEnd reports whether the last TailSize bytes of a heap dump, without compression, are those
 	// of a whole one. It is nil for other kinds, and if the record already shows a truncation.
 	IsEnd func(tail []byte) bool
 
 	// findHeap calls Opened.FindHeap, or is nil.
-	findHeap func() *v1alpha1.HeapProfile
+	findHeap func() *v1alpha1.CrashSummary
 }
+
+// Summarizer adds the summary and the crash group to the record of a core, which already describes
+// the process. info is what the core contains about the crash.
+type Summarizer func(d *v1alpha1.CoreDump, info corefile.CrashInfo)
 
 // TailSize is the number of bytes that show the end of a heap dump.
 const TailSize = 32
@@ -85,7 +86,7 @@ type Opened struct {
 	// FindHeap returns the summary of a heap dump, or nil. It may be nil. It is called after the
 	// body is stored and before the record, and may take minutes, during which other uploads have
 	// all workers. It must return soon after ctx ends, as it does when the shutdown begins.
-	FindHeap func(ctx context.Context) *v1alpha1.HeapProfile
+	FindHeap func(ctx context.Context) *v1alpha1.CrashSummary
 	// Quarantine moves a damaged file to the quarantine, where it is kept but not uploaded. Only
 	// compressed files need it.
 	Quarantine func(reason QuarantineReason, problem string) error
