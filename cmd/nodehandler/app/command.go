@@ -6,6 +6,7 @@
 //
 //	run.go                     puts the node handler together; start reading there
 //	crashes.go                 builds the parts that need the spool, and then runs them
+//	files.go                   builds the source of the files in the dump directory
 //	options.go, validation.go  the flags, which set the options of the packages
 //	pods.go, spool.go          create the clients that identify pods, and open the spool
 //	process.go                 prepares the process

@@ -11,7 +11,10 @@ import (
 )
 
 // shopClaims describes a node on which only the namespace shop has a claim for cores.
-type shopClaims struct{ unlisted bool }
+type shopClaims struct {
+	*fakePods
+	unlisted bool
+}
 
 func (c shopClaims) ClaimsCores(namespace string) (claims, known bool) {
 	return namespace == "shop" && !c.unlisted, !c.unlisted
@@ -36,7 +39,7 @@ func TestCoreInAClaimWithoutSubPathExprBelongsToItsNamespace(t *testing.T) {
 		{dir: ".", defaults: PathIdentity{Namespace: "shop"}, want: quarantine},
 	} {
 		f := newFixture(t)
-		f.opts.Claims = shopClaims{}
+		f.opts.Cluster = shopClaims{fakePods: f.pods}
 		f.opts.Rules.Defaults = c.defaults
 		write(t, filepath.Join(f.dir, c.dir, "core.1"), core(5000))
 		got := quarantine
@@ -54,7 +57,7 @@ func TestCoreInAClaimWithoutSubPathExprBelongsToItsNamespace(t *testing.T) {
 
 func TestOtherFilesOfAClaimAreTreatedAsBefore(t *testing.T) {
 	f := newFixture(t)
-	f.opts.Claims = shopClaims{}
+	f.opts.Cluster = shopClaims{fakePods: f.pods}
 	f.opts.Rules.ByContent = true
 	f.opts.Rules.HeapDumps = true
 	f.opts.Rules.MaxSize = 6000
@@ -76,9 +79,9 @@ func TestOtherFilesOfAClaimAreTreatedAsBefore(t *testing.T) {
 
 func TestUnidentifiedCoreWaitsForTheListOfPods(t *testing.T) {
 	f := newFixture(t)
-	f.opts.Claims = shopClaims{unlisted: true}
+	f.opts.Cluster = shopClaims{fakePods: f.pods, unlisted: true}
 	write(t, filepath.Join(f.dir, "shop/core.1"), core(5000))
 	f.expect(t)
-	f.opts.Claims = shopClaims{}
+	f.opts.Cluster = shopClaims{fakePods: f.pods}
 	f.expect(t, "shop/core.1")
 }

@@ -19,7 +19,6 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/linux/corename"
-	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/test/required"
 )
@@ -74,6 +73,8 @@ type fakePods struct {
 	unlisted bool
 	// onNode contains the pods of the node, as NAMESPACE/POD.
 	onNode []string
+	// losses receives the reports to the pods.
+	losses *reports
 }
 
 func (p *fakePods) HasPods(namespace string) (has, known bool) {
@@ -81,12 +82,17 @@ func (p *fakePods) HasPods(namespace string) (has, known bool) {
 	return has, has || !p.unlisted
 }
 
-func (p *fakePods) KnownContainer(namespace, pod, container string, _ time.Time) (identity.Container, bool) {
-	return identity.Container{Namespace: namespace, Pod: pod, Container: container}, slices.Contains(p.onNode, namespace+"/"+pod)
+func (*fakePods) ClaimsCores(string) (claims, known bool)      { return false, true }
+func (*fakePods) MountedWhole(time.Time) (mounted, known bool) { return false, true }
+
+func (*fakePods) StrayOwners(context.Context, time.Time) ([]Owner, error) { return nil, nil }
+
+func (p *fakePods) KnownOwner(c PathIdentity, _ time.Time) (Owner, bool) {
+	return fakeOwner{PathIdentity: c, losses: p.losses}, slices.Contains(p.onNode, c.Namespace+"/"+c.Pod)
 }
 
-func (*fakePods) Identify(context.Context, *v1alpha1.CoreDump) (identity.Container, error) {
-	return identity.Container{}, nil
+func (*fakePods) Identify(context.Context, *v1alpha1.CoreDump) (Owner, error) {
+	return fakeOwner{}, nil
 }
 
 func (p *fakePods) Annotations(_, _, _ string) ([]string, bool) { return p.patterns, !p.unlisted }
@@ -97,8 +103,9 @@ func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	root, dir := openRoot(t)
 	rules := Rules{Template: template(t, "core.%p"), MaxSize: 1 << 40}
-	pods := &fakePods{}
-	return &fixture{Source: New(root, Options{Rules: rules, Settle: time.Hour, MaxScanInterval: time.Hour, Pods: pods}), dir: dir, pods: pods}
+	pods := &fakePods{losses: &reports{}}
+	opts := Options{Rules: rules, Settle: time.Hour, MaxScanInterval: time.Hour, Pods: pods, Reporter: &reports{}}
+	return &fixture{Source: New(root, opts), dir: dir, pods: pods}
 }
 
 // scanOnce returns the dumps that a scan offers, by path.

@@ -12,21 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"example.io/coredump/pkg/node/pod/admission"
-	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/upload"
 )
-
-// lossReporter reports crashes that get no dump, like reporting.Reporter. It must not block.
-type lossReporter interface {
-	// CoreEmpty is called once for each empty core file of a known pod, with its name and its time.
-	CoreEmpty(ctx context.Context, c identity.Container, file string, written time.Time)
-	// CoreIgnored is called once for each file that may be a core, but has a wrong name or place.
-	CoreIgnored()
-	// FileOptedOut is called for each file that was removed because of an opt-out, with the invalid
-	// settings to report.
-	FileOptedOut(ctx context.Context, c identity.Container, file string, invalid []admission.InvalidSetting)
-}
 
 // usualCoreName distinguishes the names that begin with "core": those from a core_pattern have a
 // process ID or a time, or nothing else. core-site.xml and coredns.lock do not match.
@@ -55,14 +42,14 @@ func (s *Source) checkEmpty(ctx context.Context, f *File) error {
 // often create a core file, but not write to it. host is the host name in the file's name, or "".
 func (s *Source) reportEmptyCore(ctx context.Context, f *File, host string) {
 	claimed, err := s.opts.Rules.identity(f.path, host)
-	if f.stat.Size > 0 || err != nil || s.opts.Losses == nil {
+	if f.stat.Size > 0 || err != nil || s.opts.Cluster == nil {
 		return
 	}
 	written := stateOf(&f.stat).changed()
-	c, ok := s.opts.Node.KnownContainer(claimed.Namespace, claimed.Pod, claimed.Container, written)
+	owner, ok := s.opts.Cluster.KnownOwner(claimed, written)
 	// The next crash can replace the file by one with the same name.
 	if ok && !s.problems.known(f.path, fmt.Sprint("empty at ", written.UnixNano())) {
-		s.opts.Losses.CoreEmpty(ctx, c, f.base, written)
+		owner.ReportEmpty(ctx, f.base, written)
 	}
 }
 
@@ -70,7 +57,7 @@ func (s *Source) reportEmptyCore(ctx context.Context, f *File, host string) {
 // written with another core_pattern than the rules expect.
 func (s *Source) reportIgnoredCore(name string, reason IgnoreReason) {
 	namedLikeCore := reason == ignoredName && strings.HasPrefix(path.Base(name), corePrefix)
-	if !namedLikeCore || !s.opts.ModeFile || s.opts.Losses == nil {
+	if !namedLikeCore || !s.opts.ModeFile || s.opts.Cluster == nil {
 		return
 	}
 	f, err := s.root.Open(name)
@@ -82,6 +69,6 @@ func (s *Source) reportIgnoredCore(name string, reason IgnoreReason) {
 	case errors.Is(err, errPodsUnknown):
 		s.Rescan()
 	case err == nil && !s.problems.known(name, "ignored core"):
-		s.opts.Losses.CoreIgnored()
+		s.opts.Reporter.CoreIgnored()
 	}
 }

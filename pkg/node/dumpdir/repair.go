@@ -78,12 +78,12 @@ func isEmpty(dir *os.File) bool {
 //
 // It is safe for concurrent use.
 func (s *Source) repairForPods(ctx context.Context, name string) {
-	if !s.opts.ModeFile || s.opts.Node == nil || !canBeMounted(name) {
+	if !s.opts.ModeFile || s.opts.Cluster == nil || !canBeMounted(name) {
 		return
 	}
 	namespace, _, _ := strings.Cut(name, "/")
 	_, err := s.root.repairMode(name, func(*os.File) bool {
-		has, known := s.opts.Node.HasPods(namespace)
+		has, known := s.opts.Cluster.HasPods(namespace)
 		// The watch of the pods can be behind the kubelet, and a new pod starts no scan.
 		if !known || !s.root.isIdle(name) {
 			s.Rescan()

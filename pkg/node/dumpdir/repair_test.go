@@ -225,7 +225,7 @@ func TestDirectoryIsRepairedWhenItsPodBecomesKnown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newModeFileFixture(t)
-			f.opts.Node = &lateList{fakePods: f.pods, synced: test.synced}
+			f.opts.Cluster = &lateList{fakePods: f.pods, synced: test.synced}
 			must(t, os.Chmod(f.dir, preparedMode))
 			makeDirectory(t, filepath.Join(f.dir, "shop"), unpreparedMode)
 			must(t, os.Chtimes(filepath.Join(f.dir, "shop"), time.Time{}, time.Now().Add(-test.age)))

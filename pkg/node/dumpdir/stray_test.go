@@ -12,14 +12,13 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/pkg/node/pod/admission"
-	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/upload"
 )
 
 // wholeMounts describes the pods that have mounted the whole directory for an hour.
 type wholeMounts struct {
-	pods     []identity.Container
+	*fakePods
+	pods     []Owner
 	unlisted bool
 	err      error
 }
@@ -28,16 +27,16 @@ func (m *wholeMounts) MountedWhole(t time.Time) (mounted, known bool) {
 	return len(m.pods) > 0 && time.Since(t) < time.Hour, !m.unlisted
 }
 
-func (m *wholeMounts) WholeMounts(context.Context, time.Time) ([]identity.Container, error) {
+func (m *wholeMounts) StrayOwners(context.Context, time.Time) ([]Owner, error) {
 	return m.pods, m.err
 }
 
 // newStrayFixture returns a source in mode file, on a node with a pod that mounts its directory.
 func newStrayFixture(t *testing.T) (*fixture, *wholeMounts, *reports) {
-	f, mounts, events := newFixture(t), &wholeMounts{pods: []identity.Container{{Namespace: "shop"}}}, &reports{}
+	f, events := newFixture(t), &reports{}
+	mounts := &wholeMounts{fakePods: f.pods, pods: []Owner{fakeOwner{}}}
 	f.opts.ModeFile, f.opts.Rules.ByContent, f.opts.Rules.HeapDumps, f.opts.Settle = true, true, true, 0
-	f.opts.Mounts, f.opts.Reporter = mounts, events
-	f.opts.OptOuts = admission.New(admission.Config{Capture: false}) // the default does not count
+	f.opts.Cluster, f.opts.Reporter = mounts, events
 	return f, mounts, events
 }
 
@@ -64,9 +63,7 @@ func (f *fixture) placeOf(t *testing.T, name string) string {
 
 func TestCoreOfAPodThatMountsTheWholeDirectory(t *testing.T) {
 	const named, other = "core.1", "core.app.sig11.7.1700000000"
-	optedOut := identity.Container{Namespace: "pay",
-		NamespaceLabels: map[string]string{admission.KeyCapture: admission.Disabled}}
-	optOut := func(_ *Options, m *wholeMounts) { m.pods = append(m.pods, optedOut) }
+	optOut := func(_ *Options, m *wholeMounts) { m.pods = append(m.pods, fakeOwner{optedOut: true}) }
 	for what, c := range map[string]struct {
 		name   string
 		data   []byte // a core by default
@@ -92,7 +89,7 @@ func TestCoreOfAPodThatMountsTheWholeDirectory(t *testing.T) {
 			change: func(_ *Options, m *wholeMounts) { m.err = errors.New("down") }, want: "stays"},
 		"one has opted out":  {name: named, change: optOut, want: "quarantine"},
 		"mode pipe":          {name: other, change: func(o *Options, _ *wholeMounts) { o.ModeFile = false }, want: "stays"},
-		"without Kubernetes": {name: named, change: func(o *Options, _ *wholeMounts) { o.Mounts = nil }, want: "quarantine"},
+		"without Kubernetes": {name: named, change: func(o *Options, _ *wholeMounts) { o.Cluster = nil }, want: "quarantine"},
 		"defaults": {name: named, want: "old", change: func(o *Options, _ *wholeMounts) {
 			o.Rules.Defaults = PathIdentity{"old", "n1", "unknown"}
 		}},

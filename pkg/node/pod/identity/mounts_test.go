@@ -152,7 +152,8 @@ func TestOnlyAClaimAtTheDumpDirectoryClaimsCores(t *testing.T) {
 			return k
 		}
 		k := start()
-		if claims, known := k.ClaimsCores("team"); claims || known {
+		s := Sources{Kubernetes: k}
+		if claims, known := s.ClaimsCores("team"); claims || known {
 			t.Errorf("%s: before the list of pods, ClaimsCores = %t, %t; want it unknown", name, claims, known)
 		}
 		must(t, k.cache.Replace([]any{p}, ""))
@@ -163,8 +164,9 @@ func TestOnlyAClaimAtTheDumpDirectoryClaimsCores(t *testing.T) {
 		must(t, errors.Join(json.Unmarshal(saved, &file), restarted.cache.restore(file)))
 		must(t, restarted.cache.Replace(nil, "")) // the pod was deleted meanwhile
 		for _, k := range []*Kubernetes{k, restarted} {
-			claims, known := k.ClaimsCores("team")
-			if other, _ := k.ClaimsCores("pay"); claims != c.want || !known || other {
+			s := Sources{Kubernetes: k}
+			claims, known := s.ClaimsCores("team")
+			if other, _ := s.ClaimsCores("pay"); claims != c.want || !known || other {
 				t.Errorf("%s: ClaimsCores = %t, %t, and %t for another namespace; want %t only for the pod's", name, claims, known, other, c.want)
 			}
 		}
