@@ -44,7 +44,7 @@ func TestFoldersImportOnlyLowerLayers(t *testing.T) {
 		pkg, imported string
 		allowed       bool
 	}{
-		{"pkg/node/decide", "pkg/storage", true},
+		{"pkg/node/pipeline", "pkg/storage", true},
 		{"pkg/storage/history", "pkg/crash/crashgroup", true},
 		{"pkg/plugin/pages", "pkg/registry/download", false},
 		{"pkg/retention", "pkg/node/spool", false},

@@ -51,7 +51,7 @@
 //	when a logged trace is the cause         pkg/stacktrace/logtrace/logged.go
 //	evidence about an exit                   podexit/evidence.go
 //	which exit a core explains               crashrun/join.go, podexit/core.go
-//	which exit a core file explains          pkg/node/decide/join.go
+//	which exit a core file explains          pkg/node/pipeline/join.go
 //	the cause of an OOM kill, and advice     memory/kill.go, memory/blame.go, memory/next.go
 //	the Python variable that holds memory    pkg/stacktrace/language/python/heap.go
 //	the Java field that holds memory         pkg/stacktrace/hprof; its name is in label.go

@@ -1,41 +1,46 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package node contains the packages of the programs on each node: nodehandler and corepipe. A
-// crash passes them in this order:
+// Package node contains the packages of the programs on each node: nodehandler and corepipe.
+//
+// A core that a pod writes to the dump directory takes the shortest way:
+//
+//  1. dumpdir finds the file when it is finished.
+//  2. corequeue connects it with the analysis, and lets the exit of its container claim it.
+//  3. upload stores it, and then removes it from the node.
+//
+// A crash that the kernel passes to the node takes this way:
 //
 //  1. setup configures the kernel and installs corepipe, so that the kernel passes crashes on.
 //  2. capture works while the kernel holds the process: it describes the process, finds the stack
 //     traces and copies the core. It contains no Kubernetes code.
 //  3. spool keeps the crash on the disk until it is in the store.
-//  4. decide says whether the dump is kept, and completes the crash; see decide/steps.go. It
-//     asks pod which pod has crashed, and what that pod allows.
-//  5. publish makes all output from the finished crash: Events, metrics, its record and its dump.
+//  4. pipeline decides whether the dump is kept, and completes the crash; see pipeline/steps.go.
+//     It learns from pod which pod has crashed, and what that pod allows.
+//  5. publish makes the Events, the metrics and the record of the crash. upload stores its dump.
 //
 // With --capture-exits, a container that fails without a core begins at 4, and has no entry in the
 // spool. pod/exits finds it, pod/podcontext reads the trace in its log, and pod/memoryusage has the
 // samples of its memory.
 //
-// Pods also write dumps themselves. Package collect moves those in an emptyDir to the spool, and
-// dumpdir finds those in the dump directory. Not all rules apply to them:
+// Package collect moves the dumps in an emptyDir to the spool. Not all rules apply to the dumps
+// that pods write themselves:
 //
-//	source                          spool  limits, opt-outs  steps in decide/steps.go
+//	source                          spool  limits, opt-outs  steps in pipeline/steps.go
 //	pipe, socket                    yes    yes               all
 //	emptyDir: heap dump, other      yes    yes               all
 //	  file, or second core
 //	emptyDir: the only core         yes    yes               identify and identifyCluster, then
-//	                                                         decide/corefiles.go
-//	dump directory                  no     only opt-outs     none; only decide/corefiles.go
+//	                                                         package corequeue
+//	dump directory                  no     only opt-outs     none
 //
 // The dump directory bypasses the spool because an entry needs free space. On a full disk, only an
 // upload can free some. Package ibmarchive reads the archives of core-dump-handler, which are only
 // uploaded.
 //
-// The other packages serve all of them:
-//
-//	linux    reads /proc, and works with the files and namespaces of other processes
-//	health   reports the state of the node handler to the kubelet, and restarts failed parts
-//	metrics  declares metrics
+// Package podrequest serves the snapshots and copies that pods request. Package linux reads /proc,
+// and works with the files and namespaces of other processes. Package health reports the state of
+// the node handler to the kubelet, and restarts failed parts.
 //
 // In cmd/nodehandler/app, crashes.go connects the parts that need the spool, and run.go the others.
 //
@@ -73,11 +78,10 @@
 //	state that survives a restart             spool/statekinds.go
 //	when a file in an emptyDir is finished    dumpdir/volumefile.go, pod/identity/runstate.go
 //	sockets of container runtimes             pod/identity/cri.go
-//	evidence about an exit                    decide/exits.go
+//	evidence about an exit                    pipeline/exits.go
 //	which exits are OOM kills                 pod/memoryusage/kills.go
-//	what waits for kube-apiserver             decide/confirm.go, decide/provisional.go
-//	a core for which the disk has no space    capture/direct.go, decide/direct.go
-//	when a snapshot begins                    decide/snapshotbegin.go
+//	what waits for kube-apiserver             pipeline/confirm.go, pipeline/provisional.go
+//	a core for which the disk has no space    capture/direct.go, pipeline/direct.go
 //	how tenants share captures and snapshots  pod/admission/admitter.go, spool/share.go
 //	a counter of crashes                      CaptureEnded in publish/reporting
 //	how often a loop writes a record or log   publish/pace/pace.go

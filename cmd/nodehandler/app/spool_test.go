@@ -12,7 +12,6 @@ import (
 
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/capture/podcopy"
-	"example.io/coredump/pkg/node/decide"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/publish/reporting"
 )
@@ -49,7 +48,7 @@ func TestSpoolFullIsReportedOnlyWithoutSpace(t *testing.T) {
 				must(t, s.CountLost())
 			}
 			events := &eventRecorder{}
-			m := decide.SpoolMonitor{
+			m := reporting.SpoolMonitor{
 				Spool: s, Quota: o.capture.Quota, Admitter: admission.New(o.admission), Copier: podcopy.New(o.copyLimits()),
 				Reporter: reporting.New(events, "n1"), NoCopies: !o.copiesDumps(),
 			}
@@ -68,7 +67,7 @@ func TestSpoolFullIsReportedIfLostDumpsCannotBeCounted(t *testing.T) {
 	must(t, err)
 	defer s.Close()
 	events := &eventRecorder{}
-	m := decide.SpoolMonitor{
+	m := reporting.SpoolMonitor{
 		Spool: s, Quota: o.capture.Quota, Admitter: admission.New(o.admission), Copier: podcopy.New(o.copyLimits()),
 		Reporter: reporting.New(events, "n1"),
 	}

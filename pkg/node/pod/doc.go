@@ -1,7 +1,7 @@
 // Copyright The coredump authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package pod contains what package decide needs to know about the pod of a crash:
+// Package pod contains what package pipeline needs to know about the pod of a crash:
 //
 //	identity    finds the pod and the container of a process
 //	admission   applies the opt-outs and the limits of the pod and its namespace

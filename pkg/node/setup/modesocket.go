@@ -17,7 +17,7 @@ import (
 
 	"example.io/coredump/pkg/node/capture/corestack"
 	"example.io/coredump/pkg/node/capture/socket"
-	"example.io/coredump/pkg/node/decide"
+	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/publish/reporting"
 	"example.io/coredump/pkg/node/spool"
 )
@@ -116,7 +116,7 @@ func (c *Capturer) socketCapturer(ctx context.Context, forward string) *socket.C
 	config.Forward = forward
 	return &socket.Capturer{
 		Spool: c.Spool, Config: &config, Handler: c.Handler, Namespaces: c.settings().Namespaces, HostRoot: "/proc/1/root",
-		RunCorestack: decide.NewTracer(corestack.PathFor(c.Corepipe)).Run,
+		RunCorestack: publish.NewTracer(corestack.PathFor(c.Corepipe)).Run,
 		OnForward:    func() { c.Reporter.Forwarded(ctx, spool.ModeSocket, reporting.ForwardedHost) },
 		OnError:      func(err error) { c.Reporter.CaptureFailed(ctx, spool.ModeSocket, err) },
 	}

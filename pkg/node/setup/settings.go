@@ -4,7 +4,7 @@
 // Package setup configures the kernel of the host to deliver core dumps to corepipe or to the
 // coredump socket (sysctl kernel.core_pattern). It also installs corepipe on the host.
 //
-// A Capturer does that while the node handler runs, and passes the crashes to package decide. It
+// A Capturer does that while the node handler runs, and passes the crashes to package pipeline. It
 // uses Settings, which makes the changes on the host.
 //
 // Uninstall restores the original settings. They are saved in a directory on the host before the

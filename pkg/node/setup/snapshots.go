@@ -13,7 +13,7 @@ import (
 
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/snapshotrequest"
-	"example.io/coredump/pkg/node/decide"
+	"example.io/coredump/pkg/node/podrequest"
 	"example.io/coredump/pkg/node/spool"
 )
 
@@ -47,7 +47,7 @@ func (c *Capturer) ReadHeap(ctx context.Context, containerID string) (*capture.H
 // wrongMode returns the error of a mode that reads no process.
 func (c *Capturer) wrongMode() error {
 	return fmt.Errorf("the node handler runs in mode %s, which has %w; capture.mode=pipe adds them",
-		c.Mode, decide.ErrNoSnapshots)
+		c.Mode, podrequest.ErrNoSnapshots)
 }
 
 // WaitForSnapshots blocks until the snapshots have ended. BeginSnapshot must not be called any

@@ -3,7 +3,7 @@
 
 // Package upload uploads the finished dumps of a node to the object store.
 //
-// The packages dumpdir and decide find the dumps by repeated scans (Scans), and offer them to a
+// The packages dumpdir and pipeline find the dumps by repeated scans (Scans), and offer them to a
 // Pool. The Pool completes the record of each dump, compresses the core, and commits both to the
 // store. Only then does it remove the dump from the node. It retries failed uploads without a
 // limit. It does not analyze crashes: a dump brings its own Summarizer.

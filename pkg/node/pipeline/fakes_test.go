@@ -1,0 +1,105 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/node/linux/cgroup"
+	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/upload"
+	"example.io/coredump/pkg/storage"
+)
+
+// fakeLookup returns the configured results.
+type fakeLookup struct {
+	mu     sync.Mutex
+	result identity.Container
+	errs   []error // errors of the first requests
+	err    error   // error of all later requests
+	// wait delays responses until it is closed. It may be nil.
+	wait     chan struct{}
+	takes    time.Duration // of each request
+	requests int
+	id       cgroup.ID   // of the last request
+	crashes  []time.Time // of all requests
+	// labels are those that confirm finds for the namespace. While they are nil, it fails.
+	labels map[string]string
+}
+
+func (l *fakeLookup) confirm(_ context.Context, c identity.Container, _ time.Time) (identity.Container, error) {
+	if !c.Unconfirmed {
+		return c, nil
+	}
+	if l.labels == nil {
+		return c, identity.ErrUnavailable
+	}
+	c.Unconfirmed = false
+	c.NamespaceLabels = l.labels
+	return c, nil
+}
+
+func (l *fakeLookup) lookup(ctx context.Context, id cgroup.ID, at time.Time) (identity.Container, error) {
+	if l.wait != nil {
+		select {
+		case <-l.wait:
+		case <-ctx.Done():
+			return identity.Container{}, errors.Join(identity.ErrUnavailable, ctx.Err())
+		}
+	}
+	time.Sleep(l.takes)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.requests++
+	l.id = id
+	l.crashes = append(l.crashes, at)
+	if len(l.errs) > 0 {
+		err := l.errs[0]
+		l.errs = l.errs[1:]
+		if errors.Is(err, identity.ErrUnavailable) {
+			return l.result, err // the fields that are already known
+		}
+		return identity.Container{}, err
+	}
+	if l.err != nil {
+		return identity.Container{}, l.err
+	}
+	return l.result, nil
+}
+
+// crashStore is a crashrecord.Store in memory.
+type crashStore struct {
+	mu    sync.Mutex
+	cores map[string][]v1alpha1.CoreState // by the directory of the crash
+	last  *v1alpha1.PodCrash
+}
+
+func (s *crashStore) Put(_ context.Context, k storage.CrashKey, c *v1alpha1.PodCrash) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.cores == nil {
+		s.cores = map[string][]v1alpha1.CoreState{}
+	}
+	s.cores[k.Dir()] = append(s.cores[k.Dir()], c.Status.Core.State)
+	s.last = c
+	return nil
+}
+
+func (s *crashStore) PutWithLog(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash, _ []byte) error {
+	c.Status.Log = v1alpha1.LogStored
+	return s.Put(ctx, k, c)
+}
+
+func (s *crashStore) PutCore(ctx context.Context, k storage.CrashKey, c *v1alpha1.PodCrash) error {
+	return s.Put(ctx, k, c)
+}
+
+// offerFunc is a corequeue.Pool.
+type offerFunc func(upload.Dump) bool
+
+func (f offerFunc) Offer(d upload.Dump) bool { return f(d) }
