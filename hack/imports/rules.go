@@ -96,9 +96,25 @@ var rules = slices.Concat(driverRules(), folderRules(), []rule{
 		because:   "these packages work with any store, which they receive from cmd or reach through the API",
 	},
 	{
+		packages: []string{"pkg/node/dumpdir", "pkg/node/upload", "pkg/storage", "pkg/registry/download"},
+		forbidden: []string{
+			"./pkg/crash/...", "./pkg/stacktrace/...",
+			"./pkg/node/pod/exits", "./pkg/node/pod/memoryusage", "./pkg/node/pod/podcontext",
+		},
+		allowed: []string{"./pkg/crash/eventtext", "./pkg/crash/optout"},
+		because: "the way of a dump must be readable without the analysis of crashes; see pkg/doc.go",
+	},
+	{
 		packages:  []string{"pkg/storage"},
-		forbidden: []string{"./pkg/crash/...", "./pkg/stacktrace/...", "./pkg/corefile/..."},
-		because:   "the way of a dump must be readable without the analysis of crashes; see pkg/doc.go",
+		forbidden: []string{"./pkg/corefile/...", "./pkg/crash/..."},
+		because:   "the store keeps dumps without knowing their content",
+	},
+	{
+		packages:  []string{"..."},
+		except:    []string{"cmd/nodehandler/app"},
+		forbidden: []string{"./pkg/node/pipeline"},
+		directly:  true,
+		because:   "the pipeline uses the other parts of the node, and only the node handler connects them",
 	},
 	{
 		packages:  []string{"cmd/nodehandler/...", "cmd/gc/...", "cmd/kubectl-coredump", "pkg/plugin/commands/...", "pkg/storage/..."},

@@ -57,3 +57,25 @@ func TestFoldersImportOnlyLowerLayers(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesOfTheNode(t *testing.T) {
+	for _, c := range []struct {
+		pkg, imported string
+		allowed       bool
+	}{
+		{"pkg/node/dumpdir", "pkg/stacktrace/logline", false},
+		{"pkg/node/dumpdir", "pkg/crash/optout", true},
+		{"pkg/node/upload", "pkg/node/pod/exits", false},
+		{"pkg/node/upload", "pkg/crash/eventtext", true},
+		{"pkg/registry/download", "pkg/crash", false},
+		{"pkg/node/corequeue", "pkg/crash", true},
+		{"pkg/node/setup", "pkg/node/pipeline", false},
+		{"cmd/nodehandler/importer", "pkg/node/pipeline", false},
+		{"cmd/nodehandler/app", "pkg/node/pipeline", true},
+	} {
+		broken := slices.ContainsFunc(rules, func(r rule) bool { return r.violation(c.pkg, []string{module + c.imported}) != "" })
+		if broken == c.allowed {
+			t.Errorf("%s may import %s: %t, want %t", c.pkg, c.imported, !broken, c.allowed)
+		}
+	}
+}
