@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,27 +44,50 @@ var benchmarks = append([]benchmark{
 	groupBenchmark(spreadCrashes(1_000_000), "1m", true), groupBenchmark(crashLoop, "loop", false),
 }, clusterBenchmarks()...)
 
-// choose returns the benchmarks with results whose names start with name, and only these results.
-func choose(name string) (chosen []benchmark, err error) {
-	var names []string
-	candidates := benchmarks
-	if i := slices.IndexFunc(benchmarks, func(b benchmark) bool { return b.name == name }); i >= 0 && name != "" {
-		candidates = benchmarks[i : i+1]
+// usual selects all benchmarks that need no request.
+const usual = "usual"
+
+// isSelected reports whether a name selects a result of c. That is the name of c, the beginning of
+// the name of the result, or usual.
+func (c benchmark) isSelected(r result, name string) bool {
+	switch {
+	case name == usual:
+		return c.onRequest == ""
+	case slices.ContainsFunc(benchmarks, func(b benchmark) bool { return b.name == name }):
+		return c.name == name
 	}
-	for _, b := range candidates {
-		var results []result
+	return strings.HasPrefix(r.name, name) && strings.HasPrefix(name, c.onRequest)
+}
+
+// choose returns the benchmarks that a comma-separated list of names selects, with only the
+// selected results. An empty name means usual.
+func choose(list string) (chosen []benchmark, err error) {
+	var known []string
+	selected := map[string]bool{}
+	for _, b := range benchmarks {
 		for _, r := range b.results {
-			names = append(names, r.name)
-			if strings.HasPrefix(r.name, name) && strings.HasPrefix(name, b.onRequest) {
-				results = append(results, r)
+			known = append(known, r.name)
+		}
+	}
+	for name := range strings.SplitSeq(list, ",") {
+		found := false
+		for _, b := range benchmarks {
+			for _, r := range b.results {
+				if b.isSelected(r, cmp.Or(name, usual)) {
+					selected[r.name] = true
+					found = true
+				}
 			}
 		}
-		if b.results = results; len(results) > 0 {
-			chosen = append(chosen, b)
+		if !found {
+			return nil, fmt.Errorf("BENCH=%s: must be %s, or the beginning of one of these:\n%s", name, usual, strings.Join(known, "\n"))
 		}
 	}
-	if len(chosen) == 0 {
-		return nil, fmt.Errorf("BENCH=%s: must be the beginning of one of these:\n%s", name, strings.Join(names, "\n"))
+	for _, b := range benchmarks {
+		b.results = slices.DeleteFunc(slices.Clone(b.results), func(r result) bool { return !selected[r.name] })
+		if len(b.results) > 0 {
+			chosen = append(chosen, b)
+		}
 	}
 	for _, b := range chosen {
 		if b.onNode != nil && os.Geteuid() != 0 {

@@ -66,7 +66,7 @@ func main() {
 
 func run(ctx context.Context, args []string) (err error) {
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
-	name := flags.String("run", "", "measure only results with this name or prefix")
+	name := flags.String("run", "", "comma-separated names or prefixes of the results to measure; "+usual+" selects those that need no request")
 	output := flags.String("output", "_output/bench.json", "file for the results")
 	size := flags.String("size", "4Gi", "size of the core for downloads; uploads use a quarter")
 	dir := flags.String("dir", os.TempDir(), "directory for all files; needs five times --size of free space")

@@ -94,3 +94,18 @@ func TestNameOfAClusterSelectsNoOther(t *testing.T) {
 		}
 	}
 }
+
+func TestListSelectsEachBenchmarkOnce(t *testing.T) {
+	const list = "list_1k,cluster_l,list_,list_100k"
+	chosen, err := choose(list)
+	var got []string
+	for _, b := range chosen {
+		got = append(got, strings.Join(strings.Split(b.results[0].name, "_")[:2], "_"))
+	}
+	if want := "list_1k list_10k list_100k cluster_l"; err != nil || strings.Join(got, " ") != want {
+		t.Errorf("choose(%q) returns %q and %v, want %s", list, got, err, want)
+	}
+	if _, err := choose("list_1k,lists"); err == nil || !strings.HasPrefix(err.Error(), "BENCH=lists: ") {
+		t.Errorf("choose returns %v for an unknown name, want an error that names it", err)
+	}
+}
