@@ -46,8 +46,9 @@ crashes, marked as not compared.
 compare reads three dumps of a crash group, of different pods if possible. For one pod, crash or workload,
 it uses the group of the newest crash. For several names, it reads the newest dump of each.
 
-It needs gdb 12 or later with Python and XML on your machine, and reads about 1 MB of each core. It prints values from the
-memory of the processes, which can be secrets, and does not store them. On Windows, run it in WSL.
+It needs gdb 12 or later with Python and XML on your machine, and reads only small parts of each
+core. It prints values from the memory of the processes, which can be secrets, and does not store
+them. On Windows, run it in WSL.
 
 The programs must be written in C, C++ or Rust, and have debug information. If the program in the image
 was stripped, specify the original with --executable, or set DEBUGINFOD_URLS.

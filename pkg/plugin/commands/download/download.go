@@ -29,7 +29,8 @@ file. Delete it to start again. If the pod has a newer dump by then, specify the
 Downloads to standard output, and dumps that are not stored as zstd, cannot be resumed.
 
 download checks the free disk space first, and deletes a file with a wrong checksum. Each request
-asks for 2 MiB, so the --request-timeout of kube-apiserver does not matter.
+asks for at most 16 MiB, and for less on a slow link, so the --request-timeout of kube-apiserver
+does not matter.
 
 Cores are named <container>-<executable>-<id>.core, and the others <container>-<id>-<file>. Cores and
 heap dumps are decompressed, and a heap dump gets the extension .hprof or .heapsnapshot. Only you

@@ -35,7 +35,8 @@ func Command(a *cli.App) *cobra.Command {
 		Use:   "version",
 		Short: "Print the versions of the plugin and of the API server",
 		Long: "version prints the version of this plugin and of the coredump API server in the cluster. " +
-			"They do not have to be equal. If the server does not respond, version prints the plugin's version, and fails.",
+			"They can differ by one release. " +
+			"If the server does not respond, version prints the plugin's version, and fails.",
 		Example:           "  kubectl coredump version\n  kubectl coredump version --client",
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
