@@ -64,12 +64,12 @@ func newCrashID(k storage.CrashKey) (id crashID) {
 // ID returns the ID of the crash.
 func (r *CrashRecord) ID() string { return string(r.id.id[:]) }
 
-// Stored returns the time of the last write, by the clock of the store.
-func (r *CrashRecord) Stored() time.Time { return time.Unix(r.stored, 0) }
+// lastWrite returns the time of the last write, by the clock of the store.
+func (r *CrashRecord) lastWrite() time.Time { return time.Unix(r.stored, 0) }
 
-// Created returns the time from which rules count the age of the record; see the package comment.
-func (r *CrashRecord) Created() time.Time {
-	return created(storage.Key{ID: r.ID()}.Time(), r.Stored())
+// created returns the time from which rules count the age of the record; see the package comment.
+func (r *CrashRecord) created() time.Time {
+	return created(storage.Key{ID: r.ID()}.Time(), r.lastWrite())
 }
 
 // contains reports whether there is a record of the crash.

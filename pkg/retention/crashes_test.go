@@ -154,7 +154,7 @@ func agedCrashes(n, old int) []*Crashes {
 		if i < old {
 			r.stored = now.Add(-31 * day).Unix()
 		}
-		r.id = newCrashID(storage.CrashKey{ID: storage.NewID(r.Stored(), fmt.Sprint(i))})
+		r.id = newCrashID(storage.CrashKey{ID: storage.NewID(r.lastWrite(), fmt.Sprint(i))})
 		c.Records = append(c.Records, r)
 	}
 	return []*Crashes{c}

@@ -83,11 +83,11 @@ func (p *planner) crashes(c *Crashes, dumpIDs map[string]bool) (plan CrashPlan) 
 func (p *planner) crashRule(namespace string, r *CrashRecord, gone bool) Rule {
 	awaitsRepeat := p.maxRecords(namespace) > 0 && p.awaitsRepeat(r)
 	replaceable := r.counted && !awaitsRepeat
-	age := p.age(r.Created())
+	age := p.age(r.created())
 	switch {
-	case replaceable && r.surplus && p.age(r.Stored()) > crashgroup.AllStoredFor:
+	case replaceable && r.surplus && p.age(r.lastWrite()) > crashgroup.AllStoredFor:
 		return RuleMaxRecordsPerGroup
-	case p.recentlyStored(namespace, r.Stored()):
+	case p.recentlyStored(namespace, r.lastWrite()):
 		return ""
 	case gone:
 		return RuleGoneNamespace

@@ -62,7 +62,7 @@ func (r *Result) Execute(ctx context.Context, b storage.Bucket, p *Plan) error {
 		switch {
 		case a.Upload != nil:
 			err = e.abort(ctx, a)
-		case !a.Dump.Complete() || a.Dump.Module:
+		case !a.Dump.isComplete() || a.Dump.Module:
 			err = e.removeUnchanged(ctx, a)
 		default:
 			if pending = append(pending, a); len(pending) == batch {

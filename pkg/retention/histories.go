@@ -57,7 +57,7 @@ func (s *Sweep) beginHistories(ctx context.Context) error {
 func (s *Sweep) firstCrash() (first time.Time) {
 	for _, ns := range s.existing {
 		for i := range ns.Records {
-			if t := ns.Records[i].Created(); first.IsZero() || t.Before(first) {
+			if t := ns.Records[i].created(); first.IsZero() || t.Before(first) {
 				first = t
 			}
 		}

@@ -55,7 +55,7 @@ func TestInterruptedRunLeavesOnlyOrphansForNextRun(t *testing.T) {
 		}
 		for _, d := range inv.Dumps {
 			// After an odd number of calls, only records are removed.
-			if !d.Complete() && (n%2 == 0 || d.objects[record]) {
+			if !d.isComplete() && (n%2 == 0 || d.objects[record]) {
 				t.Errorf("killed at %d: left %v", n, d.keys())
 			}
 		}

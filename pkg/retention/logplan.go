@@ -51,7 +51,7 @@ func (p *logPlanner) directory(c *Crashes) {
 	for _, log := range c.logs {
 		p.plan.Logs.Kept.add(int64(log.bytes))
 		p.used[c.Namespace] += int64(log.bytes)
-		entry := keptLog{log, c, log.Created().Unix()}
+		entry := keptLog{log, c, log.created().Unix()}
 		if rule := p.expired(c, log); rule != "" {
 			p.removeLog(rule, entry)
 		} else {
@@ -78,9 +78,9 @@ func (p *logPlanner) finish() {
 func (p *logPlanner) expired(c *Crashes, log CrashRecord) Rule {
 	maxAge := p.limits(Key{Namespace: c.Namespace}).MaxAge
 	switch {
-	case maxAge > 0 && p.age(log.Created()) > maxAge && !p.recentlyStored(c.Namespace, log.Stored()):
+	case maxAge > 0 && p.age(log.created()) > maxAge && !p.recentlyStored(c.Namespace, log.lastWrite()):
 		return RuleMaxAge
-	case p.OrphanGrace > 0 && p.age(log.Stored()) > p.OrphanGrace && log.surplus:
+	case p.OrphanGrace > 0 && p.age(log.lastWrite()) > p.OrphanGrace && log.surplus:
 		return RuleOrphan
 	}
 	return ""

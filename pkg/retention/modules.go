@@ -34,8 +34,8 @@ func favorModules(dumps []*Dump, bytes int64) []*Dump {
 			continue
 		}
 		bytes -= d.Bytes
-		younger := d.Created().Add(storage.ModuleRefresh)
-		next := sort.Search(core, func(j int) bool { return !dumps[j].echo && !dumps[j].Created().Before(younger) })
+		younger := d.created().Add(storage.ModuleRefresh)
+		next := sort.Search(core, func(j int) bool { return !dumps[j].echo && !dumps[j].created().Before(younger) })
 		favored[next] = append(favored[next], d)
 		others[i] = nil
 	}

@@ -104,7 +104,7 @@ func (ns *namespace) objects(most int) iter.Seq[storage.Object] {
 				continue
 			}
 			dumps[d.ID] = true
-			if !yield(storage.Object{Key: d.Record(), LastModified: d.Stored}) {
+			if !yield(storage.Object{Key: d.recordKey(), LastModified: d.Stored}) {
 				return
 			}
 		}
@@ -121,7 +121,7 @@ func (ns *namespace) objects(most int) iter.Seq[storage.Object] {
 			if r.core {
 				key = storage.CrashKey.CoreRecord
 			}
-			if !yield(storage.Object{Key: key(ns.key(r)), LastModified: r.Stored()}) {
+			if !yield(storage.Object{Key: key(ns.key(r)), LastModified: r.lastWrite()}) {
 				return
 			}
 		}

@@ -118,7 +118,7 @@ func id(a Action) string {
 	if a.Upload != nil {
 		return "upload " + a.Upload.Key + " " + a.Upload.ID
 	}
-	return "dump " + a.Dump.Record()
+	return "dump " + a.Dump.recordKey()
 }
 
 func ids(p *Plan) (all []string) {
@@ -215,7 +215,7 @@ func TestKeepLastProtectsNewestDumpsFromMaxAge(t *testing.T) {
 			newer := 0
 			for i := range inv.Dumps {
 				d := inv.Dumps[i]
-				if d.Complete() && compareDir(d.Key, a.Dump.Key) == 0 && newestFirst(d, a.Dump) < 0 && !oversized(d) {
+				if d.isComplete() && compareDir(d.Key, a.Dump.Key) == 0 && newestFirst(d, a.Dump) < 0 && !oversized(d) {
 					newer++
 				}
 			}
@@ -249,7 +249,7 @@ func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limi
 	t.Helper()
 	var total int64
 	for i := range rest.Dumps {
-		if d := rest.Dumps[i]; in(d) && d.Complete() {
+		if d := rest.Dumps[i]; in(d) && d.isComplete() {
 			total += d.Bytes
 		}
 	}
@@ -280,12 +280,12 @@ func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limi
 		if newest == nil {
 			continue
 		}
-		older := newest.Created().Sub(d.Created())
-		if !in(d) || !d.Complete() || older <= 0 {
+		older := newest.created().Sub(d.created())
+		if !in(d) || !d.isComplete() || older <= 0 {
 			continue
 		}
 		if favored += d.Bytes; !d.Module || older > storage.ModuleRefresh || favored > limit/10 {
-			t.Errorf("%s: %s remains and %s, which is newer, was removed", name, d.Record(), newest.Record())
+			t.Errorf("%s: %s remains and %s, which is newer, was removed", name, d.recordKey(), newest.recordKey())
 		}
 	}
 }

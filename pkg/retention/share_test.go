@@ -136,10 +136,10 @@ func TestOldestAreRemovedWhileTheDumpsOfAWeekFit(t *testing.T) {
 	forAllWeeks(t, func(t *testing.T, b *tagged) {
 		isCore := func(d *Dump) bool { return !d.Module && !d.echo }
 		cores := slices.DeleteFunc(slices.Clone(b.Dumps), func(d *Dump) bool { return !isCore(d) })
-		newest := slices.MinFunc(cores, newestFirst).Created()
+		newest := slices.MinFunc(cores, newestFirst).created()
 		want := &Plan{}
 		for _, d := range b.byAge() {
-			if isCore(d) && newest.Sub(d.Created()) <= 7*day {
+			if isCore(d) && newest.Sub(d.created()) <= 7*day {
 				return
 			}
 			want.Actions = append(want.Actions, Action{Rule: RuleMaxBytes, Dump: d})
@@ -185,7 +185,7 @@ func TestEachNamespaceLosesItsDumpsInTheOrderByAge(t *testing.T) {
 			if slices.Contains(rest, d) {
 				kept[d.Namespace] = d
 			} else if earlier := kept[d.Namespace]; earlier != nil {
-				t.Errorf("the plan removes %s, want %s to go before it", d.Record(), earlier.Record())
+				t.Errorf("the plan removes %s, want %s to go before it", d.recordKey(), earlier.recordKey())
 			}
 		}
 	})

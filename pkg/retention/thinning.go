@@ -44,7 +44,7 @@ func (c *Crashes) markSurplus(saved *history.History, newest int) {
 		id := r.ID()
 		if name := saved.SeriesOf(id); name != "" {
 			r.surplus = true
-			all[name] = append(all[name], member{r, r.Created().Unix(), saved.HasNewError(id)})
+			all[name] = append(all[name], member{r, r.created().Unix(), saved.HasNewError(id)})
 		}
 	}
 	for name, members := range all {
@@ -133,7 +133,7 @@ func keepForPods(members []member, series crashgroup.Series) {
 // A thinned history forgets the IDs of removed records by the time of the crash. That is too early
 // after a late upload, and if the clock of the node was wrong.
 func (p *planner) awaitsRepeat(r *CrashRecord) bool {
-	delay := r.Stored().Sub(storage.Key{ID: r.ID()}.Time())
+	delay := r.lastWrite().Sub(storage.Key{ID: r.ID()}.Time())
 	remembered := delay > -history.Overlap && delay < history.ThinnedRememberTime-repeatTime
-	return !remembered && p.age(r.Stored()) <= repeatTime
+	return !remembered && p.age(r.lastWrite()) <= repeatTime
 }

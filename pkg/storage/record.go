@@ -48,10 +48,10 @@ func EncodeRecord(k Key, d *v1alpha1.CoreDump) ([]byte, error) {
 	return data, err
 }
 
-// DecodeRecord parses the record of k, which was last written at modified. It returns ErrCorrupt if
+// decodeRecord parses the record of k, which was last written at modified. It returns ErrCorrupt if
 // the record is invalid. Because anyone who can write to the bucket can forge a record,
-// DecodeRecord derives the metadata from the key and sanitizes all strings.
-func DecodeRecord(k Key, data []byte, modified time.Time) (*v1alpha1.CoreDump, error) {
+// decodeRecord derives the metadata from the key and sanitizes all strings.
+func decodeRecord(k Key, data []byte, modified time.Time) (*v1alpha1.CoreDump, error) {
 	if len(data) > MaxRecordSize {
 		return nil, errRecordTooLarge(int64(len(data)))
 	}
@@ -67,10 +67,10 @@ func DecodeRecord(k Key, data []byte, modified time.Time) (*v1alpha1.CoreDump, e
 	return d, nil
 }
 
-// decodeListed is like DecodeRecord for an object that a list has found.
+// decodeListed is like decodeRecord for an object that a list has found.
 func decodeListed(obj Object, data []byte) (*v1alpha1.CoreDump, error) {
 	k, _ := ParseKey(obj.Key)
-	return DecodeRecord(k, data, obj.LastModified)
+	return decodeRecord(k, data, obj.LastModified)
 }
 
 // PartialRecord returns a record with only the fields that can be derived from the key.

@@ -43,7 +43,7 @@ var written = time.Date(2026, 3, 4, 5, 7, 0, 0, time.UTC)
 
 func TestEncodedRecordIsStable(t *testing.T) {
 	first := mustEncode(t, aRecord())
-	d, err := DecodeRecord(aKey, first, written)
+	d, err := decodeRecord(aKey, first, written)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestEncodedRecordIsStable(t *testing.T) {
 
 func TestResourceVersionIsPositive(t *testing.T) {
 	for _, at := range []time.Time{{}, time.Unix(-5, 0)} {
-		if d, err := DecodeRecord(aKey, mustEncode(t, aRecord()), at); err != nil ||
+		if d, err := decodeRecord(aKey, mustEncode(t, aRecord()), at); err != nil ||
 			strings.HasPrefix(d.ResourceVersion, "-") || d.ResourceVersion == "0" {
 			t.Errorf("written at %v: got %v, %v", at, d, err)
 		}
@@ -116,7 +116,7 @@ func TestContradictoryRecordIsInvalid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := DecodeRecord(aKey, data, written); !errors.Is(err, ErrCorrupt) {
+		if _, err := decodeRecord(aKey, data, written); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("%s: decoded: got %v, want %v", want, err, ErrCorrupt)
 		}
 	}
@@ -143,7 +143,7 @@ func TestDecodeRecordRejectsInvalidData(t *testing.T) {
 		"a size in words": strings.Replace(good, `"size": 10`, `"size": "ten"`, 1),
 		"a huge number":   strings.Replace(good, `"size": 10`, `"size": 1e400`, 1),
 	} {
-		_, err := DecodeRecord(aKey, []byte(data), written)
+		_, err := decodeRecord(aKey, []byte(data), written)
 		if !errors.Is(err, ErrCorrupt) {
 			t.Errorf("%s: got %v, want %v", name, err, ErrCorrupt)
 		} else if len(err.Error()) > 500 || !safetext.IsPrintable(err.Error()) {
@@ -174,7 +174,7 @@ func TestDecodeRecordIgnoresForgedMetadata(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := DecodeRecord(aKey, data, written)
+	got, err := decodeRecord(aKey, data, written)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +196,7 @@ func FuzzDecodeRecord(f *testing.F) {
 	f.Add([]byte(strings.Replace(string(good), `"/app/server"`, `"\u001b[2J"`, 1)))
 	f.Add([]byte(strings.Replace(string(good), `"time": "2026`, `"time": "9999`, 1)))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		d, err := DecodeRecord(aKey, data, written)
+		d, err := decodeRecord(aKey, data, written)
 		if err != nil {
 			if !errors.Is(err, ErrCorrupt) {
 				t.Errorf("got %v, want %v", err, ErrCorrupt)
@@ -216,7 +216,7 @@ func FuzzDecodeRecord(f *testing.F) {
 		if err != nil {
 			t.Fatalf("cannot be encoded again: %v", err)
 		}
-		if back, err := DecodeRecord(aKey, again, written); err != nil || !apiequality.Semantic.DeepEqual(back, d) {
+		if back, err := decodeRecord(aKey, again, written); err != nil || !apiequality.Semantic.DeepEqual(back, d) {
 			t.Errorf("encoded again, it is another: %v\n%+v\n%+v", err, back, d)
 		}
 	})

@@ -78,7 +78,7 @@ func TestStringsOfRecordAreSanitized(t *testing.T) {
 				func(r rune) bool { return r > '~' || r < ' ' && r != '\n' }) {
 				t.Errorf("encoded: %q", data)
 			}
-			got, err := DecodeRecord(aKey, data, written)
+			got, err := decodeRecord(aKey, data, written)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -156,7 +156,7 @@ func TestInvalidLabelsAreRemoved(t *testing.T) {
 	for i := range 2 * maxLabels {
 		d.Labels[fmt.Sprintf("z%03d", i)] = "x"
 	}
-	got, err := DecodeRecord(aKey, mustEncode(t, d), written)
+	got, err := decodeRecord(aKey, mustEncode(t, d), written)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ func (c *Cluster) CreateContainer(ctx context.Context, pod metav1.ObjectMeta, na
 	if _, err := pods.UpdateStatus(ctx, p, metav1.UpdateOptions{}); err != nil {
 		return nil, err
 	}
-	cgroup, err := Cgroup("kubepods", "pod"+string(p.UID), id)
+	cgroup, err := openCgroup("kubepods", "pod"+string(p.UID), id)
 	if err != nil {
 		return nil, err
 	}

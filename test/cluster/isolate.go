@@ -120,7 +120,7 @@ func startIsolated(dir string, discardLogs bool) (code int, err error) {
 	if err := prepare(dir, discardLogs); err != nil {
 		return 0, err
 	}
-	group, err := Cgroup(cgroupName)
+	group, err := openCgroup(cgroupName)
 	if err != nil {
 		return 0, errors.Join(err, cleanUp(dir))
 	}
@@ -221,9 +221,9 @@ func unified() (string, error) {
 	return "", errors.New("cgroup v2 is not mounted at /sys/fs/cgroup or /sys/fs/cgroup/unified")
 }
 
-// Cgroup creates nested cgroups (v2) with the given names and opens the last one, to start
+// openCgroup creates nested cgroups (v2) with the given names and opens the last one, to start
 // processes in it. Isolated removes them only if the first name is one of its own or of kubelet.
-func Cgroup(names ...string) (*os.File, error) {
+func openCgroup(names ...string) (*os.File, error) {
 	root, err := unified()
 	if err != nil {
 		return nil, err

@@ -29,8 +29,8 @@ type CA struct {
 	File string
 }
 
-// NewCA creates a CA with a new key.
-func NewCA(dir, name string) (*CA, error) {
+// newCA creates a CA with a new key.
+func newCA(dir, name string) (*CA, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err

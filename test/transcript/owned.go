@@ -17,7 +17,7 @@ import (
 func Owned(t testing.TB) (owned []Command) {
 	t.Helper()
 	for _, path := range files(t, ".md") {
-		for _, c := range Commands(read(t, path)) {
+		for _, c := range parseCommands(read(t, path)) {
 			if c.Test == t.Name() {
 				c.Path = path
 				owned = append(owned, c)
@@ -35,11 +35,11 @@ func (c Command) Update(t testing.TB, output string) {
 	t.Helper()
 	document := read(t, c.Path)
 	var outputs []string
-	for _, other := range Commands(document) {
+	for _, other := range parseCommands(document) {
 		outputs = append(outputs, other.Output)
 	}
 	outputs[c.index] = output
-	if err := os.WriteFile(c.Path, []byte(Rewrite(document, outputs)), 0o644); err != nil {
+	if err := os.WriteFile(c.Path, []byte(rewrite(document, outputs)), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

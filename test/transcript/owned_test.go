@@ -22,7 +22,7 @@ func TestEachSessionHasATest(t *testing.T) {
 	}
 	for _, path := range files(t, ".md") {
 		document := read(t, path)
-		commands := Commands(document)
+		commands := parseCommands(document)
 		if strings.Count(document, "\n$ ") != len(commands) {
 			t.Errorf("%s has a prompt outside of a console block, where no test finds it", path)
 		}

@@ -35,8 +35,8 @@ var runAs = regexp.MustCompile(`^<!-- run as: ([a-z]+) -->\s*$`)
 
 var testedBy = regexp.MustCompile(`^<!-- test: (\w+) -->\s*$`)
 
-// Commands returns the commands of a document in their order.
-func Commands(document string) (commands []Command) {
+// parseCommands returns the commands of a document in their order.
+func parseCommands(document string) (commands []Command) {
 	var as, test string
 	console := false
 	at := 0
@@ -74,11 +74,11 @@ func Commands(document string) (commands []Command) {
 	return commands
 }
 
-// Rewrite returns the document with new outputs, one for each command.
-func Rewrite(document string, outputs []string) string {
+// rewrite returns the document with new outputs, one for each command.
+func rewrite(document string, outputs []string) string {
 	var b strings.Builder
 	at := 0
-	for i, c := range Commands(document) {
+	for i, c := range parseCommands(document) {
 		b.WriteString(document[at:c.start] + outputs[i])
 		at = c.end
 	}

@@ -14,7 +14,7 @@ const document = "# Title\n\n$ not a command\n\n<!-- run as: alice -->\n<!-- tes
 	"```sh\n$ none either\n```\n\n<!-- run as: bob -->\n```console\n$ two\n$ three\nthird\n```\nend\n"
 
 func TestCommands(t *testing.T) {
-	got := Commands(document)
+	got := parseCommands(document)
 	for i := range got {
 		got[i].start = 0
 		got[i].end = 0
@@ -33,16 +33,16 @@ func TestCommands(t *testing.T) {
 
 func TestRewrite(t *testing.T) {
 	var same, other []string
-	for _, c := range Commands(document) {
+	for _, c := range parseCommands(document) {
 		same = append(same, c.Output)
 		other = append(other, "new: "+c.Line[:3]+"\n")
 	}
-	if got := Rewrite(document, same); got != document {
-		t.Errorf("Rewrite with unchanged output changed the document:\n%s", got)
+	if got := rewrite(document, same); got != document {
+		t.Errorf("rewrite with unchanged output changed the document:\n%s", got)
 	}
-	got := Rewrite(document, other)
-	if again := Commands(got); len(again) != 4 || again[0].Output != "new: one\n" || again[2].Output != "new: two\n" || !strings.HasSuffix(got, "new: thr\n```\nend\n") {
-		t.Errorf("Rewrite must keep the 4 commands and the end, and replace their output:\n%s", got)
+	got := rewrite(document, other)
+	if again := parseCommands(got); len(again) != 4 || again[0].Output != "new: one\n" || again[2].Output != "new: two\n" || !strings.HasSuffix(got, "new: thr\n```\nend\n") {
+		t.Errorf("rewrite must keep the 4 commands and the end, and replace their output:\n%s", got)
 	}
 }
 

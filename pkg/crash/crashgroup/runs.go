@@ -18,9 +18,9 @@ import (
 // k8s.io/apimachinery/pkg/util/rand.
 var generated = regexp.MustCompile(`[-.]*[bcdfghjklmnpqrstvwxz2456789]{5}$`)
 
-// TaskName returns the name that the runs of a task of Airflow share, or "" for the labels of
+// taskName returns the name that the runs of a task of Airflow share, or "" for the labels of
 // another pod. Airflow generates the names of its pods itself.
-func TaskName(labels map[string]string) string {
+func taskName(labels map[string]string) string {
 	if dag, task := labels["dag_id"], labels["task_id"]; dag != "" && task != "" {
 		return dag + "." + task
 	}
@@ -29,7 +29,7 @@ func TaskName(labels map[string]string) string {
 
 // PodWorkloadName returns the name that a pod without an owner shares with other runs, or "".
 func PodWorkloadName(m *metav1.ObjectMeta) string {
-	return cmp.Or(TaskName(m.Labels), GeneratedFrom(m))
+	return cmp.Or(taskName(m.Labels), GeneratedFrom(m))
 }
 
 // GeneratedFrom returns the generateName of an object without the separator at its end, or "" if
@@ -47,7 +47,7 @@ func GeneratedFrom(m *metav1.ObjectMeta) string {
 // ShareWorkload assigns the crash of a pod that runs once to crash.SharedWorkload, unless its task
 // or its owner has a lasting name. Otherwise each run of a CI system would have its own group.
 func ShareWorkload(c *v1alpha1.PodCrash) {
-	lasting := TaskName(c.Labels) != ""
+	lasting := taskName(c.Labels) != ""
 	if owner := c.Spec.Owner; owner != nil {
 		random := strings.ContainsAny(owner.Name, "0123456789") || generated.MatchString(owner.Name)
 		lasting = c.Spec.WorkloadName != "" || !random
@@ -70,7 +70,7 @@ func earlierRuns(groups []*Group) runs {
 	r := runs{}
 	for _, g := range groups {
 		workload := generated.ReplaceAllString(g.Spec.Workload, "")
-		if task := TaskName(g.Labels); task != "" {
+		if task := taskName(g.Labels); task != "" {
 			workload = "pod/" + task
 		}
 		if !g.Runs && workload != g.Spec.Workload {

@@ -99,8 +99,8 @@ var shapes = []struct {
 		regexp.MustCompile(`option\W+-`)},
 }
 
-// Classes returns all classes.
-func Classes() (all []Class) {
+// allClasses returns all classes.
+func allClasses() (all []Class) {
 	for _, row := range classes {
 		all = append(all, row.class)
 	}
@@ -110,7 +110,7 @@ func Classes() (all []Class) {
 // Text returns the wording of a class, such as "connection refused". It returns "" for a value that
 // is not in the list.
 func (c Class) Text() string {
-	if i := slices.Index(Classes(), c); i >= 0 {
+	if i := slices.Index(allClasses(), c); i >= 0 {
 		return classes[i].text
 	}
 	return ""

@@ -175,12 +175,12 @@ func reportsCrash(l logline.Line) bool { return logline.Plain(l.Head()).Is(logli
 // the child, as "Child (PID) Panic at: TIME", the message, and "version = ".
 const relayedBegin, relayedEnd = ") Panic at: ", "version = "
 
-// IsRelayed reports whether the last words of an executable reach the log only after its dump.
-func IsRelayed(executable string) bool { return path.Base(executable) == "varnishd" }
+// isRelayed reports whether the last words of an executable reach the log only after its dump.
+func isRelayed(executable string) bool { return path.Base(executable) == "varnishd" }
 
-// Relayed returns the last words that a supervisor has printed for a process. ok is true if it has
-// printed those of any process.
-func Relayed(log []byte, pid int64) (texts []string, ok bool) {
+// relayedWords returns the last words that a supervisor has printed for a process. ok is true if it
+// has printed those of any process.
+func relayedWords(log []byte, pid int64) (texts []string, ok bool) {
 	at := bytes.LastIndex(log, fmt.Appendf(nil, "Child (%d%s", pid, relayedBegin))
 	if at < 0 {
 		return nil, bytes.Contains(log, []byte(relayedBegin))

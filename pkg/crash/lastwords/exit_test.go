@@ -159,7 +159,7 @@ func TestEndReturnsTheLastLines(t *testing.T) {
 
 func TestLastLinesKeepTheirEnd(t *testing.T) {
 	log := []byte(logOf(1, "stderr", "\x1b[31mbegin "+strings.Repeat("x", 500)+" end\x1b[0m"))
-	relayed, _ := Relayed(append([]byte(stderr("Child (7) Panic at: noon")), log...), 7)
+	relayed, _ := relayedWords(append([]byte(stderr("Child (7) Panic at: noon")), log...), 7)
 	for name, lines := range map[string][]string{"End": End(log), "LastBefore": LastBefore(log, 1, crashed), "Relayed": relayed} {
 		if got := strings.Join(lines, "|"); !regexp.MustCompile(`^begin x+\.\.\.x+ end$`).MatchString(got) {
 			t.Errorf("%s returns %q, want the line without its middle and its colors", name, got)
@@ -170,7 +170,7 @@ func TestLastLinesKeepTheirEnd(t *testing.T) {
 func TestDocumentHasAnExampleOfEachClass(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/error-classes.md")
 	required.NoError(t, err)
-	for _, class := range Classes() {
+	for _, class := range allClasses() {
 		_, rest, _ := strings.Cut(string(page), "| "+class.Text()+" | `"+string(class)+"` | `")
 		if example, _, _ := strings.Cut(rest, "`"); ClassOf(example) != class {
 			t.Errorf("the example %q has the class %q, want %s", example, ClassOf(example), class)
@@ -251,6 +251,6 @@ func FuzzOfExit(f *testing.F) {
 		if all := []byte(log + stderr(text)); len(Tail(all)) > tailLines || len(w.Why(all)) > 2 {
 			t.Errorf("Tail returns %q and Why %q, want at most ten and two lines", Tail(all), w.Why(all))
 		}
-		Relayed([]byte("Child (7"+relayedBegin+log), 7)
+		relayedWords([]byte("Child (7"+relayedBegin+log), 7)
 	})
 }

@@ -79,7 +79,7 @@ func Of(p *v1alpha1.Process, log []byte) Words {
 	if p.Exit != nil {
 		return OfExit(log, p.Exit.Code, p.Time.Time)
 	}
-	if lines, ok := Relayed(log, p.PID); ok && IsRelayed(p.Executable) {
+	if lines, ok := relayedWords(log, p.PID); ok && isRelayed(p.Executable) {
 		return Words{Lines: lines}
 	}
 	return Find(log, p.Time.Time)

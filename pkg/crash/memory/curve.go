@@ -67,9 +67,9 @@ func (c Curve) until(age time.Duration) Curve {
 	return c
 }
 
-// Growth returns by how much the memory has grown after the start, or 0, and in which time. All
+// growth returns by how much the memory has grown after the start, or 0, and in which time. All
 // programs grow at their start, which is the first fifth of the time, but at most two minutes.
-func (c Curve) Growth() (int64, time.Duration) {
+func (c Curve) growth() (int64, time.Duration) {
 	for _, s := range c {
 		if Age(c[0])-Age(s) >= min(Age(c[0])/5, 2*time.Minute) {
 			return max(Used(c.Last())-Used(s), 0), Age(s)

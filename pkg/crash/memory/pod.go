@@ -21,7 +21,7 @@ func OfPod(limit int64, others map[string]Curve) *v1alpha1.PodMemory {
 	var sum int64
 	var largest, fastest v1alpha1.PodMemory
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		growth, period := others[name].Growth()
+		growth, period := others[name].growth()
 		p := v1alpha1.PodMemory{
 			Limit: limit, Container: name, ContainerBytes: Used(others[name].Last()),
 			GrowthBytes: growth, GrowthSeconds: int64(period / time.Second),
@@ -62,7 +62,7 @@ func (k *kill) otherGrew() bool {
 	if k.pod == nil || !grewMuch(k.pod) {
 		return false
 	}
-	own, _ := k.curve.Growth()
+	own, _ := k.curve.growth()
 	grewMore := k.podWasFull() && k.pod.GrowthBytes > own
 	grewBefore := k.short() && k.growthTime() >= minSpan && k.pod.GrowthBytes > k.pod.Limit/4
 	return grewMore || grewBefore

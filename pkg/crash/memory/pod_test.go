@@ -64,7 +64,7 @@ func TestOfPodNamesASmallContainerOnlyIfItHasGrownMuch(t *testing.T) {
 
 func TestGrowthRemainsWhileTheKilledContainerCannotStart(t *testing.T) {
 	curve := Curve(samples(300, 4, 30, 60, 60, 60, 60, 60, 60, 60, 60, 60, 60, 60, 60).Samples)
-	if got, _ := curve.Growth(); got != 30<<20 {
+	if got, _ := curve.growth(); got != 30<<20 {
 		t.Errorf("Growth = %s, want the 30 MiB after the start", MiB(got))
 	}
 }

@@ -75,7 +75,7 @@ func completions(descriptions map[string]string, prefix string) (names []string)
 
 // DumpNames are the candidates for dumps, and pods that have dumps.
 func DumpNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
-	dumps, err := s.ListDumps(ctx, s.Namespace, metav1.ListOptions{Limit: completionLimit})
+	dumps, err := s.listDumps(ctx, s.Namespace, metav1.ListOptions{Limit: completionLimit})
 	return describeRecords(s.Namespace, dumps), err
 }
 

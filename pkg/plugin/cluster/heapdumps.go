@@ -54,7 +54,7 @@ func (s *Session) DumpsAround(ctx context.Context, c *v1alpha1.PodCrash) (dumps 
 	}
 	var stored []Record
 	var list sync.WaitGroup
-	list.Go(func() { stored, err = small.ListDumps(ctx, c.Namespace, t.Options()) })
+	list.Go(func() { stored, err = small.listDumps(ctx, c.Namespace, t.Options()) })
 	recent, recentErr := small.recentDumps(ctx, c)
 	list.Wait()
 	if !LacksResource(recentErr) {

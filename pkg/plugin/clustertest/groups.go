@@ -40,8 +40,8 @@ func (c *Cluster) GroupOf(crash *v1alpha1.PodCrash) *v1alpha1.CrashGroup {
 	return g
 }
 
-// ScaledAt returns the managed fields of a ReplicaSet that the controller has scaled at a time.
-func ScaledAt(t time.Time) []metav1.ManagedFieldsEntry {
+// scaledAt returns the managed fields of a ReplicaSet that the controller has scaled at a time.
+func scaledAt(t time.Time) []metav1.ManagedFieldsEntry {
 	return []metav1.ManagedFieldsEntry{{Time: &metav1.Time{Time: t}, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:replicas":{}}}`)}}
 }
 

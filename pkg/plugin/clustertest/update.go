@@ -79,7 +79,7 @@ func (r *Rollouts) Complete(age time.Duration) {
 func scale(s *appsv1.ReplicaSet, pods, ready int32, age time.Duration) {
 	s.Spec.Replicas = &pods
 	s.Status = appsv1.ReplicaSetStatus{Replicas: pods, AvailableReplicas: ready}
-	s.ManagedFields = ScaledAt(Now.Add(-age))
+	s.ManagedFields = scaledAt(Now.Add(-age))
 }
 
 // Update is a rolling update of deployment/cart from 1.0.0 to 1.1.0, which began 20 minutes ago.

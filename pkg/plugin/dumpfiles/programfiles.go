@@ -48,7 +48,7 @@ type ProgramFiles struct {
 	searchAgain bool
 	// ForSharing is true if the files are saved for others. Those of Sysroot are then checked too.
 	ForSharing bool
-	// hasSymbolPaths is true if AddSymbolPaths has added a path.
+	// hasSymbolPaths is true if addSymbolPaths has added a path.
 	hasSymbolPaths bool
 	// These are results of the last Collect.
 	layout       layout
@@ -73,8 +73,8 @@ func (d *Downloader) NewProgramFiles(dump *v1alpha1.CoreDump) (*ProgramFiles, er
 	return p, nil
 }
 
-// AddSymbolPaths adds files and directories in which Collect searches first.
-func (p *ProgramFiles) AddSymbolPaths(paths []string) error {
+// addSymbolPaths adds files and directories in which Collect searches first.
+func (p *ProgramFiles) addSymbolPaths(paths []string) error {
 	p.hasSymbolPaths = p.hasSymbolPaths || len(paths) > 0
 	return p.finder.AddPaths(paths)
 }

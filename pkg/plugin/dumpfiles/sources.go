@@ -46,7 +46,7 @@ func (s *Sources) ProgramFiles(d *Downloader, dump *v1alpha1.CoreDump) (*Program
 	if err != nil {
 		return nil, err
 	}
-	if err := files.AddSymbolPaths(s.SymbolPaths); err != nil {
+	if err := files.addSymbolPaths(s.SymbolPaths); err != nil {
 		files.Close()
 		return nil, cli.Usagef("--symbol-path: %v", err)
 	}

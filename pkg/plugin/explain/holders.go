@@ -9,14 +9,14 @@ import (
 	"example.io/coredump/pkg/crash/memory"
 )
 
-// NameHolders adds the holders in the heap dump from SetHeapDump to the explanation of a crash. The
+// nameHolders adds the holders in the heap dump from SetHeapDump to the explanation of a crash. The
 // largest one enters the title only if all of this is true:
 //
 //   - The crash is an OutOfMemoryError, and its log says "Java heap space" or "GC overhead".
 //   - The JVM wrote the dump for an OutOfMemoryError, in the same container and image. A dump that
 //     belongs to another container of the pod must be from the last minute of the crashed run.
 //   - The holder has filled the heap, as memory.FullHeapHolder defines it.
-func (e *Explanation) NameHolders() {
+func (e *Explanation) nameHolders() {
 	if e.heapDump == nil {
 		return
 	}
@@ -31,7 +31,7 @@ func (e *Explanation) NameHolders() {
 	e.Holder = holder
 }
 
-// CanNameHolder reports whether NameHolders can change the title of a group.
+// CanNameHolder reports whether nameHolders can change the title of a group.
 func CanNameHolder(g *v1alpha1.CrashGroup) bool {
 	return g.Status.Reason == memory.JavaError || g.Status.Reason == cause.FullJavaHeap
 }

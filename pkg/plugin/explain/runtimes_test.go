@@ -37,9 +37,9 @@ func TestFullHeapOfASimilarKillIsAdviceButNotTheCause(t *testing.T) {
 	c.Spec.Process.Exit = &v1alpha1.ContainerExit{Code: 143, Ending: v1alpha1.EndingLivenessProbe}
 	crash.SetExit(c, nil)
 	e := OfCrash(c)
-	e.SetLog(crashlog.Log{Text: []byte("2026-01-02T03:04:05Z stderr java.lang.OutOfMemoryError: Java heap space\n"), Similar: true}, "", "")
-	e.AdviseDump(Pod{Get: func() *corev1.Pod { return nil }, Events: func() []corev1.Event { return nil }})
-	if e.FullHeap() != nil || e.Log.FullHeap.Label != "full heap" || len(e.Advice) != 3 || !strings.Contains(e.Advice[1], java.dumpSetting) {
+	e.setLog(crashlog.Log{Text: []byte("2026-01-02T03:04:05Z stderr java.lang.OutOfMemoryError: Java heap space\n"), Similar: true}, "", "")
+	e.adviseDump(Pod{Get: func() *corev1.Pod { return nil }, Events: func() []corev1.Event { return nil }})
+	if e.fullHeap() != nil || e.Log.FullHeap.Label != "full heap" || len(e.Advice) != 3 || !strings.Contains(e.Advice[1], java.dumpSetting) {
 		t.Errorf("the line is %q, and the advice %q; want no time and no cause, a snapshot, and then a heap dump", e.Log.FullHeap, e.Advice)
 	}
 }

@@ -160,7 +160,7 @@ func TestContentSecurityPolicy(t *testing.T) {
 			}
 		}
 	}
-	if policy := ContentSecurityPolicy(); found != 2 || strings.Count(policy, "'sha256-") != 2 || strings.Contains(policy, "unsafe") {
+	if policy := contentSecurityPolicy(); found != 2 || strings.Count(policy, "'sha256-") != 2 || strings.Contains(policy, "unsafe") {
 		t.Errorf("%d elements, policy %s", found, policy)
 	}
 }

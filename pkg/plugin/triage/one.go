@@ -43,17 +43,17 @@ func Workload(ctx context.Context, s *cluster.Session, name, selector string) *S
 	return &w.State
 }
 
-// Readiness returns the result of State.Readiness for a workload. It reads only pods and
+// Readiness returns the result of State.readiness for a workload. It reads only pods and
 // controllers.
 func Readiness(ctx context.Context, s *cluster.Session, workload string) string {
 	if w := newReader(s).find(ctx, workload, ""); w != nil {
-		return w.Readiness()
+		return w.readiness()
 	}
 	return ""
 }
 
-// Readiness returns a sentence that counts the ready pods, or "" for a task or an ended pod.
-func (s *State) Readiness() string {
+// readiness returns a sentence that counts the ready pods, or "" for a task or an ended pod.
+func (s *State) readiness() string {
 	all := max(s.WantedPods, s.ReadyPods)
 	betweenCrashes := slices.ContainsFunc(s.failing, isReady) // kubectl shows such a pod as ready
 	switch {

@@ -39,14 +39,14 @@ func TestParseQuery(t *testing.T) {
 		{"module=00ff", "application/zstd", Query{Format: moduleFormat, Module: "00ff"}},
 		{"since=2026-06-30T00:00:00Z", "", Query{Format: tgz, Since: now.Add(-36 * time.Hour)}},
 	} {
-		got, err := ParseQuery(test.query, test.accept, all, now)
+		got, err := parseQuery(test.query, test.accept, all, now)
 		if err != nil || got != test.want {
 			t.Errorf("%q, %q: %+v, %v, want %+v", test.query, test.accept, got, err, test.want)
 		}
 	}
 }
 
-// FuzzQuery verifies that ParseQuery returns either a valid query or a Status with the code 400.
+// FuzzQuery verifies that parseQuery returns either a valid query or a Status with the code 400.
 func FuzzQuery(f *testing.F) {
 	for _, q := range []string{"", "format=tar&container=a&uid=b&since=1h&latest=1",
 		"since=2026-07-01T11:30:00%2B02:00", "container=..%2f", "latest=-1", "a;b", "%zz", "format=tar&format=tar",
@@ -54,7 +54,7 @@ func FuzzQuery(f *testing.F) {
 		f.Add(q, "application/zstd;q=0.3")
 	}
 	f.Fuzz(func(t *testing.T, query, accept string) {
-		q, err := ParseQuery(query, accept, all, now)
+		q, err := parseQuery(query, accept, all, now)
 		if err != nil {
 			s, ok := err.(apierrors.APIStatus)
 			if !ok || s.Status().Code != http.StatusBadRequest {

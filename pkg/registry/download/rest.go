@@ -44,7 +44,7 @@ func (*REST) Destroy() {}
 // ConnectMethods implements rest.Connecter. For RBAC, both methods are the verb get.
 func (*REST) ConnectMethods() []string { return []string{http.MethodGet, http.MethodHead} }
 
-// NewConnectOptions implements rest.Connecter. There is no options type, because ParseQuery parses
+// NewConnectOptions implements rest.Connecter. There is no options type, because parseQuery parses
 // the query.
 func (*REST) NewConnectOptions() (runtime.Object, bool, string) { return nil, false, "" }
 

@@ -87,7 +87,7 @@ func ParseOptions(opts *metainternalversion.ListOptions, namespace string, now t
 		return p, apierrors.NewBadRequest(fmt.Sprintf("invalid continue token: %v", err))
 	}
 	p.After = t.After
-	p.Seen.RecordSet = RestoreRecordSet(t.Seen)
+	p.Seen.RecordSet = RecordSet{sum: t.Seen}
 	p.ResourceVersion = t.ResourceVersion
 	return p, nil
 }
@@ -130,7 +130,7 @@ func (p Page) ListMeta(last string, seen RecordSet) metav1.ListMeta {
 		m.ResourceVersion = ResourceVersion(p.began, seen.Fingerprint())
 	}
 	if last != "" {
-		data, _ := json.Marshal(token{tokenVersion, p.ResourceVersion, last, seen.Sum()}) // cannot fail
+		data, _ := json.Marshal(token{tokenVersion, p.ResourceVersion, last, seen.sum}) // cannot fail
 		m.Continue = base64.RawURLEncoding.EncodeToString(data)
 	}
 	return m

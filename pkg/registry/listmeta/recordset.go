@@ -28,12 +28,6 @@ func RandomFingerprint() Fingerprint { return Fingerprint(rand.Uint32N(fingerpri
 // the fingerprint. The zero value is an empty set. It is not safe for concurrent use.
 type RecordSet struct{ sum uint64 }
 
-// RestoreRecordSet returns the set with the given Sum.
-func RestoreRecordSet(sum uint64) RecordSet { return RecordSet{sum} }
-
-// Sum returns the sum of the hashes of all keys, from which RestoreRecordSet restores the set.
-func (s *RecordSet) Sum() uint64 { return s.sum }
-
 // Add adds the key of a record, which must not be in the set.
 func (s *RecordSet) Add(key string) { s.sum += xxhash.Sum64String(key) }
 

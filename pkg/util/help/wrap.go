@@ -11,10 +11,10 @@ import (
 // row matches the first column of a table: one word, and two spaces or more.
 var row = regexp.MustCompile(`^ *\S+ {2,}`)
 
-// Wrap wraps the paragraphs of a text at width columns. Consecutive lines with the same indentation
+// wrap wraps the paragraphs of a text at width columns. Consecutive lines with the same indentation
 // form a paragraph. A line with two spaces after its first word is a row of a table: it stays
 // separate, and continues in the second column. Words are not broken.
-func Wrap(text string, width int) string {
+func wrap(text string, width int) string {
 	lines := strings.Split(text, "\n")
 	var b strings.Builder
 	for i := 0; i < len(lines); {

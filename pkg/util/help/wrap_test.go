@@ -26,10 +26,10 @@ Exit codes:
 
 key=VALUE
   What it means and why.`
-	if got := Wrap(text, 28); got != want {
+	if got := wrap(text, 28); got != want {
 		t.Errorf("got\n%s", got)
 	}
-	if got := Wrap("a https://example.org/long b", 5); got != "a\nhttps://example.org/long\nb" {
+	if got := wrap("a https://example.org/long b", 5); got != "a\nhttps://example.org/long\nb" {
 		t.Errorf("broke a word:\n%s", got)
 	}
 }

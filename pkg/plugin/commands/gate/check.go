@@ -94,10 +94,10 @@ func (c *check) result() *Result {
 	}
 	r.unread = c.unread
 	r.Message = r.sentence(min(c.now.Sub(r.Since.Time), c.podAge()))
-	if r.Ignored > 0 && !r.Has(New) {
+	if r.Ignored > 0 && !r.has(New) {
 		r.Message += "; " + words.Count(r.Ignored, "container") + " ended with only an exit code or without a record, which does not count"
 	}
-	if r.DuringStop = c.errorsDuringStops(c.from(started)); r.DuringStop > 0 && !r.Has(New) {
+	if r.DuringStop = c.errorsDuringStops(c.from(started)); r.DuringStop > 0 && !r.has(New) {
 		r.Message += "; " + words.Count(r.DuringStop, "container") + " ended with an uncaught error while the pod was being stopped, which does not count"
 	}
 	return r
@@ -113,10 +113,10 @@ func pointers(groups []v1alpha1.CrashGroup) (all []*v1alpha1.CrashGroup) {
 // describeChange names the version, and says what has changed.
 func (c *check) describeChange(r *Result, a *rollout.Assessment) {
 	var worst *v1alpha1.CrashGroup
-	if r.Has(New, Unclear) {
+	if r.has(New, Unclear) {
 		isWorst := func(g v1alpha1.CrashGroup) bool { return g.Name == r.Crashes[0].Group }
 		worst = &c.groups[slices.IndexFunc(c.groups, isWorst)]
-		j := a.OfCurrent(worst, r.Has(New))
+		j := a.OfCurrent(worst, r.has(New))
 		r.Change = j.Change
 		r.Advice = j.Advice
 	}

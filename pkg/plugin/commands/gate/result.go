@@ -117,9 +117,9 @@ type Crash struct {
 // exitCode returns the exit code of the command.
 func (r *Result) exitCode(failIfWorse bool) int {
 	switch {
-	case r.Has(New), failIfWorse && r.Has(Worse):
+	case r.has(New), failIfWorse && r.has(Worse):
 		return cli.ExitNewCrash
-	case r.Has(Unclear), r.Ungrouped > 0, len(loopsOf(r.Loops, "")) > 0:
+	case r.has(Unclear), r.Ungrouped > 0, len(loopsOf(r.Loops, "")) > 0:
 		return cli.ExitOther
 	case r.NotStarted:
 		return cli.ExitNotFound
@@ -127,8 +127,8 @@ func (r *Result) exitCode(failIfWorse bool) int {
 	return 0
 }
 
-// Has reports whether the version has crashes of one of the kinds.
-func (r *Result) Has(kinds ...Kind) bool {
+// has reports whether the version has crashes of one of the kinds.
+func (r *Result) has(kinds ...Kind) bool {
 	return slices.ContainsFunc(r.Crashes, func(c Crash) bool { return slices.Contains(kinds, c.Kind) })
 }
 
@@ -136,13 +136,13 @@ func (r *Result) Has(kinds ...Kind) bool {
 // run. It contains data of the crashed process.
 func (r *Result) sentence(watched time.Duration) string {
 	switch unrecorded := loopsOf(r.Loops, ""); {
-	case len(unrecorded) > 0 && !r.Has(New, Unclear):
+	case len(unrecorded) > 0 && !r.has(New, Unclear):
 		l := unrecorded[0]
 		return fmt.Sprintf("container %s of pod %s is in a crash loop (%d failures, exit code %d), "+
 			"which cannot be compared with earlier crashes because it has no record", l.Container, l.Pod, l.Failures, l.ExitCode)
-	case r.Ungrouped > 0 && !r.Has(New, Unclear):
+	case r.Ungrouped > 0 && !r.has(New, Unclear):
 		return words.Count(r.Ungrouped, "crash") + " of new pods cannot be compared with earlier crashes, because the record or its group is missing"
-	case r.NotStarted && !r.Has(New, Unclear, Worse):
+	case r.NotStarted && !r.has(New, Unclear, Worse):
 		return "no new pod of " + r.Workload + " has started all its containers"
 	case len(r.Crashes) == 0 && r.doubt != "":
 		return r.Workload + " passes, but " + r.doubt
@@ -229,7 +229,7 @@ func printResult(w io.Writer, r *Result, scope string) {
 	if slices.ContainsFunc(r.Crashes, func(c Crash) bool { return c.Reason == crashversion.DoubtUnnamed }) {
 		fmt.Fprintln(w, "To compare stripped programs, specify each build with --symbol-path, or set DEBUGINFOD_URLS.")
 	}
-	if r.Has(New, Unclear, Worse) {
+	if r.has(New, Unclear, Worse) {
 		for _, c := range r.Crashes[:min(max(r.count(New), 1), maxCauses)] {
 			fmt.Fprintln(w, "Cause: "+cli.Line(c.cause))
 		}

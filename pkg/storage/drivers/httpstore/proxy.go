@@ -51,10 +51,10 @@ func NewProxyError(resp *http.Response) *ProxyError {
 	return &ProxyError{name: cmp.Or(resp.Header.Get("Server"), resp.Header.Get("Via")), status: resp.StatusCode}
 }
 
-// RefusedConnect returns an error if an egress proxy rejects the connection to the store. Use it as
+// refusedConnect returns an error if an egress proxy rejects the connection to the store. Use it as
 // OnProxyConnectResponse of http.Transport, because the error of the transport contains only the
 // text of the status.
-func RefusedConnect(_ context.Context, _ *url.URL, _ *http.Request, resp *http.Response) error {
+func refusedConnect(_ context.Context, _ *url.URL, _ *http.Request, resp *http.Response) error {
 	if resp.StatusCode == http.StatusOK {
 		return nil
 	}

@@ -45,7 +45,7 @@ func (t *Transfer) Client() (*stall.Client, error) {
 // share one connection. They would share its rate limit, and all fail while it is silent.
 func (t *Transfer) Configure(transport *http.Transport) error {
 	transport.DialContext = (&net.Dialer{Timeout: min(ConnectTimeout, t.Timeout)}).DialContext
-	transport.OnProxyConnectResponse = RefusedConnect
+	transport.OnProxyConnectResponse = refusedConnect
 	transport.MaxIdleConnsPerHost = MaxIdle
 	// Connections often go silent together. When a request on one of them times out, the idle ones
 	// have been closed, so the retry gets a new one.
@@ -59,13 +59,13 @@ func (t *Transfer) Configure(transport *http.Transport) error {
 	if t.CAFile == "" {
 		return nil
 	}
-	roots, err := Roots(t.CAFile)
+	roots, err := loadRoots(t.CAFile)
 	transport.TLSClientConfig.RootCAs = roots
 	return err
 }
 
-// Roots returns the CA certificates of the system and those in a PEM file.
-func Roots(file string) (*x509.CertPool, error) {
+// loadRoots returns the CA certificates of the system and those in a PEM file.
+func loadRoots(file string) (*x509.CertPool, error) {
 	pem, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
