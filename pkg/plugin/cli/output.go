@@ -12,7 +12,6 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -27,9 +26,11 @@ func (a *App) Print(write func(io.Writer)) error {
 }
 
 // Line returns text from a dump or a server on one line, safe for a terminal. It shows the letters
-// that a node has escaped in a record. A text with about 1,000 bytes or more loses its middle.
+// that a node has escaped in a record. A text with more than 1,000 bytes loses its middle.
 func Line(s string) string {
-	return logline.Shorten(safetext.Restore(safetext.Line(strings.ReplaceAll(s, "\n", " "), 4*len(s))), 997)
+	const maxBytes = 1000
+	escaped := safetext.Line(strings.ReplaceAll(s, "\n", " "), 4*len(s))
+	return safetext.Shorten(safetext.Restore(escaped), maxBytes)
 }
 
 // Lines is like Line, and keeps the line breaks.

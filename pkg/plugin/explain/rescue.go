@@ -14,7 +14,6 @@ import (
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/crash/emptydir"
-	"example.io/coredump/pkg/stacktrace/logline"
 	"example.io/coredump/pkg/util/safetext"
 )
 
@@ -65,7 +64,7 @@ func notWrittenNote(failure string) string {
 	if failure == "" {
 		return ""
 	}
-	return "The heap dump was not written. The log says: " + logline.Shorten(safetext.Readable(failure), 256)
+	return "The heap dump was not written. The log says: " + safetext.Shorten(safetext.Readable(failure), 260)
 }
 
 // rescueAdvice returns at most three lines that say how to save a heap dump. It returns nil unless

@@ -83,7 +83,8 @@ func (l Line) Empty() bool {
 	return !strings.ContainsFunc(l.Head(), func(c rune) bool { return unicode.In(c, unicode.Letter, unicode.Digit) })
 }
 
-// Shorten removes the middle of a long text, because a chain of errors has its cause at the end.
+// Shorten is like safetext.Shorten, but its three dots count beyond the size. Use it only for texts
+// that determine groups, for which the place of the cut cannot change.
 func Shorten(text string, size int) string {
 	if len(text) <= size {
 		return text

@@ -136,6 +136,16 @@ func Short(s string, limit int) string {
 	return strings.ToValidUTF8(s[:limit-len(ellipsis)], "") + ellipsis
 }
 
+// Shorten replaces the middle of a text that exceeds the limit by "...", because a chain of errors
+// has its cause at the end. It escapes nothing, and a shortened text is valid UTF-8.
+func Shorten(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	half := (limit - len(ellipsis)) / 2
+	return strings.ToValidUTF8(s[:half]+ellipsis+s[len(s)-half:], "")
+}
+
 // Lines returns the first limit bytes of s, with a question mark for each character that is neither
 // visible nor a newline. It adds no escapes, so that JSON and YAML keep their syntax.
 func Lines(s string, limit int) string {

@@ -84,6 +84,24 @@ func FuzzSafetext(f *testing.F) {
 	})
 }
 
+func TestShortenKeepsBothEndsWithinTheLimit(t *testing.T) {
+	for _, c := range []struct {
+		s     string
+		limit int
+		want  string
+	}{
+		{"0123456789", 10, "0123456789"},
+		{"0123456789", 9, "012...789"},
+		{"0123456789", 8, "01...89"},
+		{"0123456789", 3, "..."},
+		{"äöüäöü", 9, "ä...ü"},
+	} {
+		if got := Shorten(c.s, c.limit); got != c.want {
+			t.Errorf("Shorten(%q, %d) = %q, want %q", c.s, c.limit, got, c.want)
+		}
+	}
+}
+
 func harms(s string) bool {
 	return !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.C, unicode.Zl, unicode.Zp) })
 }
