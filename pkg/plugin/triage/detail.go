@@ -279,7 +279,7 @@ func quote(source, message string) string { return quoteUpTo(maxQuote, source, m
 // quoteUpTo is like quote. A message with more than limit bytes loses its middle.
 func quoteUpTo(limit int, source, message string) string {
 	message = strings.Join(strings.Fields(logline.WithoutColors(message)), " ")
-	return cli.Enclose(cli.Line(source)+": ", safetext.Shorten(safetext.Restore(safetext.Readable(message)), limit), "")
+	return cli.Enclose(cli.Line(source)+": ", safetext.Shorten(safetext.Display(message), limit), "")
 }
 
 func appendText(texts []string, text string) []string {

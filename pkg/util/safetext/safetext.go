@@ -6,8 +6,8 @@
 // responses of servers. A limit is a number of bytes, and must be at least 3.
 //
 // Line, Tail, Quote, Name and Fields return printable ASCII. Records contain their results, and the
-// groups of crashes depend on them, so they cannot change. Readable, Restore and Lines are for
-// people, and keep the letters of all languages.
+// groups of crashes depend on them, so they cannot change. Readable, Restore, Display and Lines
+// are for people, and keep the letters of all languages.
 package safetext
 
 import (
@@ -126,6 +126,10 @@ func Restore(s string) string {
 		return match
 	})
 }
+
+// Display is like Readable, for a text that can contain results of Line or Tail. It restores their
+// visible characters.
+func Display(s string) string { return Restore(Readable(s)) }
 
 // Short is like Line, but keeps the visible characters, and does not cut inside one.
 func Short(s string, limit int) string {

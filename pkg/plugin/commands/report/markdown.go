@@ -157,7 +157,7 @@ func (t ticket) field(name, value string) {
 func (t ticket) block(heading string, lines ...string) {
 	readable := make([]string, len(lines))
 	for i, line := range lines {
-		readable[i] = safetext.Restore(safetext.Readable(line))
+		readable[i] = safetext.Display(line)
 	}
 	t.verbatim(heading, readable...)
 }
