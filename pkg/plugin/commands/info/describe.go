@@ -64,7 +64,7 @@ func (d describer) why(e *explain.Explanation) {
 	d.lines(e.Title+cli.Enclose(", ", e.SinceStart, ""), e.Hang)
 	d.raw(e.Log.Lines())
 	d.lines(e.Log.Note)
-	d.lines(slices.Concat(e.Notes, e.Extent, e.Advice)...)
+	d.lines(slices.Concat(e.Notes, e.History(), e.Advice)...)
 	d.lines(cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""), e.Unread)
 	d.print(timelineSection(e.Timeline))
 }

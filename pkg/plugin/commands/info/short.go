@@ -78,7 +78,7 @@ func (d describer) head(e *explain.Explanation) []string {
 		title += cli.Enclose(", ", e.SinceStart, "")
 	}
 	log := e.Log.Short()
-	lines := slices.Concat(safe(title, e.Hang), log.Why, safe(log.Note), safe(e.Notes...), safe(e.Extent...))
+	lines := slices.Concat(safe(title, e.Hang), log.Why, safe(log.Note), safe(e.Notes...), safe(e.History()...))
 	details := safe(cli.Enclose("symbols: ", e.Symbols, ""), cli.Enclose("core: ", e.Core, ""))
 	return slices.Concat(lines, changeLines(e), details, safe(e.Advice...), safe(e.Unread))
 }

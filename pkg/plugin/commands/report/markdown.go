@@ -113,7 +113,7 @@ func (t ticket) end(name string) {
 	_, note := t.Log.Causes()
 	t.field("Note about the log", note)
 	t.field("Reported", t.now.UTC().Format(time.RFC3339))
-	t.block("Notes", slices.Concat(t.Notes, t.Extent)...)
+	t.block("Notes", slices.Concat(t.Notes, t.History())...)
 	t.verbatim("Log", t.Log.Short().Why...)
 	if t.Timeline != nil {
 		t.verbatim(t.Timeline.Heading, t.Timeline.Text()...)
