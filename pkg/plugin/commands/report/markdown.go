@@ -69,8 +69,8 @@ func (t ticket) crash(c *v1alpha1.PodCrash) {
 	t.field("Node", c.Spec.NodeName)
 	when := c.Spec.Process.Time.UTC().Format(time.RFC3339)
 	if c.Count() > 1 {
-		last := c.LastTime().UTC().Format(time.RFC3339)
-		when = fmt.Sprintf("%s, the first at %s, and the last at %s", words.Count(c.Count(), "crash"), when, last)
+		at := func(moment time.Time) string { return "at " + moment.UTC().Format(time.RFC3339) }
+		when = words.Count(c.Count(), "crash") + ", " + explain.FirstAndLast(c, at)
 	}
 	t.field("Time", when)
 	t.field("Group", c.Status.Group)
