@@ -114,8 +114,7 @@ func (s *Session) Unread() string {
 		reasons = append(reasons, strings.Join(parts[why], ", ")+" ("+why+")")
 	}
 	text := cli.Enclose("Could not read: ", strings.Join(reasons, "; "), ".")
-	err := s.reading.unread[PartRecords]
-	if cli.HTTPStatus(err) >= http.StatusInternalServerError || errors.Is(err, context.DeadlineExceeded) {
+	if IsUnavailable(s.reading.unread[PartRecords]) {
 		text += " " + apierror.StatusAdvice
 	}
 	return text
@@ -127,6 +126,11 @@ func (s *Session) LacksPermission() bool {
 	s.reading.mu.Lock()
 	defer s.reading.mu.Unlock()
 	return slices.ContainsFunc(slices.Collect(maps.Values(s.reading.unread)), isForbidden)
+}
+
+// IsUnavailable reports whether a request has failed on the server, or got no answer in time.
+func IsUnavailable(err error) bool {
+	return cli.HTTPStatus(err) >= http.StatusInternalServerError || errors.Is(err, context.DeadlineExceeded)
 }
 
 func whyUnread(err error) string {

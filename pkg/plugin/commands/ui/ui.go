@@ -78,7 +78,8 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	}
 	d := &data{Session: s, scope: namespace, symbols: resolver}
 	path, err := d.selectPage(ctx, o.filter, args)
-	if name := cmp.Or(args...); lacksAPI(ctx, err) && cluster.CanNameWorkload(name) {
+	lacksAPI := apierror.APIMissing(err) || cluster.IsUnavailable(err)
+	if name := cmp.Or(args...); lacksAPI && cluster.CanNameWorkload(name) {
 		fmt.Fprintf(s.App.ErrOut, "warning: %s is only a filter, because the crashes cannot be read: %s\n",
 			name, cli.Message(err))
 		d.target = cluster.Target{Filter: o.filter}
@@ -87,12 +88,6 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 		return err
 	}
 	return serve(ctx, d, path, !o.noBrowser)
-}
-
-// lacksAPI reports whether a request has failed because the coredump API is missing or unavailable.
-func lacksAPI(ctx context.Context, err error) bool {
-	return apierror.APIMissing(err) || cli.HTTPStatus(err) >= http.StatusInternalServerError ||
-		errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil
 }
 
 // selectPage returns the path of the page that the argument and the flags select. For a workload or
