@@ -25,8 +25,9 @@ const PathHelp = "executable, library or debug file, or a directory that contain
 
 // Flags are the flags that select debug information.
 type Flags struct {
-	// Patient waits for servers as with --symbols. It is for commands that decide by the symbols.
-	Patient bool
+	// Decisive is true if the command decides by the symbols. It then waits for servers as with
+	// --symbols.
+	Decisive bool
 
 	all   bool
 	paths []string
@@ -37,7 +38,7 @@ type Flags struct {
 func (f *Flags) Add(set *pflag.FlagSet) {
 	f.set = set
 	impatience := ", and must first answer within 5 seconds"
-	if f.Patient {
+	if f.Decisive {
 		impatience = ""
 	}
 	set.BoolVar(&f.all, "symbols", false, "find missing functions and lines in /usr/lib/debug and on the servers in $DEBUGINFOD_URLS. "+
@@ -73,7 +74,7 @@ type module struct {
 // output is the format in which the command prints API objects, or "": only a flag changes these.
 func (f *Flags) Open(warnings io.Writer, output string) (*Resolver, error) {
 	finder := debuginfod.FromEnvironment(&debuginfod.Waits{}, warnings)
-	finder.Impatient = !f.all && !f.Patient
+	finder.Impatient = !f.all && !f.Decisive
 	requested := f.all || len(f.paths) > 0
 	if !requested && (f.set.Changed("symbols") || len(finder.Servers) == 0 || output != "" && output != "wide") {
 		return nil, nil

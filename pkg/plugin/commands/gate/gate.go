@@ -73,7 +73,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.BoolVar(&o.exitCodes, "exit-codes", false,
 		"also count each recorded exit code and failed probe, even without a crash loop")
 	f.StringVarP(&o.output, "output", "o", "", "output format: json")
-	o.symbols.Patient = true
+	o.symbols.Decisive = true
 	o.symbols.Add(f)
 	cli.LimitFlag(cmd, "output", []string{"json"})
 	return cmd
