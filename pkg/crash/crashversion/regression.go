@@ -40,7 +40,7 @@ func (t *Timeline) Regression(v *Version, start time.Time, g *v1alpha1.CrashGrou
 			r.Good = o
 			break
 		}
-		if g != nil && CrashedIn(g, o) {
+		if g != nil && o.HasCrashOf(g) {
 			r.Bad = o
 		}
 		if isFirst := !slices.Contains(earlier[:i], o); isFirst { // later rollouts have no time
@@ -124,7 +124,7 @@ func (w *Workload) wasStuck(all []*Version, i int, next time.Time) bool {
 	})
 }
 
-// CrashedIn reports whether a group has a crash of a version.
-func CrashedIn(g *v1alpha1.CrashGroup, v *Version) bool {
+// HasCrashOf reports whether a group has a crash of the version.
+func (v *Version) HasCrashOf(g *v1alpha1.CrashGroup) bool {
 	return slices.ContainsFunc(g.Status.Versions, func(c v1alpha1.CrashVersion) bool { return c.Revision == v.Revision })
 }
