@@ -81,6 +81,33 @@ func folderRules() (all []rule) {
 	return all
 }
 
+// commandHelpers contains the commands of the plugin that use another one, and that command.
+var commandHelpers = map[string]string{
+	"pkg/plugin/commands/compare":  "./pkg/plugin/commands/debug",
+	"pkg/plugin/commands/snapshot": "./pkg/plugin/commands/info",
+}
+
+// commandRules returns the rules that let only the root command import the commands of the plugin.
+func commandRules() []rule {
+	general := rule{
+		packages:  []string{"..."},
+		except:    []string{"cmd/kubectl-coredump", "pkg/plugin/commands"},
+		forbidden: []string{"./pkg/plugin/commands/..."},
+		because:   "a command is not a library; move what others need to a package in pkg/plugin",
+	}
+	var all []rule
+	for command, helper := range commandHelpers {
+		general.except = append(general.except, command)
+		all = append(all, rule{
+			packages:  []string{command},
+			forbidden: general.forbidden,
+			allowed:   []string{helper},
+			because:   general.because,
+		})
+	}
+	return append(all, general)
+}
+
 // kubernetes matches all libraries of Kubernetes.
 var kubernetes = []string{"k8s.io/...", "sigs.k8s.io/..."}
 
@@ -88,7 +115,7 @@ var kubernetes = []string{"k8s.io/...", "sigs.k8s.io/..."}
 var standalone = withSDKs(append([]string{"./..."}, kubernetes...)...)
 
 // rules are explained in pkg/doc.go.
-var rules = slices.Concat(driverRules(), folderRules(), []rule{
+var rules = slices.Concat(driverRules(), folderRules(), commandRules(), []rule{
 	{
 		packages:  []string{"pkg/...", "cmd/kubectl-coredump"},
 		except:    []string{"pkg/storage/drivers/...", "pkg/storage/storagetest"},

@@ -39,6 +39,28 @@ func TestEachRuleFindsAViolation(t *testing.T) {
 	}
 }
 
+func TestOnlyTheRootImportsCommands(t *testing.T) {
+	const root = "pkg/plugin/commands"
+	for _, c := range []struct {
+		pkg, imported string
+		allowed       bool
+	}{
+		{"cmd/kubectl-coredump", root, true},
+		{root, root + "/debug", true},
+		{root + "/compare", root + "/debug", true},
+		{root + "/snapshot", root + "/info", true},
+		{root + "/compare", root + "/info", false},
+		{root + "/debug", root + "/download", false},
+		{"pkg/plugin/pages", root + "/info", false},
+		{"cmd/gc/app", root, false},
+	} {
+		breaks := func(r rule) bool { return r.violation(c.pkg, []string{module + c.imported}) != "" }
+		if allowed := !slices.ContainsFunc(rules, breaks); allowed != c.allowed {
+			t.Errorf("%s may import %s: %t, want %t", c.pkg, c.imported, allowed, c.allowed)
+		}
+	}
+}
+
 func TestFoldersImportOnlyLowerLayers(t *testing.T) {
 	for _, c := range []struct {
 		pkg, imported string
