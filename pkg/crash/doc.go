@@ -18,9 +18,9 @@
 // crashversion relates them to versions, crashloop finds the beginning of a loop, table defines the
 // columns of lists, and memory explains the memory usage before an OOM kill. Package lastwords
 // chooses the lines of a log that say why, and the class of their error. Package podexit explains
-// an exit from what Kubernetes knows about it, and optout reads whether a pod may be recorded.
-// Package emptydir finds the directory from which its dumps are collected, and javaoptions reads
-// the heap limit of Java in its spec.
+// an exit from what Kubernetes knows about it, and crashrun orders the failures of one run. Package
+// optout reads whether a pod may be recorded, emptydir finds the directory from which its dumps are
+// collected, and javaoptions reads the heap limit of Java in its spec.
 //
 // Growth alone proves no leak. Memory grows in the same way while a program loads data, or has not
 // yet collected its garbage. The explanation names all causes that the evidence allows, and the
@@ -44,20 +44,14 @@
 //
 //	words for an error, or its kind          text, cause/kind.go
 //	the rule for groups                      frames; never change a row of a released rule
-//	the log line that counts as last words   lastwords/dump.go, lastwords/exit.go
 //	the class of an error                    lastwords/class.go; it determines groups
 //	an error of the kernel that gets advice  lastwords/refusal.go
 //	the level or meaning of a log line       pkg/stacktrace/logline; its roles determine groups
 //	when a logged trace is the cause         pkg/stacktrace/logtrace/logged.go
-//	evidence about an exit                   podexit/evidence.go
-//	which exit a core explains               crashrun/join.go, podexit/core.go
 //	which exit a core file explains          pkg/node/pipeline/join.go
 //	the cause of an OOM kill, and advice     memory/kill.go, memory/blame.go, memory/next.go
 //	the Python variable that holds memory    pkg/stacktrace/language/python/heap.go
 //	the Java field that holds memory         pkg/stacktrace/hprof; its name is in label.go
-//	when a crash loop has begun              crashloop/series.go
-//	a version's name, or a known crash       crashversion/names.go and known.go
 //	what a shortened record keeps            finish.go
 //	the frame at which debug opens           cause.go
-//	a column of a table                      table/columns.go
 package crash

@@ -13,7 +13,8 @@
 //	facts, pages         print the answer as JSON and HTML; commands/info prints text
 //
 // The other packages serve downloads and debuggers: dumpfiles, fetch, gdbremote, debuginfod,
-// symbolize and variables. cli and apierror have what all commands share.
+// symbolize and variables. cli and apierror have what all commands share, and clustertest a fake
+// API server for their tests.
 //
 // Where to begin a change:
 //
@@ -26,9 +27,4 @@
 //	advice for a restriction of the pod      explain/restrictions.go
 //	an exit without a record                 inquiry/runs.go
 //	when a container has recovered           podstate/health.go
-//	when a workload fails, or is linked      triage/state.go, triage/evidence.go, triage/link.go
-//	when a rollout is blamed or rolled back  rollout/judge.go, rollout/advice.go
-//	what a rollout has changed               rollout/settings.go
-//	when notify sends a message              commands/notify/event.go and loops.go
-//	when gate --wait ends                    commands/gate/wait.go
 package plugin
