@@ -144,7 +144,9 @@ var rules = slices.Concat(driverRules(), folderRules(), commandRules(), []rule{
 		because:   "the pipeline uses the other parts of the node, and only the node handler connects them",
 	},
 	{
-		packages:  []string{"cmd/nodehandler/...", "cmd/gc/...", "cmd/kubectl-coredump", "pkg/plugin/commands/...", "pkg/storage/..."},
+		packages: []string{
+			"cmd/nodehandler/...", "cmd/gc/...", "cmd/kubectl-coredump", "pkg/plugin/commands/...", "pkg/storage/...",
+		},
 		forbidden: []string{"k8s.io/apiserver/..."},
 		because:   "the API server library is large, and these programs do not serve an API",
 	},

@@ -128,7 +128,8 @@ func (c *counter) group() *Group {
 		s.Versions = append(s.Versions, *v)
 	}
 	slices.SortFunc(s.Versions, func(a, b v1alpha1.CrashVersion) int {
-		return cmp.Or(a.FirstTime.Compare(b.FirstTime.Time), crashversion.Compare(crashversion.IDOf(&a), crashversion.IDOf(&b)))
+		return cmp.Or(a.FirstTime.Compare(b.FirstTime.Time),
+			crashversion.Compare(crashversion.IDOf(&a), crashversion.IDOf(&b)))
 	})
 	if more := len(s.Versions) - v1alpha1.MaxGroupVersions; more > 0 {
 		s.Versions = slices.Delete(s.Versions, 1, 1+more)

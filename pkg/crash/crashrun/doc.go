@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package crashrun orders the failures in one run of a container. It decides which core explains
-// the end of the run, and which only happened beside it. The node and the plugin share these rules;
+// the end of the run, and which is a separate failure. The node and the plugin share these rules;
 // see "A run with two failures" in docs/reference/exits.md.
 //
 // End describes the end of a run, and End.Join relates a core to it. Stop is the moment in which

@@ -21,7 +21,9 @@ const ProgramsDelay = time.Minute
 // waitForUploads downloads the missing files that the node can still upload, for the next Collect.
 // It waits at most for the given time, and reports whether it has waited.
 func (p *ProgramFiles) waitForUploads(ctx context.Context, limit time.Duration) bool {
-	pending := slices.DeleteFunc(slices.Clone(p.Missing), func(m missingFile) bool { return m.id() == "" || !canArrive(p.whyMissing(m)) })
+	pending := slices.DeleteFunc(slices.Clone(p.Missing), func(m missingFile) bool {
+		return m.id() == "" || !canArrive(p.whyMissing(m))
+	})
 	if len(pending) == 0 {
 		return false
 	}

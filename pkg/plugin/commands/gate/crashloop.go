@@ -40,7 +40,8 @@ func loopFailures(p *corev1.Pod, s *corev1.ContainerStatus) int32 {
 	if s.State.Running == nil {
 		failures++
 	}
-	if s.Ready || isOver(p) || failures < crashversion.LoopFailures { // an init container is ready once it has succeeded
+	// an init container is ready once it has succeeded
+	if s.Ready || isOver(p) || failures < crashversion.LoopFailures {
 		return 0
 	}
 	return failures
