@@ -23,10 +23,6 @@ var errOptedOut = errors.New(spool.ReasonOptedOut.Text())
 // maxWithoutCore.
 const minWaitingOfPod = 32
 
-// Confirm returns a container with its settings at a time or later. It is implemented by
-// identity.Kubernetes.Confirm.
-type Confirm func(ctx context.Context, c identity.Container, since time.Time) (identity.Container, error)
-
 // checkOptOut confirms the pod's settings first if it seems to have opted out, so that its log is
 // not read. A scan always does so, because it repeats all steps while kube-apiserver is down.
 func (h *Handler) checkOptOut(ctx context.Context, j *job) error {
@@ -70,7 +66,7 @@ func (j *job) optOut() {
 
 // updateSettings replaces the settings in a job and its entry by confirmed ones.
 func (h *Handler) updateSettings(ctx context.Context, j *job) (err error) {
-	if j.pod, err = h.opts.Confirm(ctx, j.pod, j.Time()); err != nil {
+	if j.pod, err = h.opts.Cluster.Confirm(ctx, j.pod, j.Time()); err != nil {
 		return err
 	}
 	if j.Container.Verified {
@@ -105,5 +101,5 @@ func (h *Handler) confirmedContainer(s *session) (identity.Container, error) {
 	if err != nil {
 		return s.container, err
 	}
-	return h.opts.Confirm(s.ctx, c, time.Unix(0, s.crash.Meta.CrashTime))
+	return h.opts.Cluster.Confirm(s.ctx, c, time.Unix(0, s.crash.Meta.CrashTime))
 }

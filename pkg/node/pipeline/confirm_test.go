@@ -19,7 +19,7 @@ import (
 var disabled = map[string]string{admission.KeyCapture: admission.Disabled}
 
 // newOutage returns a fixture that confirms no settings until identity.labels is set.
-func newOutage(t *testing.T, changes ...func(*Options)) *fixture {
+func newOutage(t *testing.T, changes ...func(*testOptions)) *fixture {
 	t.Helper()
 	f := newFixture(t, changes...)
 	f.identity.result.Unconfirmed = true
@@ -54,7 +54,7 @@ func TestSlowAnswerDecidesAboutRecordAndPrograms(t *testing.T) {
 
 func TestUnconfirmedSettingsDropOnlyForAnExplicitOptOut(t *testing.T) {
 	for want, labels := range map[capture.Action]map[string]string{capture.Keep: nil, capture.Drop: disabled} {
-		f := newOutage(t, func(o *Options) { o.Admitter = admission.New(admission.Config{MaxPerHour: 1, MaxConcurrent: 1}) })
+		f := newOutage(t, func(o *testOptions) { o.Admitter = admission.New(admission.Config{MaxPerHour: 1, MaxConcurrent: 1}) })
 		f.identity.result.NamespaceLabels = labels
 		w, crash := f.begin(t)
 		d := f.Decide(t.Context(), crash)

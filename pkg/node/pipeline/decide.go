@@ -22,7 +22,7 @@ import (
 // Decide returns the decision for a dump. The kernel holds the crashed process until then.
 func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decision {
 	if crash.Test {
-		return h.opts.DecideTest(crash)
+		return h.opts.Kernel.DecideTest(crash)
 	}
 	s := &session{crash: crash, started: time.Now(), signal: crash.Meta.Signal}
 	h.echoes.add(&crash.Meta, s.signal, time.Time{})

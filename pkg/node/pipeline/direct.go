@@ -39,7 +39,7 @@ type directUpload struct {
 
 // acceptsDirect returns capture.Decision.Direct for a decision with the action.
 func (h *Handler) acceptsDirect(a capture.Action) bool {
-	return a == capture.Keep && h.opts.Stream != nil
+	return a == capture.Keep && h.opts.DirectUploads
 }
 
 // Upload starts the direct upload of a core for which the spool has no space.
@@ -103,7 +103,7 @@ func (h *Handler) storeDirect(ctx context.Context, s *session, core *pipedCore) 
 	programs := h.takeModules(s, true) // now, because it adds their digests to the crash context
 	core.crash = j.Crash
 	core.opts = &h.opts
-	if err := h.opts.Stream(ctx, core); err != nil {
+	if err := h.opts.Pool.Stream(ctx, core); err != nil {
 		for _, p := range programs {
 			p.File.Close()
 		}

@@ -63,8 +63,9 @@ func newDirectNode(t *testing.T) *directNode {
 	pool := sync.OnceValue(func() *upload.Pool { // its goroutine would outlive a synctest.Test
 		return upload.New(storage.NewDumps(n.bucket), upload.Options{Codec: storage.CodecNone})
 	})
-	n.fixture = newFixture(t, func(o *Options) {
-		o.Stream = func(ctx context.Context, d upload.Dump) error {
+	n.fixture = newFixture(t, func(o *testOptions) {
+		o.DirectUploads = true
+		o.stream = func(ctx context.Context, d upload.Dump) error {
 			if n.stream != nil {
 				return n.stream(ctx)
 			}
@@ -337,9 +338,9 @@ func TestNoFourthDirectUploadAfterThreeFailures(t *testing.T) {
 func TestSimultaneousDirectUploadsTakeTurns(t *testing.T) {
 	n := newDirectNode(t)
 	n.opts.Admitter = admission.New(admission.Config{Capture: true, MaxSize: 1 << 30, MaxPerHour: 10, MaxConcurrent: 16})
-	stream := n.opts.Stream
+	stream := n.fakes.stream
 	var running atomic.Int32
-	n.opts.Stream = func(ctx context.Context, d upload.Dump) error {
+	n.fakes.stream = func(ctx context.Context, d upload.Dump) error {
 		defer running.Add(-1)
 		if running.Add(1) > 1 {
 			t.Error("two direct uploads run at once")

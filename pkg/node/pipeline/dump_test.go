@@ -30,7 +30,7 @@ func (f *fixture) uploadedContext(t *testing.T) (*upload.Opened, []contextarchiv
 func TestContextIsGatheredIfItWasNotSavedDuringTheCrash(t *testing.T) {
 	for _, collected := range []bool{true, false} {
 		gathered := 0
-		f := newFixture(t, func(o *Options) {
+		f := newFixture(t, func(o *testOptions) {
 			o.Gather = func(context.Context, cgroup.ID, identity.Container) ([]contextarchive.File, error) {
 				gathered++
 				return []contextarchive.File{{Name: "pod.json", Data: []byte("late")}}, nil

@@ -28,7 +28,7 @@ import (
 // Exited returns the attempt for a container that has ended. It is the argument of
 // exits.Watcher.Run. It runs the steps if podexit.Judge finds a crash.
 func (h *Handler) Exited(e *exits.Exit) exits.Attempt {
-	e.NoCores = e.NoCores || h.opts.LacksCores()
+	e.NoCores = e.NoCores || h.opts.Kernel.LacksCores()
 	e.ModeNone = h.opts.ModeNone
 	j := &job{Crash: publish.NewExit(e), pod: e.Identity, claims: newClaims(e)}
 	verdict := podexit.Verdict{Needs: podexit.NeedsStatus}

@@ -71,7 +71,7 @@ func recordAllExits(t *testing.T, dir string, point func()) storage.Bucket {
 	f.spool, err = spool.Open(dir + "/empty")
 	must(t, err)
 	defer f.spool.Close()
-	f.recordExits(t, r, "KeyError", func(o *Options) { o.Exits = exits.NewWatcher(r, ledger) })
+	f.recordExits(t, r, "KeyError", func(o *testOptions) { o.Exits = exits.NewWatcher(r, ledger) })
 	both := interrupted{ledger, storage.NewCrashes(bucket), point}
 	f.recorder, err = crashrecord.New(both, both)
 	must(t, err)

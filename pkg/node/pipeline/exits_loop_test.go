@@ -141,7 +141,7 @@ func TestEachOOMKillOfAWorkerCountsOnce(t *testing.T) {
 		r.start("app")
 		expect := func(when, want string) {
 			t.Helper()
-			f.recordExits(t, r, "KeyError", func(o *Options) { o.Memory = sampler })
+			f.recordExits(t, r, "KeyError", func(o *testOptions) { o.Memory = sampler })
 			f.opts.Exits.Memory = sampler
 			f.reports = nil
 			f.watch(t, 21*time.Second)

@@ -17,6 +17,7 @@ import (
 	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/podexit"
 	"example.io/coredump/pkg/node/linux/cgroup"
+	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/publish"
@@ -75,7 +76,7 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 		"SIGQUIT without a stop":    {2, "Error", "SIGQUIT", "SIGQUIT in render", nil},
 		"exception during a stop":   {1, "Error", "KeyError", "KeyError in render", deleted},
 		"eviction by the kubelet":   {137, "Error", "", "", evicted},
-		"opt-out":                   {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { optOut(&f.opts) }},
+		"opt-out":                   {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { f.opts.Admitter = admission.New(admission.Config{}) }},
 		"late identity":             {3, "Error", "", "exit code 3", func(f *fixture, _ *fakeRuntime) { f.identity.errs = []error{identity.ErrUnavailable} }},
 		"contradictory identities":  {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { f.identity.err = identity.ReasonContradiction }},
 		"before the setting":        {1, "Error", "KeyError", "", func(_ *fixture, r *fakeRuntime) { r.statuses[0].FinishedAt-- }},
@@ -234,8 +235,8 @@ func TestLongLogsOfATenantDelayNoOtherOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		r := &fakeRuntime{}
-		f.recordExits(t, r, "", func(o *Options) {
-			o.FatalTrace = func(ctx context.Context, _ cgroup.ID, c identity.Container, _ time.Time) (*logtrace.Trace, error) {
+		f.recordExits(t, r, "", func(o *testOptions) {
+			o.fatalTrace = func(ctx context.Context, _ cgroup.ID, c identity.Container, _ time.Time) (*logtrace.Trace, error) {
 				if c.LogPath == "noisy" {
 					<-ctx.Done()
 				}
@@ -282,8 +283,8 @@ func TestCoresOfANamespaceReadOneLogAtATime(t *testing.T) {
 		f := newFixture(t)
 		var reads atomic.Int32
 		release := make(chan struct{})
-		f.recordExits(t, &fakeRuntime{}, "", func(o *Options) {
-			o.FatalTrace = func(context.Context, cgroup.ID, identity.Container, time.Time) (*logtrace.Trace, error) {
+		f.recordExits(t, &fakeRuntime{}, "", func(o *testOptions) {
+			o.fatalTrace = func(context.Context, cgroup.ID, identity.Container, time.Time) (*logtrace.Trace, error) {
 				reads.Add(1)
 				<-release
 				return nil, nil
@@ -351,7 +352,7 @@ func TestFaultIsRecordedOnANodeThatRefusesCores(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		r := &fakeRuntime{role: podexit.Role{Interactive: true}}
-		f.recordExits(t, r, "", func(o *Options) { o.LacksCores = func() bool { return true } })
+		f.recordExits(t, r, "", func(o *testOptions) { o.lacksCores = true })
 		r.end("shop", "app", 139, "Error")
 		if got := f.watch(t, promised); len(got) != 1 || f.reports[0].PodCrash().Status.Core.Reason != crash.ReasonNotCapturing {
 			t.Errorf("the reported exits are %q, want one that says why it has no core", got)

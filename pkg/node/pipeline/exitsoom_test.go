@@ -93,7 +93,7 @@ func TestOnlyAnOOMKillAtTheEndExplainsAnExit(t *testing.T) {
 					f := newFixture(t)
 					f.identity.result.Restarts = !strings.Contains(test.history, "Job")
 					r := &fakeRuntime{}
-					f.recordExits(t, r, "", func(o *Options) { o.Memory = sampler })
+					f.recordExits(t, r, "", func(o *testOptions) { o.Memory = sampler })
 					count := func(word string) int { return strings.Count(test.history, word) }
 					f.watch(t, 11*time.Second)
 					c.kill(count("old"))
@@ -131,7 +131,7 @@ func TestOnlyACoreWithAFullHeapHasSamples(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			_, sampler := sampleCgroups(t, 2, 0)
 			f := newFixture(t)
-			f.recordExits(t, &fakeRuntime{}, "", func(o *Options) { o.Memory = sampler })
+			f.recordExits(t, &fakeRuntime{}, "", func(o *testOptions) { o.Memory = sampler })
 			f.watch(t, 11*time.Second)
 			w, crash := f.begin(t)
 			f.Decide(t.Context(), crash)

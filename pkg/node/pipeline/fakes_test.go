@@ -10,9 +10,12 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/node/capture"
+	"example.io/coredump/pkg/node/capture/ipc"
 	"example.io/coredump/pkg/node/linux/cgroup"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/upload"
+	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/storage"
 )
 
@@ -99,7 +102,49 @@ func (s *crashStore) PutCore(ctx context.Context, k storage.CrashKey, c *v1alpha
 	return s.Put(ctx, k, c)
 }
 
-// offerFunc is a corequeue.Pool.
-type offerFunc func(upload.Dump) bool
+// fakes implements Cluster, Logs, Kernel and Pool with functions that tests replace.
+type fakes struct {
+	clusterUID func(context.Context) (string, error)
+	confirm    func(context.Context, identity.Container, time.Time) (identity.Container, error)
+	fatalTrace func(context.Context, cgroup.ID, identity.Container, time.Time) (*logtrace.Trace, error)
+	logEnd     func(cgroup.ID, identity.Container) ([]byte, error)
+	offer      func(upload.Dump) bool
+	stream     func(context.Context, upload.Dump) error
+	lacksCores bool
+	// unseenPod and extendLog can be nil.
+	unseenPod func(context.Context, string, time.Time, func(identity.Container) bool) (identity.Container, bool)
+	extendLog func(id cgroup.ID, c identity.Container, saved []byte, crash, end time.Time) []byte
+}
 
-func (f offerFunc) Offer(d upload.Dump) bool { return f(d) }
+func (f *fakes) ClusterUID(ctx context.Context) (string, error)         { return f.clusterUID(ctx) }
+func (f *fakes) End(id cgroup.ID, c identity.Container) ([]byte, error) { return f.logEnd(id, c) }
+func (f *fakes) Offer(d upload.Dump) bool                               { return f.offer(d) }
+func (f *fakes) Stream(ctx context.Context, d upload.Dump) error        { return f.stream(ctx, d) }
+func (f *fakes) LacksCores() bool                                       { return f.lacksCores }
+func (*fakes) DecideTest(*ipc.Request) capture.Decision                 { return capture.Decision{} }
+
+func (f *fakes) Confirm(ctx context.Context, c identity.Container, since time.Time) (identity.Container, error) {
+	return f.confirm(ctx, c, since)
+}
+
+func (f *fakes) UnseenPod(
+	ctx context.Context, logDir string, crash time.Time, excluded func(identity.Container) bool,
+) (identity.Container, bool) {
+	if f.unseenPod == nil {
+		return identity.Container{}, false
+	}
+	return f.unseenPod(ctx, logDir, crash, excluded)
+}
+
+func (f *fakes) FatalTrace(
+	ctx context.Context, id cgroup.ID, c identity.Container, end time.Time,
+) (*logtrace.Trace, error) {
+	return f.fatalTrace(ctx, id, c, end)
+}
+
+func (f *fakes) Extend(id cgroup.ID, c identity.Container, saved []byte, crash, end time.Time) []byte {
+	if f.extendLog == nil {
+		return saved
+	}
+	return f.extendLog(id, c, saved, crash, end)
+}

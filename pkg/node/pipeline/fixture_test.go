@@ -41,6 +41,7 @@ type fixture struct {
 	recorder *crashrecord.Recorder
 	spool    *spool.Spool
 	admitter *admission.Admitter
+	fakes    *fakes
 	identity *fakeLookup
 	tracer   *fakeTracer
 	store    *crashStore
@@ -65,8 +66,14 @@ func checkout() identity.Container {
 		Verified: true, Node: identity.Node{NodeName: "n1"}}
 }
 
+// testOptions is what a test can change before its Handler is created.
+type testOptions struct {
+	Options
+	*fakes
+}
+
 // newFixture returns a Handler for a node with the pod checkout.
-func newFixture(t *testing.T, changes ...func(*Options)) *fixture {
+func newFixture(t *testing.T, changes ...func(*testOptions)) *fixture {
 	t.Helper()
 	s, err := spool.Open(filepath.Join(required.MemoryDir(t), "spool"))
 	must(t, err)
@@ -77,7 +84,7 @@ func newFixture(t *testing.T, changes ...func(*Options)) *fixture {
 }
 
 // restart replaces the Handler by a new one, as a restart of the program does.
-func (f *fixture) restart(t *testing.T, changes ...func(*Options)) {
+func (f *fixture) restart(t *testing.T, changes ...func(*testOptions)) {
 	t.Helper()
 	var err error
 	f.recorder, err = crashrecord.New(f.spool, f.store)
@@ -85,13 +92,17 @@ func (f *fixture) restart(t *testing.T, changes ...func(*Options)) {
 	f.admitter = admission.New(admission.Config{Capture: true, OptedOutAction: capture.Drop, MaxSize: 1 << 30,
 		MaxPerHour: 10, MaxPerLocation: 2, MaxConcurrent: 4})
 	started := time.Now().Add(-2 * identity.IdentifyTimeout)
-	o := Options{
+	f.fakes = &fakes{
+		confirm:    f.identity.confirm,
+		clusterUID: func(context.Context) (string, error) { return "cluster-1", nil },
+		offer:      func(d upload.Dump) bool { f.offered = append(f.offered, d); return true },
+	}
+	o := testOptions{fakes: f.fakes}
+	o.Options = Options{
 		Spool: f.spool, Node: identity.Node{NodeName: "n1", ClusterName: "c"}, Resolver: identity.NewResolver(f.identity.lookup, started),
 		Admitter: f.admitter, Reporter: f, Recorder: f, Trace: f.tracer.Trace, Interval: time.Minute,
-		Confirm: f.identity.confirm, CutSize: 64 << 20, LacksCores: func() bool { return false },
-		ClusterUID: func(context.Context) (string, error) { return "cluster-1", nil },
-		Offer:      func(d upload.Dump) bool { f.offered = append(f.offered, d); return true },
-		Copier:     podcopy.New(podcopy.Limits{MaxSize: 1 << 30, FreePercent: 0, Preparing: 2, Writing: 2}),
+		Cluster: f.fakes, Logs: f.fakes, Kernel: f.fakes, Pool: f.fakes, CutSize: 64 << 20,
+		Copier: podcopy.New(podcopy.Limits{MaxSize: 1 << 30, FreePercent: 0, Preparing: 2, Writing: 2}),
 		Gather: func(ctx context.Context, _ cgroup.ID, w identity.Container) ([]contextarchive.File, error) {
 			if f.gathered != nil {
 				f.gathered(ctx)
@@ -109,13 +120,13 @@ func (f *fixture) restart(t *testing.T, changes ...func(*Options)) {
 		change(&o)
 	}
 	o.Queue = corequeue.New(corequeue.Options{
-		Pool: offerFunc(o.Offer), Recorder: f, Reporter: f, Exits: o.Exits, LacksCores: o.LacksCores,
+		Pool: o.Pool, Recorder: f, Reporter: f, Exits: o.Exits, LacksCores: o.Kernel.LacksCores,
 	})
-	f.Handler = New(o)
+	f.Handler = New(o.Options)
 }
 
 // optOut makes all pods opt out.
-func optOut(o *Options) { o.Admitter = admission.New(admission.Config{}) }
+func optOut(o *testOptions) { o.Admitter = admission.New(admission.Config{}) }
 
 // Decided implements Reporter.
 func (*fixture) Decided(context.Context, string, identity.Container, *admission.Decision, time.Duration) {

@@ -75,24 +75,72 @@ type Recorder interface {
 	LogOf(c *publish.Crash) []byte
 }
 
-// Options configure a Handler. All fields except Exits, Files, Collecting, Memory, ExtendLog,
-// Holders, UnseenPod and Stream are required.
+// Cluster describes the pod of a crash. It is implemented by identity.Kubernetes, which can be
+// nil.
+type Cluster interface {
+	// ClusterUID returns the UID of the cluster, or "" if there is none.
+	ClusterUID(ctx context.Context) (string, error)
+	// Confirm returns a container with its settings at a time or later.
+	Confirm(ctx context.Context, c identity.Container, since time.Time) (identity.Container, error)
+	// UnseenPod returns the pod that a log directory names, if it is unknown and excluded.
+	UnseenPod(
+		ctx context.Context, logDir string, crash time.Time, excluded func(identity.Container) bool,
+	) (c identity.Container, ok bool)
+}
+
+// Logs reads the logs of containers. It is implemented by podcontext.Logs.
+type Logs interface {
+	// FatalTrace returns the last fatal trace in a log, or nil.
+	FatalTrace(ctx context.Context, id cgroup.ID, c identity.Container, end time.Time) (*logtrace.Trace, error)
+	// End returns the last lastwords.Window bytes of a log, or podcontext.ErrLogRemoved.
+	End(id cgroup.ID, c identity.Container) ([]byte, error)
+	// Extend returns a saved log with the lines that have followed the crash.
+	Extend(id cgroup.ID, c identity.Container, saved []byte, crash, end time.Time) []byte
+}
+
+// Kernel is the source of the crashes. It is implemented by setup.Capturer.
+type Kernel interface {
+	// DecideTest returns the decision about a test crash, which can contain a request to corepipe.
+	DecideTest(*ipc.Request) capture.Decision
+	// LacksCores reports whether the kernel passes no crashes to the node handler.
+	LacksCores() bool
+}
+
+// Pool uploads dumps. It is implemented by upload.Pool.
+type Pool interface {
+	// Offer offers a dump for upload. It must not block. The next scan offers the dump again.
+	Offer(upload.Dump) bool
+	// Stream makes one attempt to upload a dump at once.
+	Stream(context.Context, upload.Dump) error
+}
+
+// Options configure a Handler. Exits, Files, Collecting, Memory and Holders can be nil.
 type Options struct {
-	Spool    *spool.Spool
-	Node     identity.Node
-	Resolver *identity.Resolver
-	Confirm  Confirm
-	// UnseenPod is identity.Kubernetes.UnseenPod.
-	UnseenPod func(ctx context.Context, logDir string, crash time.Time, excluded func(identity.Container) bool) (identity.Container, bool)
+	Spool *spool.Spool
+	// Interval is the time between scans. The end of each crash starts another one. The regular
+	// scans find the entries of captures without a decision, and of interrupted captures.
+	Interval time.Duration
+	Admitter *admission.Admitter
 	// CutSize is that of capture.Limits.
 	CutSize int64
-	// ClusterUID returns the UID of the cluster, or "" if there is none.
-	ClusterUID func(ctx context.Context) (string, error)
-	Admitter   *admission.Admitter
+
+	// The pod.
+
+	Node     identity.Node
+	Resolver *identity.Resolver
+	Cluster  Cluster
+	Logs     Logs
 	// Gather returns the files of the crash context that come from Kubernetes and the container
 	// runtime. With an error, it returns the files that are available.
 	Gather func(ctx context.Context, id cgroup.ID, c identity.Container) ([]contextarchive.File, error)
-	// Exits is nil if failed containers are not recorded. Logs are then read only by Gather.
+
+	// The sources of crashes.
+
+	Kernel Kernel
+	// ModeNone is true with --capture=none.
+	ModeNone bool
+	// Exits is nil if failed containers are not recorded. Logs are then read only for the crash
+	// context.
 	Exits *exits.Watcher
 	// Files is nil if no core files are uploaded.
 	Files *dumpdir.Source
@@ -100,37 +148,26 @@ type Options struct {
 	Queue *corequeue.Queue
 	// Collecting is collect.Collector.Collecting.
 	Collecting func(podUID string, before time.Time) bool
-	// LacksCores reports whether the kernel passes no crashes to the node handler, as with
-	// ModeNone.
-	LacksCores func() bool
-	ModeNone   bool
-	// Memory has the memory of containers before their exit.
-	Memory *memoryusage.Sampler
-	// FatalTrace returns the last fatal trace in the log of a container, or nil.
-	FatalTrace func(ctx context.Context, id cgroup.ID, c identity.Container, end time.Time) (*logtrace.Trace, error)
-	// LogEnd returns the last lastwords.Window bytes of the log of a container, or
-	// podcontext.ErrLogRemoved.
-	LogEnd func(id cgroup.ID, c identity.Container) ([]byte, error)
-	// ExtendLog is podcontext.Logs.Extend.
-	ExtendLog func(id cgroup.ID, c identity.Container, saved []byte, crash, end time.Time) []byte
-	Copier    *podcopy.Copier
+
+	// The analysis.
+
 	// Trace finds the stack traces of a core if corepipe has not; see publish.Tracer.
-	Trace    func(ctx context.Context, core *os.File, files []corestack.File) (*stacktrace.Report, error)
-	Reporter Reporter
-	Recorder Recorder
+	Trace func(ctx context.Context, core *os.File, files []corestack.File) (*stacktrace.Report, error)
 	// Holders searches the heap dumps of Java from emptyDirs. If it is nil, none is searched.
 	Holders *HolderSearch
-	// Offer offers a dump for upload. It must not block. The next scan offers the dump again.
-	Offer func(upload.Dump) bool
-	// Stream is upload.Pool.Stream. If it is nil, there are no direct uploads.
-	Stream func(context.Context, upload.Dump) error
+	// Memory has the memory of containers before their exit.
+	Memory *memoryusage.Sampler
+
+	// The output.
+
+	Reporter Reporter
+	Recorder Recorder
+	Pool     Pool
+	// DirectUploads allows the upload of a core for which the spool has no space; see direct.go.
+	DirectUploads bool
 	// StoreModules stores files in the background, and closes them. It must not block.
 	StoreModules func([]modules.File)
-	// DecideTest returns the decision about a test crash, which can contain a request to corepipe.
-	DecideTest func(*ipc.Request) capture.Decision
-	// Interval is the time between scans. The end of each crash starts another one. The regular
-	// scans find the entries of captures without a decision, and of interrupted captures.
-	Interval time.Duration
+	Copier       *podcopy.Copier
 }
 
 // Handler handles crashes. It implements ipc.Handler and ipc.Uploader, and is safe for concurrent
@@ -143,7 +180,7 @@ type Handler struct {
 	echoes   echoes
 	// logTurns contains, by namespace, a channel that is closed when a session has read its log.
 	logTurns sync.Map
-	// extending allows one call of ExtendLog at a time, which limits their memory.
+	// extending allows one call of Logs.Extend at a time, which limits their memory.
 	extending sync.Mutex
 	// streaming allows one direct upload at a time, in the order of their arrival. That limits the
 	// memory, and leaves the upload enough CPU and bandwidth for its rate.

@@ -28,8 +28,9 @@ const settingsTimeout = time.Second
 
 // HeapProfiles reads the heaps of running programs in Go, Java, JavaScript and Python.
 type HeapProfiles struct {
-	Lookup  identity.Lookup
-	Confirm Confirm
+	Lookup identity.Lookup
+	// Confirm is Cluster.Confirm.
+	Confirm func(ctx context.Context, c identity.Container, since time.Time) (identity.Container, error)
 	// Admitter knows the pods that have opted out.
 	Admitter *admission.Admitter
 	// ReadHeap lets corestack read the memory of a container.

@@ -39,7 +39,7 @@ func newSearchNode(t *testing.T, script string) *searchNode {
 	required.Programs(t, "sh")
 	s := &HolderSearch{Program: filepath.Join(t.TempDir(), "corestack")}
 	must(t, os.WriteFile(s.Program, []byte("#!/bin/sh\necho $1 >>$0.runs\n"+script+"\n"), 0o755))
-	return &searchNode{newFixture(t, func(o *Options) { o.Holders = s }), s}
+	return &searchNode{newFixture(t, func(o *testOptions) { o.Holders = s }), s}
 }
 
 func (n *searchNode) runs() int {

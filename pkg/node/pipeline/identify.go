@@ -62,14 +62,14 @@ func (h *Handler) identify(ctx context.Context, j *job) (err error) {
 // pod that started and was deleted while no node handler ran. It then changes the outcome, so that
 // the entry is removed without a record or an Event.
 func (h *Handler) excludeUnseen(ctx context.Context, j *job) bool {
-	if !j.inScan() || h.opts.UnseenPod == nil {
+	if !j.inScan() {
 		return false
 	}
 	if partlyKnown := j.pod.Verified || j.entry.Has(spool.IdentityFile); partlyKnown {
 		return false // the pod's own settings apply
 	}
 	excluded := func(c identity.Container) bool { return !h.opts.Admitter.CaptureEnabled(c.AdmissionPod()) }
-	pod, ok := h.opts.UnseenPod(ctx, j.Meta.LogDir, j.Time(), excluded)
+	pod, ok := h.opts.Cluster.UnseenPod(ctx, j.Meta.LogDir, j.Time(), excluded)
 	if ok {
 		pod.Node = h.opts.Node
 		j.pod = pod
@@ -100,7 +100,7 @@ func (h *Handler) retryIdentity(s *session) (identity.Container, error) {
 func (h *Handler) identifyCluster(ctx context.Context, j *job) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
-	if j.ClusterUID, err = h.opts.ClusterUID(ctx); err != nil {
+	if j.ClusterUID, err = h.opts.Cluster.ClusterUID(ctx); err != nil {
 		klog.FromContext(ctx).V(2).Info("Failed to get cluster UID; the record of a crash does not contain it", "dump", j.Entry, "err", err)
 		j.again = true
 	}

@@ -53,7 +53,7 @@ type fileNode struct {
 	// logged is the error of the trace in the log, or "".
 	logged   string
 	logLines int
-	options  []func(*Options)
+	options  []func(*testOptions)
 	// attemptDelay precedes each attempt for an exit, by the name of its container.
 	attemptDelay map[string]time.Duration
 }
@@ -128,10 +128,10 @@ func (n *fileNode) collectCore(t *testing.T, m *spool.Meta) {
 func (n *fileNode) runFor(t *testing.T, d time.Duration) {
 	t.Helper()
 	pool := upload.New(storage.NewDumps(n.bucket), upload.Options{Workers: 1, MaxSize: 1 << 30, MaxBackoff: 5 * time.Second})
-	n.recordExits(t, &n.runtime, n.logged, append(n.options, func(o *Options) {
+	n.recordExits(t, &n.runtime, n.logged, append(n.options, func(o *testOptions) {
 		o.Files = n.files
-		o.Offer = pool.Offer
-		o.LacksCores = func() bool { return true }
+		o.offer = pool.Offer
+		o.lacksCores = true
 		o.Exits.KeepsText = true
 	})...)
 	var err error
@@ -409,7 +409,7 @@ func TestReplacedCoreFileDoesNotKeepItsDiskSpaceThroughAnOutage(t *testing.T) {
 func TestCoreFileWaitsForACoreFromAVolumeOnlyForALimitedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newFileNode(t, "core", coreWith(11))
-		n.options = append(n.options, func(o *Options) { o.Collecting = func(string, time.Time) bool { return true } })
+		n.options = append(n.options, func(o *testOptions) { o.Collecting = func(string, time.Time) bool { return true } })
 		n.runFor(t, collectWait+promised)
 		n.expect(t, "core Stored, log")
 	})
@@ -422,9 +422,9 @@ func TestCoreFromAVolumeIsJoinedAfterAnOutageOfTheAPIServer(t *testing.T) {
 		var copied atomic.Bool
 		back := time.Now().Add(2 * collectWait)
 		n.identity.result.Unconfirmed = true
-		n.options = append(n.options, func(o *Options) {
+		n.options = append(n.options, func(o *testOptions) {
 			o.Collecting = func(string, time.Time) bool { return !copied.Load() }
-			o.Confirm = func(_ context.Context, c identity.Container, _ time.Time) (identity.Container, error) {
+			o.confirm = func(_ context.Context, c identity.Container, _ time.Time) (identity.Container, error) {
 				if time.Now().Before(back) {
 					return c, identity.ErrUnavailable
 				}
@@ -512,7 +512,7 @@ func TestExitWaitsForTheCopyOfItsCoreFromAVolume(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := newFileNode(t, "other", nil)
 				var copied atomic.Bool
-				n.options = append(n.options, func(o *Options) { o.Collecting = func(string, time.Time) bool { return !copied.Load() } })
+				n.options = append(n.options, func(o *testOptions) { o.Collecting = func(string, time.Time) bool { return !copied.Load() } })
 				m := n.volumeMeta(test.writer)
 				m.Snapshot = test.snapshot
 				time.AfterFunc(2*time.Minute+time.Millisecond, func() { n.collectCore(t, m); copied.Store(true) })

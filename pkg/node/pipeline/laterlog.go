@@ -37,7 +37,7 @@ func (h *Handler) planLaterLog(ctx context.Context, j *job) error {
 	id, _, crashed := released(j.Crash)
 	isChild := crashed && j.Meta.PID != 1
 	hasContext := j.Container.Verified && j.Suppressed() == "" && !j.dump.unsaved.Load()
-	if !isChild || !hasContext || h.opts.ExtendLog == nil || j.dump.laterLog.read != nil {
+	if !isChild || !hasContext || j.dump.laterLog.read != nil {
 		return nil
 	}
 	name := j.Entry // the closure must not refer to j, which holds the stack traces
@@ -55,7 +55,7 @@ func (h *Handler) planLaterLog(ctx context.Context, j *job) error {
 	return nil
 }
 
-// extendLog applies Options.ExtendLog to the log in an entry.
+// extendLog applies Logs.Extend to the log in an entry.
 func (h *Handler) extendLog(name string, id cgroup.ID, pod identity.Container, crash, end time.Time) error {
 	const file = spool.ContextDir + "/" + contextarchive.LogFile
 	h.extending.Lock()
@@ -65,7 +65,7 @@ func (h *Handler) extendLog(name string, id cgroup.ID, pod identity.Container, c
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // an empty log has no file
 			return err
 		}
-		if log := h.opts.ExtendLog(id, pod, saved, crash, end); !bytes.Equal(log, saved) {
+		if log := h.opts.Logs.Extend(id, pod, saved, crash, end); !bytes.Equal(log, saved) {
 			return e.WriteFile(file, log)
 		}
 		return nil

@@ -30,8 +30,8 @@ func TestLogOfAChildIsReadAgain(t *testing.T) {
 		"snapshot":    {7, true, time.Hour, 0, "first"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			f := newFixture(t, func(o *Options) {
-				o.ExtendLog = func(_ cgroup.ID, _ identity.Container, saved []byte, _, end time.Time) []byte {
+			f := newFixture(t, func(o *testOptions) {
+				o.extendLog = func(_ cgroup.ID, _ identity.Container, saved []byte, _, end time.Time) []byte {
 					return slices.Concat(saved, []byte(", then after "+time.Since(end).String()))
 				}
 			})

@@ -39,7 +39,7 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 	if !j.inScan() { // a scan runs in sequence anyway
 		defer h.awaitLogTurn(limited, j.Container.Namespace)()
 	}
-	trace, err := h.opts.FatalTrace(limited, id, j.Container, j.Time())
+	trace, err := h.opts.Logs.FatalTrace(limited, id, j.Container, j.Time())
 	if ctx.Err() != nil {
 		return ctx.Err() // the record would be in the wrong group
 	}
@@ -53,11 +53,11 @@ func (h *Handler) readLog(ctx context.Context, j *job) error {
 func (h *Handler) readExitLog(ctx context.Context, j *job) error {
 	e := j.Exit
 	c := identity.Container{Namespace: e.Namespace, Pod: e.Pod, Container: e.Name, LogPath: e.LogPath}
-	text, logErr := h.opts.LogEnd(e.ID, c) // before the turn, because the kubelet can remove the log
+	text, logErr := h.opts.Logs.End(e.ID, c) // before the turn, because the kubelet can remove the log
 	limited, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
 	defer h.awaitLogTurn(limited, c.Namespace)()
-	trace, err := h.opts.FatalTrace(limited, e.ID, c, e.Finished)
+	trace, err := h.opts.Logs.FatalTrace(limited, e.ID, c, e.Finished)
 	if ctx.Err() != nil {
 		return ctx.Err() // the record would be in the wrong group
 	}

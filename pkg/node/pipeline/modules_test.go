@@ -121,7 +121,7 @@ func TestExecutableAndFilesOnTheStacksAreStoredFirst(t *testing.T) {
 func TestOnlyTheUploadOfTheCoreWaitsForDigests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hashed := make(chan struct{})
-		f := newFixture(t, func(o *Options) { o.StoreModules = func([]modules.File) { <-hashed } })
+		f := newFixture(t, func(o *testOptions) { o.StoreModules = func([]modules.File) { <-hashed } })
 		f.identity.result.NamespaceLabels = map[string]string{admission.KeyStoreModules: admission.Enabled}
 		w, crash := f.begin(t)
 		f.Decide(t.Context(), crash)

@@ -77,11 +77,11 @@ func TestOnlyAnExitThatMayBeStoredReportsAnOutage(t *testing.T) {
 				f.identity.result.NamespaceLabels = disabled
 			}
 			r := &fakeRuntime{log: "done"}
-			f.recordExits(t, r, "", func(o *Options) {
-				o.Confirm = api.Confirm
+			f.recordExits(t, r, "", func(o *testOptions) {
+				o.confirm = api.Confirm
 				if tc.unknown { // Lookup then waits for the namespace too
 					o.Resolver = identity.NewResolver(func(ctx context.Context, _ cgroup.ID, at time.Time) (identity.Container, error) {
-						return o.Confirm(ctx, f.identity.result, at)
+						return o.confirm(ctx, f.identity.result, at)
 					}, time.Now())
 				}
 			})

@@ -33,8 +33,8 @@ func TestExitWithoutItsLogBeginsNoSecondGroup(t *testing.T) {
 				f := newFixture(t)
 				f.identity.result.Restarts = true
 				r := &fakeRuntime{}
-				f.recordExits(t, r, "", func(o *Options) {
-					o.LogEnd = func(cgroup.ID, identity.Container) ([]byte, error) { return nil, test.logErr }
+				f.recordExits(t, r, "", func(o *testOptions) {
+					o.logEnd = func(cgroup.ID, identity.Container) ([]byte, error) { return nil, test.logErr }
 				})
 				r.end("shop", "app", 1, test.reason)
 				time.AfterFunc(time.Second, func() { r.end("shop", test.nextName, test.nextCode, "Error") })

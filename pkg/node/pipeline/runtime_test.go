@@ -130,23 +130,23 @@ func (r *fakeRuntime) start(name string) {
 }
 
 // recordExits restarts the Handler with --capture-exits. Each log ends with the error, if any.
-func (f *fixture) recordExits(t *testing.T, r *fakeRuntime, logged string, changes ...func(*Options)) {
+func (f *fixture) recordExits(t *testing.T, r *fakeRuntime, logged string, changes ...func(*testOptions)) {
 	t.Helper()
 	r.identity = &f.identity.result
 	ledger, err := exits.OpenLedger(f.spool)
 	must(t, err)
 	recorder, err := crashrecord.New(ledger, f.store)
 	must(t, err)
-	f.restart(t, append([]func(*Options){func(o *Options) {
+	f.restart(t, append([]func(*testOptions){func(o *testOptions) {
 		o.Exits = exits.NewWatcher(r, ledger)
-		o.LogEnd = func(cgroup.ID, identity.Container) ([]byte, error) {
+		o.logEnd = func(cgroup.ID, identity.Container) ([]byte, error) {
 			if r.log == "" {
 				return nil, nil
 			}
 			end := time.Unix(0, r.statuses[len(r.statuses)-1].FinishedAt)
 			return []byte(end.UTC().Format(time.RFC3339Nano) + " stderr " + r.log + "\n"), nil
 		}
-		o.FatalTrace = func(context.Context, cgroup.ID, identity.Container, time.Time) (*logtrace.Trace, error) {
+		o.fatalTrace = func(context.Context, cgroup.ID, identity.Container, time.Time) (*logtrace.Trace, error) {
 			if logged == "" {
 				return nil, nil
 			}

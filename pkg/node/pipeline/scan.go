@@ -77,7 +77,7 @@ func (h *Handler) scan(ctx context.Context) error {
 		for _, d := range b.cores {
 			if !d.finished() {
 				d.result.Store(&result{err: err})
-				h.opts.Offer(d)
+				h.opts.Pool.Offer(d)
 			}
 		}
 	}
@@ -100,7 +100,7 @@ func (h *Handler) inspect(ctx context.Context, name string, b *backlog) error {
 	}
 	d := h.dump(name)
 	if d.done {
-		h.opts.Offer(d)
+		h.opts.Pool.Offer(d)
 		return nil
 	}
 	return h.withEntry(name, func(e *spool.Entry) error {

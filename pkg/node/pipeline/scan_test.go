@@ -250,7 +250,7 @@ func TestInvalidEntryIsQuarantined(t *testing.T) {
 
 func TestRunOffersNewEntriesUntilItsContextEnds(t *testing.T) {
 	offered := make(chan upload.Dump, 8)
-	f := newFixture(t, func(o *Options) { o.Offer = func(d upload.Dump) bool { offered <- d; return true } })
+	f := newFixture(t, func(o *testOptions) { o.offer = func(d upload.Dump) bool { offered <- d; return true } })
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- f.Run(ctx) }()

@@ -174,7 +174,7 @@ func (h *Handler) offer(_ context.Context, j *job) error {
 	if j.Suppressed() == "" {
 		j.dump.result.Store(&result{container: j.Container, clusterUID: j.ClusterUID, laterLog: j.dump.laterLog})
 		j.dump.done = !j.again
-		h.opts.Offer(j.dump)
+		h.opts.Pool.Offer(j.dump)
 	}
 	return nil
 }

@@ -104,8 +104,8 @@ func TestUploadDoesNotWaitForTheRecord(t *testing.T) {
 // Without the UID, gc does not notice when the namespace of the dump is deleted.
 func TestWaitingDumpGetsALateClusterUID(t *testing.T) {
 	f := newFixture(t)
-	available := f.opts.ClusterUID
-	f.opts.ClusterUID = func(context.Context) (string, error) { return "", identity.ErrUnavailable }
+	available := f.fakes.clusterUID
+	f.fakes.clusterUID = func(context.Context) (string, error) { return "", identity.ErrUnavailable }
 	f.entry(t, 0, spool.Outcome{Answered: true})
 	for _, want := range []string{"", "cluster-1"} {
 		d, err := f.identified(t)
@@ -113,7 +113,7 @@ func TestWaitingDumpGetsALateClusterUID(t *testing.T) {
 		if d.Spec.ClusterUID != want {
 			t.Errorf("cluster UID = %q, want %q", d.Spec.ClusterUID, want)
 		}
-		f.opts.ClusterUID = available
+		f.fakes.clusterUID = available
 	}
 }
 

@@ -25,8 +25,8 @@ func TestCrashOfAnUnseenPodIsRemovedIfItsNamespaceHasOptedOut(t *testing.T) {
 		"not opted out":  {},
 		"partly known":   {labels: disabled, partial: identity.Container{Namespace: "bank", Pod: "job", PodUID: podUID, Verified: true}},
 	} {
-		f := newFixture(t, func(o *Options) {
-			o.UnseenPod = func(_ context.Context, logDir string, _ time.Time, excluded func(identity.Container) bool) (identity.Container, bool) {
+		f := newFixture(t, func(o *testOptions) {
+			o.unseenPod = func(_ context.Context, logDir string, _ time.Time, excluded func(identity.Container) bool) (identity.Container, bool) {
 				pod := identity.Container{Namespace: "bank", Pod: "job", Verified: true, NamespaceLabels: c.labels}
 				return pod, logDir == "bank_job_"+podUID && excluded(pod)
 			}

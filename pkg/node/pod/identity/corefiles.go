@@ -30,7 +30,7 @@ func (s *Sources) Identify(ctx context.Context, d *v1alpha1.CoreDump) (Container
 		}
 	}
 	c.Fill(d)
-	uid, err := s.ClusterUID(ctx)
+	uid, err := s.Kubernetes.ClusterUID(ctx)
 	if err != nil {
 		klog.FromContext(ctx).Info("[coredump] Failed to get cluster UID; gc will not notice when the namespace of this dump is deleted",
 			"namespace", c.Namespace, "pod", c.Pod, "err", err)

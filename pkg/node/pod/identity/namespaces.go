@@ -36,9 +36,13 @@ func (ns namespace) optsOut() bool {
 	return optout.OfNamespace(ns.Labels, ns.Annotations) == optout.Disabled
 }
 
-// clusterUID returns the UID of the namespace kube-system, which identifies the cluster. It caches
-// the first successful response of kube-apiserver. It returns "" if the namespace does not exist.
-func (k *Kubernetes) clusterUID(ctx context.Context) (string, error) {
+// ClusterUID returns the UID of the namespace kube-system, which identifies the cluster. It caches
+// the first successful response of kube-apiserver. It returns "" if the namespace does not exist,
+// or if k is nil.
+func (k *Kubernetes) ClusterUID(ctx context.Context) (string, error) {
+	if k == nil {
+		return "", nil
+	}
 	if uid, ok := k.cluster.Load().(string); ok {
 		return uid, nil
 	}

@@ -95,7 +95,7 @@ func TestOutageMakesANodeUnreadyOnlyWhileACrashWaits(t *testing.T) {
 		"idle":                          {step: func(*testing.T, *trackedCluster, Container) {}},
 		"containers of a known pod end": {step: func(t *testing.T, c *trackedCluster, _ Container) { c.crash(t) }},
 		"the cluster's UID is unknown": {step: func(t *testing.T, c *trackedCluster, _ Container) {
-			_, _ = c.clusterUID(t.Context())
+			_, _ = c.ClusterUID(t.Context())
 		}},
 		"a snapshot waits": {step: func(t *testing.T, c *trackedCluster, w Container) {
 			_, _ = c.Confirm(WithoutCrash(t.Context()), w, time.Now())
