@@ -43,7 +43,7 @@ func (w *week) restart() {
 	w.t.Helper()
 	w.stop()
 	var err error
-	if w.node, err = crashrecord.New(w.spool, storage.NewCrashes(w.bucket)); err != nil {
+	if w.node, err = crashrecord.New(w.spool, storage.NewCrashes(w.bucket), crashrecord.Options{}); err != nil {
 		w.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(w.t.Context())

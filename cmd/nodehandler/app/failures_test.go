@@ -96,7 +96,7 @@ func fill(t *testing.T, dir string) {
 	must(t, err)
 	s, err := spool.Open(filepath.Join(dir, dumpdir.SpoolDir))
 	must(t, err)
-	_, err = crashrecord.New(s, nil)
+	_, err = crashrecord.New(s, nil, crashrecord.Options{})
 	must(t, errors.Join(err, root.Close(), s.Close()))
 	for _, pod := range []string{"pod-0", "pod-1"} {
 		must(t, os.MkdirAll(filepath.Join(dir, "team", pod, "app"), 0o755))

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"example.io/coredump/pkg/node/dumpdir"
+	"example.io/coredump/pkg/node/health"
 	"example.io/coredump/pkg/node/pod/identity"
 )
 
@@ -36,7 +37,7 @@ func TestDeletedPodStaysSavedWhileItHasADirectory(t *testing.T) {
 	})
 	o, err := parse(t, "--capture=file", "--store=file://"+t.TempDir(), "--node-name=n1", "--kubeconfig="+kubeconfig, dir)
 	must(t, err)
-	p, err := o.newPods()
+	p, err := o.newPods(&health.Components{})
 	must(t, err)
 	p.restore(t.Context(), dir, &o.memory)
 

@@ -16,6 +16,7 @@ import (
 
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/dumpdir"
+	"example.io/coredump/pkg/node/health"
 	"example.io/coredump/pkg/node/pod/exits"
 	"example.io/coredump/pkg/node/publish/crashrecord"
 	"example.io/coredump/pkg/node/spool"
@@ -56,23 +57,29 @@ func (c *crashes) watchSpool(ctx context.Context, works func()) error {
 func (o *options) copiesDumps() bool { return o.kernel.ChangesKernel() || o.kubeletPods != "" }
 
 // openRecorder opens the spool, with the crash records and the list of exits in it.
-func (o *options) openRecorder(bucket storage.Bucket, p *pods) (*spool.Spool, *crashrecord.Recorder, *exits.Watcher, error) {
+func (o *options) openRecorder(b base) (*spool.Spool, *crashrecord.Recorder, *exits.Watcher, error) {
 	s, err := o.openSpool()
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	var r *crashrecord.Recorder
-	watcher, entries, err := o.openExits(s, p)
+	watcher, entries, err := o.openExits(s, b.pods)
 	if err == nil {
-		r, err = crashrecord.New(entries, storage.NewCrashes(bucket))
+		r, err = crashrecord.New(entries, storage.NewCrashes(b.bucket), o.recorderOptions(b.components))
 	}
 	if err != nil {
 		return nil, nil, nil, errors.Join(err, s.Close())
 	}
-	if o.exitLogs {
-		r.LogLines = o.context.Logs.Lines
-	}
 	return s, r, watcher, nil
+}
+
+// recorderOptions returns the options for the records of crashes.
+func (o *options) recorderOptions(components *health.Components) crashrecord.Options {
+	opts := crashrecord.Options{Report: components.Track(health.ComponentRecords)}
+	if o.exitLogs {
+		opts.LogLines = o.context.Logs.Lines
+	}
+	return opts
 }
 
 // diskPercent returns a percentage of the size of the file system that contains dir, in bytes.

@@ -57,7 +57,7 @@ func TestStateInMemoryOutlivesTheSpool(t *testing.T) {
 		"--kubeconfig="+serveObjects(t, nil), dir)
 	must(t, err)
 	start := func() *crashes {
-		p, err := o.newPods()
+		p, err := o.newPods(&health.Components{})
 		must(t, err)
 		p.restore(t.Context(), dir, &o.memory)
 		c, err := o.newCrashes(t.Context(), base{bucket: &storagetest.Memory{}, pods: p, components: &health.Components{}})

@@ -35,9 +35,10 @@ func TestOnlyAWaitingCoreReportsAnOutage(t *testing.T) {
 			client.PrependReactor("get", "namespaces", func(clienttesting.Action) (bool, runtime.Object, error) {
 				return true, nil, errors.New("refused")
 			})
-			api := identity.NewKubernetes(client.CoreV1(), "n1")
 			var reported atomic.Bool
-			api.ReportTo(func(context.Context, error) { reported.Store(true) })
+			api := identity.NewKubernetes(client.CoreV1(), "n1", identity.KubernetesOptions{
+				Report: func(context.Context, error) { reported.Store(true) },
+			})
 			n := newNode(t)
 			n.Pods = confirming{n, api}
 			n.write(t, name, content)

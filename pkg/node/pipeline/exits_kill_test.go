@@ -73,7 +73,7 @@ func recordAllExits(t *testing.T, dir string, point func()) storage.Bucket {
 	defer f.spool.Close()
 	f.recordExits(t, r, "KeyError", func(o *testOptions) { o.Exits = exits.NewWatcher(r, ledger) })
 	both := interrupted{ledger, storage.NewCrashes(bucket), point}
-	f.recorder, err = crashrecord.New(both, both)
+	f.recorder, err = crashrecord.New(both, both, crashrecord.Options{})
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	stored := make(chan struct{})

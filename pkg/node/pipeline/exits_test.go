@@ -45,6 +45,7 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 		r.role.Interactive = true
 	}
 	deleted := func(_ *fixture, r *fakeRuntime) { r.requested = time.Now().Add(-time.Second) }
+	optedOut := func(f *fixture, _ *fakeRuntime) { f.opts.Admitter = admission.New(admission.Config{}) }
 	evicted := func(_ *fixture, r *fakeRuntime) { r.stopped = time.Now().Add(2 * time.Second) }
 	slowSidecar := func(_ *fixture, r *fakeRuntime) {
 		r.start("proxy")
@@ -76,7 +77,7 @@ func TestOnlyCrashesAmongTheExitsAreRecorded(t *testing.T) {
 		"SIGQUIT without a stop":    {2, "Error", "SIGQUIT", "SIGQUIT in render", nil},
 		"exception during a stop":   {1, "Error", "KeyError", "KeyError in render", deleted},
 		"eviction by the kubelet":   {137, "Error", "", "", evicted},
-		"opt-out":                   {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { f.opts.Admitter = admission.New(admission.Config{}) }},
+		"opt-out":                   {1, "Error", "KeyError", "", optedOut},
 		"late identity":             {3, "Error", "", "exit code 3", func(f *fixture, _ *fakeRuntime) { f.identity.errs = []error{identity.ErrUnavailable} }},
 		"contradictory identities":  {1, "Error", "KeyError", "", func(f *fixture, _ *fakeRuntime) { f.identity.err = identity.ReasonContradiction }},
 		"before the setting":        {1, "Error", "KeyError", "", func(_ *fixture, r *fakeRuntime) { r.statuses[0].FinishedAt-- }},

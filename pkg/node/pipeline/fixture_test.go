@@ -87,7 +87,7 @@ func newFixture(t *testing.T, changes ...func(*testOptions)) *fixture {
 func (f *fixture) restart(t *testing.T, changes ...func(*testOptions)) {
 	t.Helper()
 	var err error
-	f.recorder, err = crashrecord.New(f.spool, f.store)
+	f.recorder, err = crashrecord.New(f.spool, f.store, crashrecord.Options{})
 	must(t, err)
 	f.admitter = admission.New(admission.Config{Capture: true, OptedOutAction: capture.Drop, MaxSize: 1 << 30,
 		MaxPerHour: 10, MaxPerLocation: 2, MaxConcurrent: 4})

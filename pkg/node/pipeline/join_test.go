@@ -135,9 +135,9 @@ func (n *fileNode) runFor(t *testing.T, d time.Duration) {
 		o.Exits.KeepsText = true
 	})...)
 	var err error
-	n.recorder, err = crashrecord.New(n.opts.Exits.Ledger, storage.NewCrashes(n.bucket))
+	crashes := storage.NewCrashes(n.bucket)
+	n.recorder, err = crashrecord.New(n.opts.Exits.Ledger, crashes, crashrecord.Options{LogLines: n.logLines})
 	must(t, err)
-	n.recorder.LogLines = n.logLines
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
 	scan := func() {

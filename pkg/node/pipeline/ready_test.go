@@ -28,11 +28,12 @@ func unavailableAPI() (*identity.Kubernetes, *atomic.Int32) {
 		return true, nil, errors.New("refused")
 	})
 	reported := &atomic.Int32{}
-	api := identity.NewKubernetes(client.CoreV1(), "n1")
-	api.ReportTo(func(_ context.Context, result error) {
-		if result != nil {
-			reported.Add(1)
-		}
+	api := identity.NewKubernetes(client.CoreV1(), "n1", identity.KubernetesOptions{
+		Report: func(_ context.Context, result error) {
+			if result != nil {
+				reported.Add(1)
+			}
+		},
 	})
 	return api, reported
 }

@@ -135,7 +135,7 @@ func (f *fixture) recordExits(t *testing.T, r *fakeRuntime, logged string, chang
 	r.identity = &f.identity.result
 	ledger, err := exits.OpenLedger(f.spool)
 	must(t, err)
-	recorder, err := crashrecord.New(ledger, f.store)
+	recorder, err := crashrecord.New(ledger, f.store, crashrecord.Options{})
 	must(t, err)
 	f.restart(t, append([]func(*testOptions){func(o *testOptions) {
 		o.Exits = exits.NewWatcher(r, ledger)

@@ -41,7 +41,7 @@ func (noWatchList) IsWatchListSemanticsUnSupported() bool { return true }
 
 // watchPods returns the pods of the node n1, when they are known.
 func watchPods(t *testing.T, client *fake.Clientset) *identity.Kubernetes {
-	return runPods(t, identity.NewKubernetes(noWatchList{client.CoreV1()}, "n1"))
+	return runPods(t, identity.NewKubernetes(noWatchList{client.CoreV1()}, "n1", identity.KubernetesOptions{}))
 }
 
 // runPods runs k8s until the test ends, and waits for the list of the pods.

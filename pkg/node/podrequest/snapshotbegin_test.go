@@ -50,11 +50,12 @@ func newHangingPod(t *testing.T, label string) *hangingPod {
 		}
 		return true, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{UID: "u", Labels: map[string]string{admission.KeyCapture: label}}}, nil
 	})
-	pods := identity.NewKubernetes(noWatchList{f.client.CoreV1()}, "n1")
-	pods.ReportTo(func(_ context.Context, result error) {
-		if result != nil {
-			f.reported.Add(1)
-		}
+	pods := identity.NewKubernetes(noWatchList{f.client.CoreV1()}, "n1", identity.KubernetesOptions{
+		Report: func(_ context.Context, result error) {
+			if result != nil {
+				f.reported.Add(1)
+			}
+		},
 	})
 	f.requests.Pods = runPods(t, pods)
 	time.Sleep(6 * time.Second)

@@ -55,7 +55,7 @@ func TestCoreFileGetsTheRememberedSettingsOfItsPod(t *testing.T) {
 		api.PrependReactor("get", "*", func(clienttesting.Action) (bool, runtime.Object, error) {
 			return c.down, nil, errors.New("connection refused")
 		})
-		s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1")}
+		s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1", KubernetesOptions{})}
 		earlier := convertPod(newPod("pod-1", at(5)))
 		earlier.Annotations = disabled
 		earlier.NS = &namespace{UID: "ns-1", Labels: disabled}

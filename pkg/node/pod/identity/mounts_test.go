@@ -86,7 +86,7 @@ func TestDirectoryIsUnusedOnlyWithoutAPodThatCanMountIt(t *testing.T) {
 		if test.inAPI {
 			must(t, api.Tracker().Add(newPod("2", at(0))))
 		}
-		s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1"), OwnPod: "own"}
+		s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1", KubernetesOptions{}), OwnPod: "own"}
 		s.Kubernetes.cache.synced = !test.unsynced
 		if test.known != nil {
 			s.Kubernetes.cache.put(test.known)
@@ -102,7 +102,7 @@ func TestDirectoryIsUnusedOnlyWithoutAPodThatCanMountIt(t *testing.T) {
 
 func TestNodeAnswersAboutItsPodsWithoutARequest(t *testing.T) {
 	api := fake.NewSimpleClientset()
-	s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1")}
+	s := Sources{Kubernetes: NewKubernetes(api.CoreV1(), "n1", KubernetesOptions{})}
 	expect := func(namespace string, wantHas, wantKnown bool) {
 		t.Helper()
 		if has, known := s.HasPods(namespace); has != wantHas || known != wantKnown {
@@ -147,9 +147,7 @@ func TestOnlyAClaimAtTheDumpDirectoryClaimsCores(t *testing.T) {
 		c.mount.Name = "dumps"
 		p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{c.mount}
 		start := func() *Kubernetes {
-			k := NewKubernetes(fake.NewSimpleClientset().CoreV1(), "n1")
-			k.SetDumpDir(dir + "/")
-			return k
+			return NewKubernetes(fake.NewSimpleClientset().CoreV1(), "n1", KubernetesOptions{DumpDir: dir + "/"})
 		}
 		k := start()
 		s := Sources{Kubernetes: k}

@@ -35,7 +35,7 @@ type namespaceCache struct {
 	received func(namespace)
 
 	mu sync.Mutex
-	// report is described at Kubernetes.ReportTo.
+	// report is KubernetesOptions.Report.
 	report func(ctx context.Context, result error)
 	// failed and succeeded are the times at which a request last ended in this way.
 	failed, succeeded time.Time

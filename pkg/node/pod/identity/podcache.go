@@ -6,6 +6,7 @@ package identity
 import (
 	"cmp"
 	"maps"
+	"path"
 	"reflect"
 	"slices"
 	"sync"
@@ -38,17 +39,20 @@ type podCache struct {
 	// added contains new pods. Their namespaces are requested before a process crashes. If it is
 	// full, the namespace is requested at the first crash.
 	added chan *pod
-	// mayHaveFiles is the argument of SetMayHaveFiles.
+	// mayHaveFiles and dumpDir are from KubernetesOptions.
 	mayHaveFiles func(namespace, pod string) bool
-	// dumpDir is the argument of SetDumpDir, or "".
-	dumpDir string
+	dumpDir      string
 }
 
-func newPodCache() *podCache {
-	return &podCache{
-		pods: map[string]*pod{}, added: make(chan *pod, maxNamespaces),
-		mayHaveFiles: func(_, _ string) bool { return true },
+func newPodCache(o KubernetesOptions) *podCache {
+	c := &podCache{pods: map[string]*pod{}, added: make(chan *pod, maxNamespaces), mayHaveFiles: o.MayHaveFiles}
+	if c.mayHaveFiles == nil {
+		c.mayHaveFiles = func(_, _ string) bool { return true }
 	}
+	if o.DumpDir != "" {
+		c.dumpDir = path.Clean(o.DumpDir)
+	}
+	return c
 }
 
 // Transformer returns the function that converts pods before the Reflector stores them.

@@ -13,7 +13,7 @@ import (
 
 func TestDeletedPodsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newPodCache()
+		c := newPodCache(KubernetesOptions{})
 		remove := func(name string, containers ...container) {
 			if err := c.Delete(&pod{Namespace: "team", Name: name, UID: name, Containers: containers}); err != nil {
 				t.Error(err)
@@ -42,7 +42,7 @@ func TestDeletedPodsAreLimited(t *testing.T) {
 
 // The response of a request may arrive after the watch has reported that the pod was deleted.
 func TestDeletedPodStaysDeleted(t *testing.T) {
-	c := newPodCache()
+	c := newPodCache(KubernetesOptions{})
 	must(t, c.Delete(&pod{UID: "u1"}))
 	if c.addFetched(&pod{UID: "u1"}); c.byUID("u1").Deleted.IsZero() {
 		t.Error("the pod exists again")

@@ -43,7 +43,9 @@ func newTrackedCluster(t *testing.T, failure error) *trackedCluster {
 		err := *c.failure.Load()
 		return err != nil, nil, err
 	})
-	c.ReportTo(c.Track(health.ComponentKubeAPI))
+	c.namespaces.mu.Lock()
+	defer c.namespaces.mu.Unlock()
+	c.namespaces.report = c.Track(health.ComponentKubeAPI)
 	return c
 }
 

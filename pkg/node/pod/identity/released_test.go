@@ -66,7 +66,7 @@ func TestPodsOfReleaseAreRestoredWithTheirRuns(t *testing.T) {
 			s, err := spool.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "node", ".spool"))
 			must(t, err)
 			defer s.Close()
-			k := NewKubernetes(nil, "node-1")
+			k := NewKubernetes(nil, "node-1", KubernetesOptions{})
 			must(t, k.Restore(s.State(spool.Pods)))
 			restored := podFile{Version: 1}
 			for _, uid := range uids {

@@ -45,7 +45,7 @@ func TestUnseenPodNeedsAnExcludedNamespaceAndNoTraceOfThePod(t *testing.T) {
 		api.PrependReactor("get", c.failing, func(clienttesting.Action) (bool, runtime.Object, error) {
 			return true, nil, errors.New("connection refused")
 		})
-		k := NewKubernetes(api.CoreV1(), "n1")
+		k := NewKubernetes(api.CoreV1(), "n1", KubernetesOptions{})
 		if c.remembered != nil {
 			must(t, k.cache.Delete(c.remembered))
 		}

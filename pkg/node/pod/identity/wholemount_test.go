@@ -36,9 +36,8 @@ func plainPod(namespace, uid string) *corev1.Pod {
 }
 
 func sourcesWith(client *fake.Clientset) *Sources {
-	s := &Sources{Kubernetes: NewKubernetes(client.CoreV1(), "n1"), OwnPod: "own"}
-	s.Kubernetes.SetDumpDir("/var/coredump")
-	return s
+	k := NewKubernetes(client.CoreV1(), "n1", KubernetesOptions{DumpDir: "/var/coredump"})
+	return &Sources{Kubernetes: k, OwnPod: "own"}
 }
 
 func TestWhichPodsMountTheWholeDirectory(t *testing.T) {
@@ -86,8 +85,9 @@ func TestWhichPodsMountTheWholeDirectory(t *testing.T) {
 
 // Such a pod has no directory that would keep it in the file while its core waits.
 func TestDeletedPodThatMountedTheWholeDirectoryIsRemembered(t *testing.T) {
-	before := sourcesWith(fake.NewClientset()).Kubernetes
-	before.SetMayHaveFiles(func(_, _ string) bool { return false })
+	before := NewKubernetes(nil, "n1", KubernetesOptions{
+		DumpDir: "/var/coredump", MayHaveFiles: func(_, _ string) bool { return false },
+	})
 	p := convertPod(plainPod("shop", "u1"))
 	p.Deleted = time.Now().Add(-2 * IdentifyTimeout)
 	p.Created = p.Deleted.Add(-time.Hour)

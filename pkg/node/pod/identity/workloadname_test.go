@@ -37,7 +37,7 @@ func TestRunsWithGeneratedNamesAreOneWorkload(t *testing.T) {
 		fmt.Fprintf(w, `{"metadata": {"name": %q, %s}}`, r.URL.Path[strings.LastIndex(r.URL.Path, "/")+1:], owners[r.URL.Path])
 	}))
 	defer server.Close()
-	k := NewKubernetes(corev1client.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), "n1")
+	k := NewKubernetes(corev1client.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), "n1", KubernetesOptions{})
 	ownedBy := func(apiVersion, kind, name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Name: name + "-zzzzz", GenerateName: name + "-",
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: apiVersion, Kind: kind, Name: name, UID: "u", Controller: new(true)}}}

@@ -83,9 +83,11 @@ func (s *memoryStore) crashes() (n int) {
 
 type fixture struct {
 	*Recorder
-	spool *spool.Spool
-	store *memoryStore
-	pid   int64
+	// options apply from the next restart.
+	options Options
+	spool   *spool.Spool
+	store   *memoryStore
+	pid     int64
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -106,7 +108,7 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) restart(t *testing.T) {
 	t.Helper()
 	var err error
-	f.Recorder, err = New(f.spool, f.store)
+	f.Recorder, err = New(f.spool, f.store, f.options)
 	must(t, err)
 }
 

@@ -43,7 +43,7 @@ func openKilled(dir string) (*spool.Spool, *Recorder, storage.Bucket, error) {
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	r, err := New(s, storage.NewCrashes(bucket))
+	r, err := New(s, storage.NewCrashes(bucket), Options{})
 	return s, r, bucket, err
 }
 

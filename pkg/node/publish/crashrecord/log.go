@@ -26,7 +26,7 @@ func errorOf(c *publish.Crash) pace.ErrorID {
 
 // storesLogOf reports whether the Recorder stores logs for this kind of crash.
 func (r *Recorder) storesLogOf(f *file) bool {
-	return r.LogLines > 0 && f.Crash.Spec.Process.Exit != nil && f.Key.Namespace != storage.UnknownNamespace
+	return r.opts.LogLines > 0 && f.Crash.Spec.Process.Exit != nil && f.Key.Namespace != storage.UnknownNamespace
 }
 
 // errorsOf returns the errors in the last logs of a series.
@@ -62,7 +62,7 @@ func (r *Recorder) addLog(key series, f *file, c *publish.Crash, loop *pace.Loop
 		f.Crash.Status.NewError = r.errorsOf(key).IsNew(errorOf(c))
 		loop.Logged(now)
 		f.Log, err = storage.EncodeLog(&v1alpha1.PodCrashLog{
-			Text:                   string(lastLines(c.Log, r.LogLines)),
+			Text:                   string(lastLines(c.Log, r.opts.LogLines)),
 			Lines:                  c.Words.Lines,
 			MillisecondsBeforeExit: c.Words.Before.Milliseconds(),
 		})
@@ -75,7 +75,7 @@ func (r *Recorder) LogOf(c *publish.Crash) []byte {
 	if !r.storesLogOf(newFile(c)) {
 		return nil
 	}
-	return lastLines(c.Log, r.LogLines)
+	return lastLines(c.Log, r.opts.LogLines)
 }
 
 // lastLines returns at most n lines from the end of a log.
@@ -91,7 +91,7 @@ func (r *Recorder) put(ctx context.Context, name string, f *file) error {
 	switch {
 	case strings.HasSuffix(name, coreSuffix):
 		return r.store.PutCore(ctx, f.Key, f.Crash)
-	case f.Log == nil || r.LogLines <= 0:
+	case f.Log == nil || r.opts.LogLines <= 0:
 		return r.store.Put(ctx, f.Key, f.Crash)
 	}
 	err := r.store.PutWithLog(ctx, f.Key, f.Crash, f.Log)

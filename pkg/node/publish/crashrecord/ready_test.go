@@ -34,7 +34,8 @@ func TestOnlyDenialsAndAFullStoreMakeTheNodeUnready(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFixture(t)
 			components := &health.Components{}
-			f.Report = components.Track(health.ComponentRecords)
+			f.options.Report = components.Track(health.ComponentRecords)
+			f.restart(t)
 			f.store.failWith(tc.err)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer func() { cancel(); synctest.Wait() }()
