@@ -20,7 +20,7 @@ import (
 
 // openExits returns the watcher of failed containers, or nil if they are not recorded. It also
 // returns the spool as the recorder must use it.
-func (o *options) openExits(s *spool.Spool, p *pods) (*exits.Watcher, crashrecord.Spool, error) {
+func (o *options) openExits(s *spool.Spool, p *pods, m *memory) (*exits.Watcher, crashrecord.Spool, error) {
 	if !o.exits {
 		return nil, s, exits.RemoveLedger(s)
 	}
@@ -28,10 +28,10 @@ func (o *options) openExits(s *spool.Spool, p *pods) (*exits.Watcher, crashrecor
 	if err != nil {
 		return nil, nil, err
 	}
-	if o.memory.ledger != nil {
-		ledger.Continue(o.memory.ledger)
+	if m.ledger != nil {
+		ledger.Continue(m.ledger)
 	}
-	o.memory.ledger = ledger
+	m.ledger = ledger
 	w := exits.NewWatcher(identity.Lifecycle{CRI: p.CRI, Kubernetes: p.Kubernetes}, ledger)
 	w.LogDir = o.context.Logs.Root
 	w.DockerLogDir = o.context.Logs.Docker

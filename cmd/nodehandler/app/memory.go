@@ -4,6 +4,10 @@
 package app
 
 import (
+	"context"
+
+	"k8s.io/klog/v2"
+
 	"example.io/coredump/pkg/node/capture/snapshotrequest"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/exits"
@@ -21,6 +25,19 @@ type memory struct {
 	ledger    *exits.Ledger
 }
 
-func newMemory() memory {
-	return memory{admitters: map[spool.StateKind]*admission.Admitter{}, snapshots: map[string]snapshotrequest.State{}}
+func newMemory() *memory {
+	return &memory{admitters: map[spool.StateKind]*admission.Admitter{}, snapshots: map[string]snapshotrequest.State{}}
+}
+
+// admitter returns an Admitter that continues with the counts in memory, or else the saved ones.
+func (m *memory) admitter(ctx context.Context, config admission.Config, counts spool.State) *admission.Admitter {
+	if a := m.admitters[counts.StateKind]; a != nil {
+		return a
+	}
+	a := admission.New(config)
+	m.admitters[counts.StateKind] = a
+	if err := a.Load(counts); err != nil {
+		klog.FromContext(ctx).Error(err, "Failed to load the number of recent dumps; hourly limits start again")
+	}
+	return a
 }

@@ -39,7 +39,7 @@ func TestDeletedPodStaysSavedWhileItHasADirectory(t *testing.T) {
 	must(t, err)
 	p, err := o.newPods(&health.Components{})
 	must(t, err)
-	p.restore(t.Context(), dir, &o.memory)
+	p.restore(t.Context(), dir, newMemory())
 
 	ctx, stop := context.WithCancel(t.Context())
 	var running wait.Group

@@ -35,9 +35,10 @@ func (o *options) run(ctx context.Context) error {
 	if err := o.prepare(); err != nil {
 		return err
 	}
+	m := newMemory()
 	for {
 		mayStart := time.After(minRunTime)
-		err := o.runNodeHandler(ctx)
+		err := o.runNodeHandler(ctx, m)
 		if !errors.Is(err, spool.ErrReplaced) {
 			return err
 		}

@@ -63,7 +63,7 @@ func (o *options) openRecorder(b base) (*spool.Spool, *crashrecord.Recorder, *ex
 		return nil, nil, nil, err
 	}
 	var r *crashrecord.Recorder
-	watcher, entries, err := o.openExits(s, b.pods)
+	watcher, entries, err := o.openExits(s, b.pods, b.memory)
 	if err == nil {
 		r, err = crashrecord.New(entries, storage.NewCrashes(b.bucket), o.recorderOptions(b.components))
 	}

@@ -56,11 +56,14 @@ func TestStateInMemoryOutlivesTheSpool(t *testing.T) {
 	o, err := parse(t, "--store=file:///x", "--cgroup-root=", "--capture-exits", "--node-name=n1",
 		"--kubeconfig="+serveObjects(t, nil), dir)
 	must(t, err)
+	m := newMemory()
 	start := func() *crashes {
 		p, err := o.newPods(&health.Components{})
 		must(t, err)
-		p.restore(t.Context(), dir, &o.memory)
-		c, err := o.newCrashes(t.Context(), base{bucket: &storagetest.Memory{}, pods: p, components: &health.Components{}})
+		p.restore(t.Context(), dir, m)
+		c, err := o.newCrashes(t.Context(), base{
+			memory: m, bucket: &storagetest.Memory{}, pods: p, components: &health.Components{},
+		})
 		must(t, err)
 		t.Cleanup(func() { c.spool.Close(); p.spool.Close() })
 		return c
@@ -85,7 +88,7 @@ func TestStateInMemoryOutlivesTheSpool(t *testing.T) {
 				when, kept, knowsPod, c.watcher.LastCrash("3f1c"))
 		}
 		save(c)
-		o.memory = newMemory()
+		m = newMemory()
 	}
 }
 
