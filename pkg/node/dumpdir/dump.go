@@ -130,7 +130,7 @@ func (d *Dump) Open() (*upload.Opened, error) {
 		}
 		return d.source.identify(ctx, f, record)
 	}
-	return &upload.Opened{Core: core, File: f, Identify: identify, Quarantine: quarantine}, nil
+	return &upload.Opened{Core: core, File: f, ReaderAt: f, Identify: identify, Quarantine: quarantine}, nil
 }
 
 func (d *Dump) openFile() (*File, error) {

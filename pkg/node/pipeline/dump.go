@@ -104,7 +104,7 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 		Reader: spool.NewCoreReader(core, st.Size()), core: core, opts: d.opts, entry: e, crash: c,
 		unsaved: d.unsaved.Load(), laterLog: r.laterLog,
 	}
-	opened = &upload.Opened{Core: describe(c, st.Size()), File: f, Context: f.readContext}
+	opened = &upload.Opened{Core: describe(c, st.Size()), File: f, ReaderAt: core, Context: f.readContext}
 	if d.opts.Holders.applies(c) {
 		opened.FindHeap = func(ctx context.Context) *v1alpha1.CrashSummary {
 			return publish.HeapSummary(d.opts.Holders.find(ctx, f, st.Size()))
@@ -129,8 +129,6 @@ type file struct {
 	unsaved  bool
 	laterLog laterLog
 }
-
-func (f *file) ReadAt(p []byte, offset int64) (int, error) { return f.core.ReadAt(p, offset) }
 
 func (f *file) Close() error { return errors.Join(f.core.Close(), f.entry.Close()) }
 

@@ -165,16 +165,22 @@ func (s *digest) sha256() string { return hex.EncodeToString(s.sum.Sum(nil)) }
 
 // reader calls progress for each read.
 type reader struct {
-	File
+	file     io.Reader
 	progress func()
 }
 
-func (r *reader) Read(b []byte) (int, error) {
+func (r reader) Read(b []byte) (int, error) {
 	r.progress()
-	return r.File.Read(b)
+	return r.file.Read(b)
 }
 
-func (r *reader) ReadAt(b []byte, off int64) (int, error) {
+// fileReader is a reader that also reads at any offset.
+type fileReader struct {
+	reader
+	at io.ReaderAt
+}
+
+func (r fileReader) ReadAt(b []byte, off int64) (int, error) {
 	r.progress()
-	return r.File.ReadAt(b, off)
+	return r.at.ReadAt(b, off)
 }

@@ -71,7 +71,10 @@ func (d *fakeDump) Open() (*Opened, error) {
 	rec.Status.PromisedSize = d.promised
 	core := Core{Record: rec, ID: storage.NewID(crash, d.pod), Codec: d.codec, Size: int64(len(d.data))}
 	file := &fakeFile{Reader: bytes.NewReader(d.data), d: d}
-	return &Opened{Core: core, File: file, Identify: d.identify, Context: d.context, FindHeap: d.findHeap, Quarantine: file.Quarantine}, nil
+	return &Opened{
+		Core: core, File: file, ReaderAt: file,
+		Identify: d.identify, Context: d.context, FindHeap: d.findHeap, Quarantine: file.Quarantine,
+	}, nil
 }
 
 type fakeFile struct {

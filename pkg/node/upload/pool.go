@@ -101,11 +101,11 @@ func (p *Pool) Offer(d Dump) bool {
 	return true
 }
 
-// Stream makes a single attempt to upload a dump at once, in addition to the workers. It reads the
-// file once, and does not call ReadAt. Only ctx and a stalled store end the attempt. It needs the
-// memory of a worker, so the caller limits the concurrent calls.
+// Stream makes a single attempt to upload a dump at once, in addition to the workers. Only ctx and
+// a stalled store end the attempt. It needs the memory of a worker, so the caller limits the
+// concurrent calls.
 func (p *Pool) Stream(ctx context.Context, d Dump) error {
-	t := &task{pool: p, dump: d, stream: true}
+	t := &task{pool: p, dump: d}
 	p.mu.Lock()
 	p.streams[t] = true
 	p.mu.Unlock()

@@ -50,14 +50,15 @@ func completeRecord(c *Core, b *body, obj storage.Object) (*v1alpha1.CoreDump, e
 const maxPreview = 1 << 30
 
 // Preview completes the record before the upload, except for the fields about the stored object.
+// It needs ReaderAt.
 func (o *Opened) Preview() error {
 	if o.Codec == storage.CodecNone {
-		info, err := corefile.ReadCrashInfo(o.File, o.Size)
+		info, err := corefile.ReadCrashInfo(o.ReaderAt, o.Size)
 		o.Record.Status.Size = o.Size
 		o.describe(info)
 		return err
 	}
-	b := newBody(&o.Core, io.NewSectionReader(o.File, 0, min(o.Size, maxPreview)), Options{MaxSize: maxPreview})
+	b := newBody(&o.Core, io.NewSectionReader(o.ReaderAt, 0, min(o.Size, maxPreview)), Options{MaxSize: maxPreview})
 	_, _ = io.Copy(io.Discard, b) // close returns the error
 	err := b.close()
 	o.Record.Status.Size = b.core.size

@@ -75,6 +75,8 @@ const TailSize = 32
 type Opened struct {
 	Core
 	File File
+	// ReaderAt reads File at any offset. It is nil for a pipe, which only Pool.Stream accepts.
+	ReaderAt io.ReaderAt
 	// Identify completes the record of a core file with data from Kubernetes. It returns an error
 	// if the data is temporarily unavailable, and ErrGone if it has removed a dump that must not be
 	// stored. It is nil if the record is complete.
@@ -96,7 +98,6 @@ type Opened struct {
 // ErrChanged instead of io.EOF if the file has changed since it was opened.
 type File interface {
 	io.ReadCloser
-	io.ReaderAt
 	// Remove removes the file from the node. It returns ErrChanged if the file has changed or was
 	// replaced.
 	Remove() error

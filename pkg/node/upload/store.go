@@ -39,7 +39,9 @@ func Store(ctx context.Context, dumps *storage.Dumps, c *Core, file io.Reader, s
 
 // storeFile is like Store. If a compressed file is cut short, it reads the file again, and stores
 // the part of the core that can be decompressed, because downloads need a complete stream.
-func storeFile(ctx context.Context, dumps *storage.Dumps, c *Core, file File, stored storage.Body, opts Options) error {
+func storeFile(
+	ctx context.Context, dumps *storage.Dumps, c *Core, file fileReader, stored storage.Body, opts Options,
+) error {
 	err := Store(ctx, dumps, c, file, stored, opts)
 	cut, isCut := errors.AsType[*cutFile](err)
 	if !isCut {

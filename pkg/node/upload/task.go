@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"sync/atomic"
 	"time"
 
@@ -32,8 +31,6 @@ type task struct {
 	since     time.Time
 	failures  int                // failed attempts
 	record    *v1alpha1.CoreDump // nil until the dump is open
-	// stream is true if the file does not support ReadAt.
-	stream bool
 	// replaceWorker starts another worker. The current one then ends after this attempt.
 	replaceWorker func()
 
@@ -114,10 +111,10 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 		o.findHeap = func() *v1alpha1.CrashSummary { return t.findHeap(ctx, o) }
 	}
 	var err error
-	if file := (&reader{o.File, t.progress}); t.stream {
-		err = Store(ctx, t.pool.dumps, &o.Core, struct{ io.Reader }{file}, stored, t.pool.opts)
+	if file := (reader{o.File, t.progress}); o.ReaderAt == nil {
+		err = Store(ctx, t.pool.dumps, &o.Core, file, stored, t.pool.opts)
 	} else {
-		err = storeFile(ctx, t.pool.dumps, &o.Core, file, stored, t.pool.opts)
+		err = storeFile(ctx, t.pool.dumps, &o.Core, fileReader{file, o.ReaderAt}, stored, t.pool.opts)
 	}
 	result := "uploaded"
 	switch {
