@@ -68,12 +68,13 @@ func (h *Handler) excludeUnseen(ctx context.Context, j *job) bool {
 	if partlyKnown := j.pod.Verified || j.entry.Has(spool.IdentityFile); partlyKnown {
 		return false // the pod's own settings apply
 	}
-	excluded := func(c identity.Container) bool { return !h.opts.Admitter.CaptureEnabled(c.AdmissionPod()) }
+	excluded := func(c identity.Container) bool { return !h.opts.Admitter.CaptureEnabled(c.ClaimedPod()) }
 	pod, ok := h.opts.Cluster.UnseenPod(ctx, j.Meta.LogDir, j.Time(), excluded)
 	if ok {
 		pod.Node = h.opts.Node
 		j.pod = pod
 		j.Container = pod
+		j.Container.Verified = true // only so that the metric and the log name its namespace
 		j.optOut()
 	}
 	return ok

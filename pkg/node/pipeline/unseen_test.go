@@ -27,7 +27,7 @@ func TestCrashOfAnUnseenPodIsRemovedIfItsNamespaceHasOptedOut(t *testing.T) {
 	} {
 		f := newFixture(t, func(o *testOptions) {
 			o.unseenPod = func(_ context.Context, logDir string, _ time.Time, excluded func(identity.Container) bool) (identity.Container, bool) {
-				pod := identity.Container{Namespace: "bank", Pod: "job", Verified: true, NamespaceLabels: c.labels}
+				pod := identity.Container{Namespace: "bank", Pod: "job", NamespaceLabels: c.labels}
 				return pod, logDir == "bank_job_"+podUID && excluded(pod)
 			}
 		})

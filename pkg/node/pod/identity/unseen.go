@@ -16,7 +16,7 @@ import (
 //
 // The result has the namespace's settings at the time of the crash or later, and no labels or
 // annotations of its own. It must never grant access, because the pod may have opted out by an
-// annotation. It therefore lacks the UID of the namespace.
+// annotation. It is therefore not Verified, and lacks the UID of the namespace.
 func (k *Kubernetes) UnseenPod(ctx context.Context, logDir string, crash time.Time, excluded func(Container) bool) (c Container, ok bool) {
 	names := strings.Split(logDir, "_")
 	if k == nil || len(names) != 3 || checkNames(names[0], names[1], names[2]) != nil {
@@ -26,7 +26,7 @@ func (k *Kubernetes) UnseenPod(ctx context.Context, logDir string, crash time.Ti
 	defer cancel()
 	ns, err := k.namespaces.get(ctx, names[0], crash.Truncate(time.Second))
 	c = Container{
-		Namespace: names[0], Pod: names[1], PodUID: names[2], Verified: true,
+		Namespace: names[0], Pod: names[1], PodUID: names[2],
 		NamespaceLabels: ns.Labels, NamespaceAnnotations: ns.Annotations,
 	}
 	if exists := err == nil && ns.UID != ""; !exists || !excluded(c) {

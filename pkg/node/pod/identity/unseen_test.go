@@ -13,6 +13,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"example.io/coredump/pkg/crash/optout"
+	"example.io/coredump/pkg/node/pod/admission"
 )
 
 func TestUnseenPodNeedsAnExcludedNamespaceAndNoTraceOfThePod(t *testing.T) {
@@ -50,10 +51,14 @@ func TestUnseenPodNeedsAnExcludedNamespaceAndNoTraceOfThePod(t *testing.T) {
 			must(t, k.cache.Delete(c.remembered))
 		}
 		// Like --capture-default=disabled, which also excludes a namespace without settings.
-		excluded := func(c Container) bool { return !isCaptured(c) || name == "the namespace is gone" }
+		excluded := func(c Container) bool {
+			return !admission.New(admission.Config{Capture: true}).CaptureEnabled(c.ClaimedPod()) ||
+				name == "the namespace is gone"
+		}
 		got, ok := k.UnseenPod(t.Context(), c.logDir, at(50).Time, excluded)
-		if ok != c.want || got.NamespaceUID != "" || ok && (got.Namespace != "team" || got.Pod != "web-0") {
-			t.Errorf("%s: UnseenPod = %+v, %t; want team/web-0 without the UID of its namespace: %t", name, got, ok, c.want)
+		if ok != c.want || got.Verified || got.NamespaceUID != "" || ok && (got.Namespace != "team" || got.Pod != "web-0") {
+			t.Errorf("%s: UnseenPod = %+v, %t; want team/web-0, unverified and without a namespace UID: %t",
+				name, got, ok, c.want)
 		}
 	}
 }
