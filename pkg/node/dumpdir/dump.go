@@ -74,7 +74,7 @@ func (d *Dump) Hold() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.held == nil {
-		d.held, _ = d.source.root.Open(d.path) // Dump.Open reports errors, and notices another file
+		d.held, _ = d.source.root.open(d.path) // Dump.Open reports errors, and notices another file
 	}
 	return d.held != nil
 }
@@ -139,5 +139,5 @@ func (d *Dump) openFile() (*File, error) {
 	if d.held != nil {
 		return d.held.duplicate()
 	}
-	return d.source.root.Open(d.path)
+	return d.source.root.open(d.path)
 }

@@ -23,7 +23,7 @@ func TestW9_FilesWithAnyNameAreRemoved(t *testing.T) {
 	r, dir := openRoot(t)
 	for _, name := range []string{"core\n1", "core\x1b[31m", "core\xff", "-rf", "%2e%2e", "a b/c\td/core", strings.Repeat("x", 255)} {
 		write(t, filepath.Join(dir, name), []byte(name))
-		f, err := r.Open(name)
+		f, err := r.open(name)
 		must(t, err)
 		if data, err := io.ReadAll(f); err != nil || string(data) != name {
 			t.Errorf("content of %q = %q, %v; want its name", name, data, err)
@@ -63,7 +63,7 @@ func TestW8_ChangedFileIsNotRemoved(t *testing.T) {
 			r, dir := openRoot(t)
 			name := filepath.Join(dir, "ns/pod/c/core")
 			write(t, name, []byte("dump!"))
-			f, err := r.Open("ns/pod/c/core")
+			f, err := r.open("ns/pod/c/core")
 			must(t, err)
 			defer f.Close()
 			waitForClock(t, dir)
@@ -72,7 +72,7 @@ func TestW8_ChangedFileIsNotRemoved(t *testing.T) {
 			if err := f.Remove(); !errors.Is(err, upload.ErrChanged) {
 				t.Errorf("remove: %v", err)
 			}
-			if err := f.Quarantine(upload.QuarantineNotCore, "problem"); !errors.Is(err, upload.ErrChanged) {
+			if err := f.quarantine(upload.QuarantineNotCore, "problem"); !errors.Is(err, upload.ErrChanged) {
 				t.Errorf("quarantine: %v", err)
 			}
 			if after := names(t, dir); !slices.Equal(before, after) {
@@ -111,7 +111,7 @@ func TestW13_DirectoryReplacedByLinkIsNotFollowed(t *testing.T) {
 	victim := filepath.Join(dir, "victim/core")
 	write(t, victim, []byte("file of another tenant"))
 	write(t, filepath.Join(dir, "mine/core"), []byte("dump!"))
-	f, err := r.Open("mine/core")
+	f, err := r.open("mine/core")
 	must(t, err)
 	defer f.Close()
 	must(t, os.Rename(filepath.Join(dir, "mine"), filepath.Join(dir, "moved")))
@@ -128,7 +128,7 @@ func TestW13_DirectoryReplacedByLinkIsNotFollowed(t *testing.T) {
 func TestW8_TruncationDuringReadIsDetected(t *testing.T) {
 	r, dir := openRoot(t)
 	write(t, filepath.Join(dir, "core"), make([]byte, 1000))
-	f, err := r.Open("core")
+	f, err := r.open("core")
 	must(t, err)
 	defer f.Close()
 	must(t, os.Truncate(filepath.Join(dir, "core"), 500))
@@ -140,7 +140,7 @@ func TestW8_TruncationDuringReadIsDetected(t *testing.T) {
 func TestW7_ReadEndsAtOriginalSize(t *testing.T) {
 	r, dir := openRoot(t)
 	write(t, filepath.Join(dir, "core"), make([]byte, 1000))
-	f, err := r.Open("core")
+	f, err := r.open("core")
 	must(t, err)
 	defer f.Close()
 	must(t, os.Truncate(filepath.Join(dir, "core"), 5000))
@@ -153,7 +153,7 @@ func TestW13_ReplacedFileIsNotRemoved(t *testing.T) {
 	r, dir := openRoot(t)
 	name := filepath.Join(dir, "core")
 	write(t, name, []byte("dump!"))
-	f, err := r.Open("core")
+	f, err := r.open("core")
 	must(t, err)
 	defer f.Close()
 	must(t, os.Rename(name, name+"x"))

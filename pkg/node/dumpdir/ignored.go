@@ -37,7 +37,7 @@ var ignoreReasons = []IgnoreReason{
 	IgnoredSymlink, IgnoredHardLink, IgnoredFIFO, IgnoredSocket, IgnoredDevice, IgnoredDirectory, IgnoredMount,
 }
 
-// IgnoredError is returned by Root.Open for a file that is never uploaded. The file is left
+// IgnoredError is returned by Root.open for a file that is never uploaded. The file is left
 // unchanged.
 type IgnoredError struct {
 	Path   string

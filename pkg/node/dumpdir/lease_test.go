@@ -24,8 +24,8 @@ func TestW16_LeaseDoesNotBlockOpen(t *testing.T) {
 	if _, err := unix.FcntlInt(holder.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
 		required.Missing(t, "no leases on this file system: "+err.Error())
 	}
-	// Without O_NONBLOCK, Open would block for fs.lease-break-time (45 s).
-	if _, err := r.Open("core.1"); !errors.Is(err, unix.EWOULDBLOCK) {
+	// Without O_NONBLOCK, open would block for fs.lease-break-time (45 s).
+	if _, err := r.open("core.1"); !errors.Is(err, unix.EWOULDBLOCK) {
 		t.Errorf("Open = %v, want EWOULDBLOCK", err)
 	}
 }
@@ -38,7 +38,7 @@ func TestWritersAreDetected(t *testing.T) {
 	name := filepath.Join(dir, "core")
 	w, err := os.Create(name)
 	must(t, err)
-	f, err := r.Open("core")
+	f, err := r.open("core")
 	must(t, err)
 	defer f.Close()
 	if !r.leases {

@@ -60,7 +60,7 @@ func (s *Source) reportIgnoredCore(name string, reason IgnoreReason) {
 	if !namedLikeCore || !s.opts.ModeFile || s.opts.Cluster == nil {
 		return
 	}
-	f, err := s.root.Open(name)
+	f, err := s.root.open(name)
 	if err != nil {
 		return // it is gone, or not a regular file
 	}

@@ -58,10 +58,10 @@ type quarantineNote struct {
 	Time    time.Time               `json:"time"`
 }
 
-// Quarantine moves the file to .aside/<uuid> and describes it in .aside/<uuid>.json, or in the log
+// quarantine moves the file to .aside/<uuid> and describes it in .aside/<uuid>.json, or in the log
 // if that fails, as on a full disk. It returns upload.ErrChanged if the file has changed or was
 // replaced.
-func (f *File) Quarantine(reason upload.QuarantineReason, problem string) error {
+func (f *File) quarantine(reason upload.QuarantineReason, problem string) error {
 	if err := f.checkName(); err != nil {
 		return err
 	}

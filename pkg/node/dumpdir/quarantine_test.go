@@ -19,10 +19,10 @@ import (
 func TestQuarantineKeepsFileWithNote(t *testing.T) {
 	r, dir := openRoot(t)
 	write(t, filepath.Join(dir, "ns/core\n"), []byte("text"))
-	f, err := r.Open("ns/core\n")
+	f, err := r.open("ns/core\n")
 	must(t, err)
 	defer f.Close()
-	must(t, f.Quarantine(upload.QuarantineNotCore, "the file is text"))
+	must(t, f.quarantine(upload.QuarantineNotCore, "the file is text"))
 	notes, _ := filepath.Glob(filepath.Join(dir, ".aside/*.json"))
 	if len(notes) != 1 {
 		t.Fatalf("notes: %q", notes)

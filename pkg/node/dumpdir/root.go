@@ -59,8 +59,8 @@ func OpenRoot(name string) (*Root, error) {
 	return r, nil
 }
 
-// CheckReplaced returns spool.ErrReplaced if another directory is now at the path.
-func (r *Root) CheckReplaced() error { return spool.CheckReplaced(r.path, r.dir) }
+// checkReplaced returns spool.ErrReplaced if another directory is now at the path.
+func (r *Root) checkReplaced() error { return spool.CheckReplaced(r.path, r.dir) }
 
 // Close closes the directory and releases its lock.
 func (r *Root) Close() error {
@@ -86,10 +86,10 @@ func (r *Root) openDir(name string) (*os.File, error) {
 	return os.NewFile(uintptr(fd), openat.Path(fd)), nil
 }
 
-// Open opens a regular file for reading. It returns an *IgnoredError for links, special files, and
+// open opens a regular file for reading. It returns an *IgnoredError for links, special files, and
 // files with several names, without opening them. It returns fs.ErrNotExist if there is no such
 // file. The caller must close the file.
-func (r *Root) Open(name string) (*File, error) {
+func (r *Root) open(name string) (*File, error) {
 	parent, err := openBelow(int(r.dir.Fd()), path.Dir(name), unix.O_PATH|unix.O_DIRECTORY)
 	if err != nil {
 		return nil, openError(name, err)

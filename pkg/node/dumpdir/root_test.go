@@ -45,7 +45,7 @@ func createIgnored(t *testing.T, dir string) map[string]IgnoreReason {
 	return reasons
 }
 
-// expectIgnored calls createIgnored, and checks that Open returns the given reasons.
+// expectIgnored calls createIgnored, and checks that open returns the given reasons.
 func expectIgnored(t *testing.T, names map[string]IgnoreReason) {
 	t.Helper()
 	r, dir := openRoot(t)
@@ -54,7 +54,7 @@ func expectIgnored(t *testing.T, names map[string]IgnoreReason) {
 		if want == IgnoredDevice && reasons[name] == "" {
 			continue
 		}
-		f, err := r.Open(name)
+		f, err := r.open(name)
 		var ignored *IgnoredError
 		if !errors.As(err, &ignored) || ignored.Reason != want {
 			t.Errorf("%s: %v, %v; want the reason %s", name, f, err, want)
@@ -89,7 +89,7 @@ func TestMissingFileReturnsErrNotExist(t *testing.T) {
 	r, dir := openRoot(t)
 	createIgnored(t, dir)
 	for _, name := range []string{"core.9", "no/such/dir/core.9", "core.4/core.9"} {
-		if _, err := r.Open(name); !errors.Is(err, fs.ErrNotExist) {
+		if _, err := r.open(name); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("Open(%s) = %v, want ErrNotExist", name, err)
 		}
 	}

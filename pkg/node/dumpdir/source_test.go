@@ -191,7 +191,7 @@ func TestW15_OtherFileSystemsAreIgnored(t *testing.T) {
 	mountTmpfs(t, filepath.Join(dir, "ns"))
 	write(t, filepath.Join(dir, "ns/core.1"), core(1000))
 	var ignored *IgnoredError
-	if _, err := r.Open("ns/core.1"); !errors.As(err, &ignored) || ignored.Reason != IgnoredMount {
+	if _, err := r.open("ns/core.1"); !errors.As(err, &ignored) || ignored.Reason != IgnoredMount {
 		t.Errorf("Open = %v, want IgnoredMount", err)
 	}
 	found := maps.Collect(r.files(t.Context(), func(string) {}))

@@ -67,7 +67,7 @@ func (v *Volume) Scan(s Selection) (names int, denied error) {
 		if c := v.closed[name]; c.selected && len(v.held) == maxHeld && v.displacedBy(c, false) == nil {
 			continue // even without a writer, it would get no place
 		}
-		switch f, err := root.Open(name); { // after an error, the next scan tries again
+		switch f, err := root.open(name); { // after an error, the next scan tries again
 		case errors.Is(err, fs.ErrPermission):
 			denied = err
 		case err == nil && !v.hold(f):

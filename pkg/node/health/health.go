@@ -113,7 +113,7 @@ func (h *Health) ready() error {
 	if err := h.ComponentErr(); err != nil {
 		return err
 	}
-	if err := h.Runtime.Err(); err != nil {
+	if err := h.Runtime.err(); err != nil {
 		return fmt.Errorf("this node records nothing without its container runtime: %w", err)
 	}
 	if err := h.store.ready(); err != nil {

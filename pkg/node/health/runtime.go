@@ -67,8 +67,8 @@ func (r *Runtime) Watch(ctx context.Context) {
 	}
 }
 
-// Err returns the result of the last check, with its remedy. r may be nil.
-func (r *Runtime) Err() error {
+// err returns the result of the last check, with its remedy. r may be nil.
+func (r *Runtime) err() error {
 	if r == nil {
 		return nil
 	}

@@ -28,9 +28,9 @@ const (
 // more than corestack writes, also if names of functions contain braces.
 const maxObjects = 1 << 17
 
-// DecodeStacks returns the report that corestack has written. Texts in the result are printable and
+// decodeStacks returns the report that corestack has written. Texts in the result are printable and
 // have a limited length.
-func DecodeStacks(output []byte) (*stacktrace.Report, error) {
+func decodeStacks(output []byte) (*stacktrace.Report, error) {
 	if n := bytes.Count(output, []byte("{")); n > maxObjects {
 		return nil, fmt.Errorf("trace stacks: invalid output: more than %d frames and modules", maxObjects)
 	}
@@ -71,7 +71,7 @@ func ImportStacks(e *spool.Entry) (*stacktrace.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := DecodeStacks(b)
+	r, err := decodeStacks(b)
 	if err != nil {
 		return nil, err
 	}

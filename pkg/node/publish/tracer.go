@@ -32,7 +32,7 @@ func (t *Tracer) Trace(ctx context.Context, core *os.File, files []corestack.Fil
 	if err != nil {
 		return nil, err
 	}
-	return DecodeStacks(out)
+	return decodeStacks(out)
 }
 
 // Run returns the output of corestack. It implements corestack.Func.

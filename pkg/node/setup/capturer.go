@@ -142,7 +142,7 @@ func (c *Capturer) applySettings(ctx context.Context, settings *Settings, patter
 		}
 		want[SuidDumpable] = c.SuidDumpable
 	}
-	report, err := settings.Apply(want, c.Force)
+	report, err := settings.apply(want, c.Force)
 	if err != nil {
 		return report, err
 	}
@@ -156,7 +156,7 @@ func (c *Capturer) applySettings(ctx context.Context, settings *Settings, patter
 	for _, d := range report.Drift {
 		c.Reporter.SettingsRestored(ctx, path.Base(string(d.Sysctl)), d.String())
 	}
-	return report, settings.Prune(pattern)
+	return report, settings.prune(pattern)
 }
 
 // RestoreAtEnd restores the original kernel settings if --restore-on-exit is set, unless ctx
@@ -168,7 +168,7 @@ func (o *Options) RestoreAtEnd(ctx context.Context) {
 	if errors.Is(context.Cause(ctx), spool.ErrReplaced) {
 		return // the next Capturer applies the settings immediately
 	}
-	report, err := o.settings().Restore()
+	report, err := o.settings().restore()
 	if err != nil {
 		klog.FromContext(ctx).Error(err, "Failed to restore the host's core_pattern; run nodehandler uninstall")
 	} else if len(report.Written) > 0 {

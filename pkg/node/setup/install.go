@@ -20,7 +20,7 @@ import (
 )
 
 // Install copies corepipe from source to the host, together with its configuration, and with the
-// corestack in the directory of source. It returns the core_pattern for Apply. Without corestack,
+// corestack in the directory of source. It returns the core_pattern for apply. Without corestack,
 // the node handler finds the stack traces.
 //
 // Each version has its own file name. Install changes nothing if the programs and the configuration
@@ -99,16 +99,16 @@ func (s *Settings) copyProgram(name string, p *program) error {
 	return s.writeFileFrom(name, p, 0o755)
 }
 
-// Installed reports whether the program of the pattern is installed on the host.
-func (s *Settings) Installed(pattern string) bool {
+// installed reports whether the program of the pattern is installed on the host.
+func (s *Settings) installed(pattern string) bool {
 	st, err := os.Lstat(filepath.Join(s.Dir, programIn(pattern)))
 	return err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o100 != 0
 }
 
-// Prune removes installed programs, except those of the given patterns and of the active one. The
+// prune removes installed programs, except those of the given patterns and of the active one. The
 // caller also passes the previous pattern, because the kernel may be about to run its program. A
 // running program can be removed: its file exists until it ends.
-func (s *Settings) Prune(patterns ...string) error {
+func (s *Settings) prune(patterns ...string) error {
 	return s.withLock(func() error {
 		active, err := s.read(CorePattern)
 		if err != nil {

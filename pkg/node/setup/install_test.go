@@ -37,7 +37,7 @@ func install(s *Settings, version string) error {
 	if err != nil {
 		return err
 	}
-	before, err := s.Original()
+	before, err := s.original()
 	if err != nil {
 		return err
 	}
@@ -49,10 +49,10 @@ func install(s *Settings, version string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.Apply(Values{CorePattern: pattern, CorePipeLimit: "16", SuidDumpable: "2"}, false); err != nil {
+	if _, err := s.apply(Values{CorePattern: pattern, CorePipeLimit: "16", SuidDumpable: "2"}, false); err != nil {
 		return err
 	}
-	return s.Prune(pattern, old)
+	return s.prune(pattern, old)
 }
 
 func TestUninstallRestoresHost(t *testing.T) {
@@ -61,7 +61,7 @@ func TestUninstallRestoresHost(t *testing.T) {
 	was := tree(t, base)
 	for _, version := range []string{"1", "1", "2", "3"} {
 		must(t, install(s, version))
-		if got := values(t, s); got[CorePipeLimit] != "16" || got[SuidDumpable] != "2" || !s.Installed(got[CorePattern]) {
+		if got := values(t, s); got[CorePipeLimit] != "16" || got[SuidDumpable] != "2" || !s.installed(got[CorePattern]) {
 			t.Fatalf("after the installation: %v", got)
 		}
 	}
@@ -190,7 +190,7 @@ func TestUninstallRestoresHostAfterKills(t *testing.T) {
 		for range 1 + random.IntN(3) {
 			run(fmt.Sprint(random.IntN(3)), time.Duration(random.Int64N(int64(duration)*3/2)))
 		}
-		if got := values(t, s)[CorePattern]; ownerOf(got, s.HostDir, s.Socket) == thisInstallation && !s.Installed(got) {
+		if got := values(t, s)[CorePattern]; ownerOf(got, s.HostDir, s.Socket) == thisInstallation && !s.installed(got) {
 			t.Fatalf("the program of the active pattern %q is missing", got)
 		}
 		if n%3 > 0 {

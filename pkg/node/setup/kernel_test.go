@@ -39,15 +39,15 @@ func runInContainer(operation, dir string) error {
 		Namespaces: osthread.HostNamespaces()}
 	switch operation {
 	case "socket":
-		pattern, err := SocketPattern(s.Socket)
+		pattern, err := socketPattern(s.Socket)
 		if err == nil {
-			_, err = s.Apply(Values{CorePattern: pattern, CorePipeLimit: "16"}, false)
+			_, err = s.apply(Values{CorePattern: pattern, CorePipeLimit: "16"}, false)
 		}
 		return err
 	case "pipe":
 		pattern, err := s.Install("/bin/true", []byte("{}"))
 		if err == nil {
-			_, err = s.Apply(Values{CorePattern: pattern, CorePipeLimit: "16", SuidDumpable: "2"}, false)
+			_, err = s.apply(Values{CorePattern: pattern, CorePipeLimit: "16", SuidDumpable: "2"}, false)
 		}
 		return err
 	case "uninstall":

@@ -34,18 +34,18 @@ const waitTimeout = 10 * time.Second
 func (c *Capturer) captureFromSocket(ctx context.Context, works func()) error {
 	defer c.setCapturing(false)
 	settings := c.settings()
-	supported, err := settings.SupportsSockets()
+	supported, err := settings.supportsSockets()
 	if err != nil {
 		return err
 	}
 	if !supported {
 		return errors.New("--capture=socket requires Linux 6.17 or later: use --capture=pipe")
 	}
-	pattern, err := SocketPattern(c.Socket)
+	pattern, err := socketPattern(c.Socket)
 	if err != nil {
 		return fmt.Errorf("--core-socket: %w", err)
 	}
-	original, err := settings.Original()
+	original, err := settings.original()
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (c *Capturer) captureFromSocket(ctx context.Context, works func()) error {
 	if err != nil {
 		return err
 	}
-	dumps := c.socketCapturer(ctx, original.Handler())
+	dumps := c.socketCapturer(ctx, original.handler())
 	server := &socket.Server{
 		Handle: func(ctx context.Context, crash *socket.Conn) {
 			ctx, cancel := withGrace(ctx, c.Grace)

@@ -34,10 +34,10 @@ type Original struct {
 	Lost bool `json:"lost,omitempty"`
 }
 
-// Handler returns the core_pattern with which dumps are forwarded to the previous core handler. It
-// returns "" if only the kernel can deliver dumps to that handler. Apply replaces such a handler
+// handler returns the core_pattern with which dumps are forwarded to the previous core handler. It
+// returns "" if only the kernel can deliver dumps to that handler. apply replaces such a handler
 // only with force.
-func (o *Original) Handler() string {
+func (o *Original) handler() string {
 	pattern, _ := forward.Equivalent(o.Values[CorePattern])
 	return pattern
 }

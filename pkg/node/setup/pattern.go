@@ -27,8 +27,8 @@ func PipePattern(program string) (string, error) {
 	return checkPattern("|" + program + " " + capture.Specifiers)
 }
 
-// SocketPattern returns the core_pattern for the coredump socket with the given path on the host.
-func SocketPattern(path string) (string, error) {
+// socketPattern returns the core_pattern for the coredump socket with the given path on the host.
+func socketPattern(path string) (string, error) {
 	switch {
 	case !filepath.IsAbs(path) || filepath.Clean(path) != path:
 		return "", fmt.Errorf("path of the socket %q must be absolute and must not contain . or .. elements", path)
@@ -79,9 +79,9 @@ func ownerOf(pattern, dir, socket string) owner {
 	return otherInstallation
 }
 
-// Forbids reports whether a core_pattern disables core dumps, as required by hardening guides (DISA
+// forbids reports whether a core_pattern disables core dumps, as required by hardening guides (DISA
 // STIG and CIS for RHEL: |/bin/false).
-func Forbids(pattern string) bool {
+func forbids(pattern string) bool {
 	if pattern == "" || pattern == "/dev/null" {
 		return true
 	}

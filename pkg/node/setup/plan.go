@@ -108,7 +108,7 @@ func (s *state) merged() Original {
 	return o
 }
 
-// plan describes the steps of Apply or Restore.
+// plan describes the steps of apply or restore.
 type plan struct {
 	original Original
 	save     bool // original must be saved before the changes
@@ -163,10 +163,10 @@ func (s *state) allowed(original string) error {
 	switch {
 	case s.ownerOf(current) == otherInstallation:
 		return fmt.Errorf("%w: kernel.core_pattern is %q: uninstall that one first", ErrOtherInstallation, current)
-	case s.ownerOf(current) == otherProgram && Forbids(current):
+	case s.ownerOf(current) == otherProgram && forbids(current):
 		return fmt.Errorf("%w: kernel.core_pattern is %q, as required by hardening guides (DISA STIG, CIS)",
 			ErrForbidden, current)
-	case Forbids(original):
+	case forbids(original):
 		return fmt.Errorf("%w: kernel.core_pattern was %q before --force-core-pattern replaced it",
 			ErrForbidden, original)
 	}

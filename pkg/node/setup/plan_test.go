@@ -274,7 +274,7 @@ func TestHostThatForbidsDumpsNeedsForce(t *testing.T) {
 		}
 	}
 	for _, pattern := range []string{"core", "|/usr/lib/systemd/systemd-coredump %P", "/false", "|/opt/falsetto", "core.true"} {
-		if Forbids(pattern) {
+		if forbids(pattern) {
 			t.Errorf("%q does not forbid dumps", pattern)
 		}
 	}

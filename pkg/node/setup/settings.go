@@ -44,14 +44,14 @@ type Report struct {
 	Original Original
 	// Written contains the new values of the settings that were changed.
 	Written Values
-	// Replaced is true if Apply has replaced a core_pattern of the host.
+	// Replaced is true if apply has replaced a core_pattern of the host.
 	Replaced bool
-	// Drift contains the settings that another program had changed since the last Apply.
+	// Drift contains the settings that another program had changed since the last apply.
 	Drift []Drift
 }
 
-// Original returns the settings of the host before the installation. It changes nothing.
-func (s *Settings) Original() (Original, error) {
+// original returns the settings of the host before the installation. It changes nothing.
+func (s *Settings) original() (Original, error) {
 	st, err := s.state()
 	if err != nil {
 		return Original{}, err
@@ -60,16 +60,16 @@ func (s *Settings) Original() (Original, error) {
 	return o, nil
 }
 
-// Apply sets the kernel settings to want. Before that, it saves the original settings of the host.
+// apply sets the kernel settings to want. Before that, it saves the original settings of the host.
 // It can be called repeatedly; Drift in the report contains the settings that another program had
 // changed.
 //
 // If force is false and the host forbids dumps, has another installation or has a core handler that
-// only the kernel can reach, Apply returns an error that wraps ErrForbidden, ErrOtherInstallation
-// or ErrSocket. If a host forbids dumps while the settings of this installation are active, Apply
+// only the kernel can reach, apply returns an error that wraps ErrForbidden, ErrOtherInstallation
+// or ErrSocket. If a host forbids dumps while the settings of this installation are active, apply
 // restores the original settings; otherwise it changes nothing. If the kernel rejects a value,
-// Apply returns an error and leaves core_pattern unchanged.
-func (s *Settings) Apply(want Values, force bool) (Report, error) {
+// apply returns an error and leaves core_pattern unchanged.
+func (s *Settings) apply(want Values, force bool) (Report, error) {
 	var report Report
 	if _, err := checkPattern(want[CorePattern]); err != nil {
 		return report, err
@@ -88,7 +88,7 @@ func (s *Settings) Apply(want Values, force bool) (Report, error) {
 		}
 		p, err := st.planApply(want, force)
 		if errors.Is(err, ErrForbidden) && st.ownerOf(st.current[CorePattern]) == thisInstallation { // set with force
-			_, restoreErr := s.restore()
+			_, restoreErr := s.writeOriginal()
 			return errors.Join(err, restoreErr)
 		}
 		if err != nil {
@@ -108,21 +108,22 @@ func (s *Settings) Apply(want Values, force bool) (Report, error) {
 	return report, err
 }
 
-// Restore restores the original settings, except those that another program has changed, and
+// restore restores the original settings, except those that another program has changed, and
 // deletes the saved copy. It does nothing if this installation has set none.
-func (s *Settings) Restore() (Report, error) {
+func (s *Settings) restore() (Report, error) {
 	var report Report
 	if _, err := os.Stat(s.Dir); errors.Is(err, fs.ErrNotExist) {
-		return s.restore() // core_pattern can still be that of this installation
+		return s.writeOriginal() // core_pattern can still be that of this installation
 	}
 	err := s.withLock(func() (err error) {
-		report, err = s.restore()
+		report, err = s.writeOriginal()
 		return err
 	})
 	return report, err
 }
 
-func (s *Settings) restore() (Report, error) {
+// writeOriginal is restore without the lock.
+func (s *Settings) writeOriginal() (Report, error) {
 	st, err := s.state()
 	if err != nil {
 		return Report{}, err
@@ -138,7 +139,7 @@ func (s *Settings) restore() (Report, error) {
 	if errors.Is(err, errSetSocket) {
 		// The pattern is the last value to be written. Only a container with more privileges can
 		// set a socket.
-		if pattern := report.Original.Handler(); pattern != "" {
+		if pattern := report.Original.handler(); pattern != "" {
 			err = s.set(CorePattern, pattern)
 			report.Written[CorePattern] = pattern
 		}

@@ -106,7 +106,7 @@ func TestInvalidOriginalFileCountsAsLost(t *testing.T) {
 		s := newSettings(t, before)
 		must(t, install(s, "1"))
 		must(t, os.WriteFile(filepath.Join(s.Dir, OriginalFile), []byte(content), 0o600))
-		o, err := s.Original()
+		o, err := s.original()
 		if err != nil || !o.Lost || o.Values[CorePattern] != "core" {
 			t.Errorf("Original of %q = %v, %v; want Lost and the pattern core", content, o, err)
 		}
@@ -130,7 +130,7 @@ func TestUnusablePathsAreRefused(t *testing.T) {
 		t.Errorf("Install = a pattern of %d bytes, %v; want %d bytes", len(pattern), err, corename.MaxPattern)
 	}
 	for _, path := range []string{"core.sock", "/run/../core.sock", "/run/a b", "/run/%p", "/" + strings.Repeat("s", 107), "/run//x"} {
-		if _, err := SocketPattern(path); err == nil {
+		if _, err := socketPattern(path); err == nil {
 			t.Errorf("%q is accepted", path)
 		}
 	}
@@ -138,9 +138,9 @@ func TestUnusablePathsAreRefused(t *testing.T) {
 
 func TestPatternOfFormerSocketIsRestored(t *testing.T) {
 	s := newSettings(t, before)
-	pattern, err := SocketPattern(s.Socket)
+	pattern, err := socketPattern(s.Socket)
 	must(t, err)
-	_, err = s.Apply(Values{CorePattern: pattern}, false)
+	_, err = s.apply(Values{CorePattern: pattern}, false)
 	must(t, err)
 	s.Socket = "/run/other.sock"
 	if _, err := s.Uninstall(); err != nil {
@@ -153,7 +153,7 @@ func TestPatternOfFormerSocketIsRestored(t *testing.T) {
 
 func TestForeignPatternIsNotApplied(t *testing.T) {
 	s := newSettings(t, before)
-	if _, err := s.Apply(Values{CorePattern: "/cores/core"}, true); err == nil {
+	if _, err := s.apply(Values{CorePattern: "/cores/core"}, true); err == nil {
 		t.Error("applied a pattern that cannot be distinguished from one of the host")
 	}
 }

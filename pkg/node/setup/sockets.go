@@ -13,13 +13,13 @@ import (
 	"strings"
 )
 
-// SupportsSockets reports whether the kernel supports core dump sockets with a request before each
+// supportsSockets reports whether the kernel supports core dump sockets with a request before each
 // dump (a pattern with @@, Linux 6.17).
 //
 // It uses /proc/sys/kernel/core_modes if that exists, and otherwise the release of the kernel. To
 // write a pattern and read it back would not help: older kernels accept @@/path as a relative file
 // name, and 6.16.8 and 6.17 accept patterns that they cannot use.
-func (s *Settings) SupportsSockets() (bool, error) {
+func (s *Settings) supportsSockets() (bool, error) {
 	modes, err := os.ReadFile(filepath.Join(s.ProcSys, "kernel/core_modes"))
 	if err == nil {
 		return slices.Contains(strings.Fields(string(modes)), "socket"), nil

@@ -25,7 +25,7 @@ func TestSupportsSockets(t *testing.T) {
 		if c.modes != "" {
 			set(t, s, "kernel/core_modes", c.modes)
 		}
-		if got, err := s.SupportsSockets(); err != nil || got != c.expected {
+		if got, err := s.supportsSockets(); err != nil || got != c.expected {
 			t.Errorf("%+v: SupportsSockets = %v, %v; want %v", c, got, err, c.expected)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // removes the directory unless it contains other files. It can be repeated, also after it was
 // killed. It does nothing if nothing is installed.
 func (s *Settings) Uninstall() (Report, error) {
-	report, err := s.Restore()
+	report, err := s.restore()
 	if err != nil {
 		return report, err
 	}

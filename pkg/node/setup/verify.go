@@ -113,7 +113,7 @@ func (v *corepipeVerifier) restore(applied Report) error {
 	if applied.Original.Lost {
 		return nil
 	}
-	_, err := v.settings.Restore()
+	_, err := v.settings.restore()
 	return err
 }
 

@@ -43,12 +43,12 @@ func TestP10_LinksAreNotFollowed(t *testing.T) {
 			must(t, os.Symlink(to, filepath.Join(path, link)))
 		}
 		for _, pattern := range []string{"/data/out/core", "/data/in/core", "/data/root/data/core", "/data/self/core"} {
-			if _, err := copyAs(t, c, root, core, pattern, osthread.Credentials{}); ReasonOf(err) != "refused" {
+			if _, err := copyAs(t, c, root, core, pattern, osthread.Credentials{}); reasonOf(err) != "refused" {
 				t.Errorf("copy to %s = %v, want the reason refused", pattern, err)
 			}
 		}
 		for _, pattern := range []string{"/data/file", "/data/dangling"} {
-			if _, err := copyAs(t, c, root, core, pattern, osthread.Credentials{}); ReasonOf(err) != "exists" {
+			if _, err := copyAs(t, c, root, core, pattern, osthread.Credentials{}); reasonOf(err) != "exists" {
 				t.Errorf("copy to %s = %v, want the reason exists", pattern, err)
 			}
 		}
@@ -70,14 +70,14 @@ func TestP10_ExistingFilesAreNotModified(t *testing.T) {
 		must(t, os.Mkdir(filepath.Join(data, "dir"), 0o777))
 		must(t, os.WriteFile(filepath.Join(data, "file"), []byte("mine"), 0o666))
 		for _, name := range []string{"fifo", "null", "dir", "file"} {
-			if _, err := copyOnce(t, c, root, core, "/data/"+name); ReasonOf(err) != "exists" {
+			if _, err := copyOnce(t, c, root, core, "/data/"+name); reasonOf(err) != "exists" {
 				t.Errorf("copy to %s = %v, want the reason exists", name, err)
 			}
 			if name == "dir" {
 				continue
 			}
 			// As a component of the path. Opening a FIFO would block.
-			if _, err := copyOnce(t, c, root, core, "/data/"+name+"/core"); ReasonOf(err) != "refused" {
+			if _, err := copyOnce(t, c, root, core, "/data/"+name+"/core"); reasonOf(err) != "refused" {
 				t.Errorf("copy below %s = %v, want the reason refused", name, err)
 			}
 		}
@@ -129,7 +129,7 @@ func TestP10_DirectoryReplacedByLinkIsNotFollowed(t *testing.T) {
 		switch _, err := copyAs(t, c, root, small, fmt.Sprintf("/data/a/sub/core-%d", i), osthread.Credentials{}); {
 		case err == nil:
 			copied++
-		case ReasonOf(err) == "refused":
+		case reasonOf(err) == "refused":
 			refused++
 		default:
 			t.Fatalf("copy = %v, want success or the reason refused", err)
@@ -190,7 +190,7 @@ func TestP10_ContainerMountsAreRespected(t *testing.T) {
 		}
 		root = openRoot(t, path)
 		for _, pattern := range []string{"/proc1/core", "/proc1/self/core", "/sys1/core", "/tmp/core"} {
-			if _, err := copyOnce(t, c, root, core, pattern); ReasonOf(err) != "refused" {
+			if _, err := copyOnce(t, c, root, core, pattern); reasonOf(err) != "refused" {
 				t.Errorf("copy to %s = %v, want the reason refused", pattern, err)
 			}
 		}
@@ -219,7 +219,7 @@ func TestP10_ContainerMountsAreRespected(t *testing.T) {
 				_, err = target.Write(t.Context(), core)
 			}
 		}
-		if ReasonOf(err) != "no-space" {
+		if reasonOf(err) != "no-space" {
 			t.Errorf("a full volume: %v", err)
 		}
 	})
@@ -248,7 +248,7 @@ func TestP10_HangingFileSystemIsAbandoned(t *testing.T) {
 				}
 				cancel()
 			}()
-			if _, err := c.Prepare(ctx, int(root.Fd()), "/data/sub/core", &crash, "web-0", osthread.Credentials{}); ReasonOf(err) != "hung" {
+			if _, err := c.Prepare(ctx, int(root.Fd()), "/data/sub/core", &crash, "web-0", osthread.Credentials{}); reasonOf(err) != "hung" {
 				t.Errorf("Prepare = %v, want the reason hung", err)
 			}
 		}
@@ -257,7 +257,7 @@ func TestP10_HangingFileSystemIsAbandoned(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if _, err := c.Prepare(ctx, int(root.Fd()), "/other/core", &crash, "web-0", owner); ReasonOf(err) != "busy" {
+		if _, err := c.Prepare(ctx, int(root.Fd()), "/other/core", &crash, "web-0", owner); reasonOf(err) != "busy" {
 			t.Errorf("while all slots are in use: %v", err)
 		}
 		// Closing the connection ends all operations.

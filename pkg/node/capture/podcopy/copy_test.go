@@ -176,7 +176,7 @@ func TestP12_ProcessStaysUndumpableAfterCopy(t *testing.T) {
 func TestP12_DumpOfPrivilegedProcessIsNotCopied(t *testing.T) {
 	c := newCopier(t)
 	_, root := container(t)
-	if _, err := c.Prepare(t.Context(), int(root.Fd()), "/data/core", &spool.Meta{Dumpable: 2}, "web-0", owner); ReasonOf(err) != "refused" {
+	if _, err := c.Prepare(t.Context(), int(root.Fd()), "/data/core", &spool.Meta{Dumpable: 2}, "web-0", owner); reasonOf(err) != "refused" {
 		t.Errorf("Prepare = %v, want the reason refused", err)
 	}
 }
@@ -186,12 +186,12 @@ func TestLimitsAreEnforced(t *testing.T) {
 	path, root := container(t)
 	core, b := createCore(t)
 	c.limits.MaxSize = int64(len(b)) - 1
-	if _, err := copyOnce(t, c, root, core, "/data/core"); ReasonOf(err) != "too-large" {
+	if _, err := copyOnce(t, c, root, core, "/data/core"); reasonOf(err) != "too-large" {
 		t.Errorf("copy = %v, want the reason too-large", err)
 	}
 	c.limits.MaxSize++
 	c.limits.FreePercent = 100
-	if _, err := copyOnce(t, c, root, core, "/data/core"); ReasonOf(err) != "no-space" {
+	if _, err := copyOnce(t, c, root, core, "/data/core"); reasonOf(err) != "no-space" {
 		t.Errorf("copy = %v, want the reason no-space", err)
 	}
 	c.limits.FreePercent = 0
@@ -199,7 +199,7 @@ func TestLimitsAreEnforced(t *testing.T) {
 	target, err := c.Prepare(ctx, int(root.Fd()), "/data/core", &crash, "web-0", owner)
 	must(t, err)
 	cancel()
-	if _, err := target.Write(ctx, core); ReasonOf(err) != "deadline" {
+	if _, err := target.Write(ctx, core); reasonOf(err) != "deadline" {
 		t.Errorf("Write = %v, want the reason deadline", err)
 	}
 	if names := list(t, filepath.Join(path, "data")); len(names) != 0 {
@@ -217,7 +217,7 @@ func TestIncompleteCopyIsRemoved(t *testing.T) {
 		c.sync = func(*os.File) error { return unix.ENOSPC }
 		path, root := container(t)
 		core, _ := createCore(t)
-		if _, err := copyOnce(t, c, root, core, "/data/core"); ReasonOf(err) != "no-space" {
+		if _, err := copyOnce(t, c, root, core, "/data/core"); reasonOf(err) != "no-space" {
 			t.Errorf("copy = %v, want the reason no-space", err)
 		}
 		if names := list(t, filepath.Join(path, "data")); len(names) != 0 {

@@ -24,7 +24,7 @@ const (
 	ReasonFailed      = "failed"
 )
 
-// Reasons contains all results of ReasonOf.
+// Reasons contains all results of reasonOf.
 var Reasons = []string{ReasonRefused, ReasonBusy, ReasonHung, ReasonNoSpace, ReasonTooLarge, ReasonExists, ReasonDeadline, ReasonInterrupted, ReasonFailed}
 
 // failure is an error with its reason. The text is short and printable.
@@ -48,8 +48,8 @@ var (
 	ErrInterrupted = fail(ReasonInterrupted, "the node handler restarted during the copy, or could not identify the pod in time")
 )
 
-// ReasonOf returns the reason for an error.
-func ReasonOf(err error) string {
+// reasonOf returns the reason for an error.
+func reasonOf(err error) string {
 	var known *failure
 	switch {
 	case errors.As(err, &known):

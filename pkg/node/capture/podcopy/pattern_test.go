@@ -39,7 +39,7 @@ func TestInvalidPatternIsRefused(t *testing.T) {
 		"/data/%z", "/data/%", "/data/core%P", "/data/%F", "/%h/core", "/proc/1/core", "/proc/core", "/sys/core", "/dev/shm/core", "/data/co\x00re", "/data/\x1b[31m", "/dätä/core",
 		"/" + strings.Repeat("x", 256), strings.Repeat("/x", 300), "/data/...",
 	} {
-		if _, _, err := expand(pattern, &crash, "web-0"); err == nil || ReasonOf(err) != "refused" {
+		if _, _, err := expand(pattern, &crash, "web-0"); err == nil || reasonOf(err) != "refused" {
 			t.Errorf("expand(%q) = %v, want the reason refused", pattern, err)
 		}
 	}
@@ -72,7 +72,7 @@ func FuzzPattern(f *testing.F) {
 			}
 			return
 		}
-		if ReasonOf(err) != "refused" || !printable(err.Error()) || len(err.Error()) > 700 {
+		if reasonOf(err) != "refused" || !printable(err.Error()) || len(err.Error()) > 700 {
 			t.Fatalf("expand = %q, want the reason refused, in at most 700 printable bytes", err)
 		}
 	})

@@ -27,7 +27,7 @@ func ResultOf(path string, err error) Result {
 	if err == nil {
 		return Result{Path: path}
 	}
-	return Result{Path: path, Reason: ReasonOf(err), Problem: err.Error()}
+	return Result{Path: path, Reason: reasonOf(err), Problem: err.Error()}
 }
 
 // Encode returns the result as JSON.

@@ -66,7 +66,7 @@ func FuzzDecodeContainer(f *testing.F) {
 		Annotations: map[string]string{"c": "d"}, Owner: &v1alpha1.OwnerReference{Kind: "K"},
 		Node: Node{"n1", "prod"}, LogPath: "/var/log/pods/x", Verified: true, Sources: []Source{FromAPI},
 	}
-	data, err := full.Encode()
+	data, err := full.encode()
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func FuzzDecodeContainer(f *testing.F) {
 			return
 		}
 		must(t, w.check())
-		again, err := w.Encode()
+		again, err := w.encode()
 		if err != nil {
 			t.Skip() // escaped characters make it too large
 		}

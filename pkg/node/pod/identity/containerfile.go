@@ -16,7 +16,7 @@ const maxIdentityFile = 1 << 20
 
 // Save writes identity.json to the entry of a dump.
 func (c Container) Save(e *spool.Entry) error {
-	data, err := c.Encode()
+	data, err := c.encode()
 	if err != nil {
 		return err
 	}
@@ -34,8 +34,8 @@ func (c Container) SavePartial(e *spool.Entry) error {
 	return c.Save(e)
 }
 
-// Encode returns the content of identity.json.
-func (c Container) Encode() ([]byte, error) {
+// encode returns the content of identity.json.
+func (c Container) encode() ([]byte, error) {
 	data, err := json.Marshal(c)
 	if err == nil {
 		err = checkSize(data)

@@ -29,7 +29,7 @@ func TestLongAnnotationsDoNotDisplaceOtherSettings(t *testing.T) {
 		if applies := pod.Names(admission.KeyHelpers) != nil; applies != valid || (len(d.Invalid) == 0) != valid {
 			t.Errorf("%d bytes of helpers apply: %t, with the problems %v; want valid: %t", len(helpers), applies, d.Invalid, valid)
 		}
-		if _, err := (Container{Annotations: kept, NamespaceAnnotations: kept}).Encode(); err != nil {
+		if _, err := (Container{Annotations: kept, NamespaceAnnotations: kept}).encode(); err != nil {
 			t.Errorf("Encode = %v, want that the settings can be saved", err)
 		}
 	}

@@ -48,7 +48,7 @@ func TestLogOfDockerIsReadLikeALogOfTheCRI(t *testing.T) {
 		want += "2026-01-02T03:04:05.1Z stderr " + text + "\n"
 	}
 	if got := tail(t, l, crashed); got != want {
-		t.Errorf("Tail ends with %q, want the four lines of both files in the format of the CRI", got[max(0, len(got)-300):])
+		t.Errorf("tail ends with %q, want the four lines of both files in the format of the CRI", got[max(0, len(got)-300):])
 	}
 	trace, err := l.FatalTrace(t.Context(), cid, crashed, time.Date(2026, 1, 2, 3, 4, 6, 0, time.UTC))
 	if err != nil || trace == nil || trace.Error != "KeyError" || trace.Frames[0].Function != "total" {
@@ -73,7 +73,7 @@ func TestP10_NoLinkIsFollowedToALogOfDocker(t *testing.T) {
 	must(t, os.WriteFile(victim, []byte(dockerLines(t, "secret\n")), 0o640))
 	must(t, os.Symlink("../victim-json.log", name))
 	must(t, os.Symlink(victim, filepath.Join(l.Root, "team_web-0_u1/app/0.log")))
-	if got, err := l.Tail(cid, crashed); len(got) > 0 || err == nil {
-		t.Errorf("Tail = %q, %v; want an error, and nothing of the other container", got, err)
+	if got, err := l.tail(cid, crashed); len(got) > 0 || err == nil {
+		t.Errorf("tail = %q, %v; want an error, and nothing of the other container", got, err)
 	}
 }

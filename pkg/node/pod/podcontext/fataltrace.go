@@ -29,7 +29,7 @@ const (
 )
 
 // FatalTrace returns the error with which the program of a container ended at a time. It returns
-// nil if there is none, or if Tail would not read the log. It needs constant memory, and returns an
+// nil if there is none, or if tail would not read the log. It needs constant memory, and returns an
 // error soon after ctx has ended.
 func (l Logs) FatalTrace(ctx context.Context, id cgroup.ID, c identity.Container, exit time.Time) (*logtrace.Trace, error) {
 	log, err := l.locate(id, c)

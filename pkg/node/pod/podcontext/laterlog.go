@@ -14,7 +14,7 @@ import (
 	"example.io/coredump/pkg/stacktrace/logline"
 )
 
-// Extend reads a log again, and returns an earlier result of Tail with the line
+// Extend reads a log again, and returns an earlier result of tail with the line
 // lastwords.AfterCrash and the first lines since. These have a fifth of the limits for themselves,
 // so they displace nothing. The process crashed at crash, and ended at about end.
 //
@@ -28,7 +28,7 @@ func (l Logs) Extend(id cgroup.ID, c identity.Container, saved []byte, crash, en
 	if dated := logline.Parse(before); len(dated) > 0 {
 		lastSaved = dated[len(dated)-1].Time
 	}
-	current, _ := l.readLines(id, c) // the pod can be gone, and Tail has reported other errors
+	current, _ := l.readLines(id, c) // the pod can be gone, and tail has reported other errors
 	known, added := splitAfter(current, lastSaved)
 	if continues := len(known) > 0 || len(saved) == 0; continues {
 		later = added

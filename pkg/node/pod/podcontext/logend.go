@@ -20,14 +20,14 @@ const minPart = 1 << 10
 // ErrLogRemoved means that the log of a run is missing, while those of other runs exist.
 var ErrLogRemoved = errors.New("the kubelet has removed the log")
 
-// End is like Tail, but returns up to lastwords.Window bytes in any number of lines. It also
-// returns nothing if Lines is 0. Unlike Tail, it can return ErrLogRemoved.
+// End is like tail, but returns up to lastwords.Window bytes in any number of lines. It also
+// returns nothing if Lines is 0. Unlike tail, it can return ErrLogRemoved.
 func (l Logs) End(id cgroup.ID, c identity.Container) ([]byte, error) {
 	l.Bytes = min(l.Bytes, lastwords.Window)
 	if l.Lines > 0 {
 		l.Lines = l.Bytes
 	}
-	return l.tail(id, c)
+	return l.readTail(id, c)
 }
 
 // Shorten returns a copy of the last lines of a result of End, at most v1alpha1.MaxLogBytes. If the

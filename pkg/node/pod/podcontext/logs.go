@@ -26,31 +26,31 @@ const omitted = "(lines omitted)\n"
 // <namespace>_<pod>_<uid>/<container>/<restarts>.log, and their format that of the CRI. Tenants
 // control the content.
 type Logs struct {
-	// Root is the directory of the logs in the file system of this program. If it is empty, Tail
-	// returns nothing. On the host, the path is kubeletLogs.
+	// Root is the directory of the logs in the file system of this program. If it is empty, no
+	// log is read. On the host, the path is kubeletLogs.
 	Root string
 	// Docker is the directory of the containers of Docker. If it is not empty, the logs are read
 	// there; see docker.go.
 	Docker string
-	// Lines and Bytes limit the result of Tail.
+	// Lines and Bytes limit the log in a crash context.
 	Lines, Bytes int
 }
 
 // Enabled reports whether any log is read.
 func (l Logs) Enabled() bool { return l.Root != "" && l.Lines > 0 && l.Bytes > 0 }
 
-// Tail returns the last lines of the log of a container. Each line starts with its time and stream.
-// Tail returns nothing if there is no log. It does not follow links.
-func (l Logs) Tail(id cgroup.ID, c identity.Container) ([]byte, error) {
-	log, err := l.tail(id, c)
+// tail returns the last lines of the log of a container. Each line starts with its time and stream.
+// It returns nothing if there is no log. It does not follow links.
+func (l Logs) tail(id cgroup.ID, c identity.Container) ([]byte, error) {
+	log, err := l.readTail(id, c)
 	if errors.Is(err, ErrLogRemoved) {
 		return nil, nil
 	}
 	return log, err
 }
 
-// tail is like Tail, but can return ErrLogRemoved.
-func (l Logs) tail(id cgroup.ID, c identity.Container) ([]byte, error) {
+// readTail is like tail, but can return ErrLogRemoved.
+func (l Logs) readTail(id cgroup.ID, c identity.Container) ([]byte, error) {
 	lines, err := l.readLines(id, c)
 	if len(lines) == 0 {
 		return nil, err

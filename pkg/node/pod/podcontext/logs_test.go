@@ -36,7 +36,7 @@ func newLogs(t *testing.T, files map[string]string) (Logs, identity.Container) {
 
 func tail(t *testing.T, l Logs, c identity.Container) string {
 	t.Helper()
-	data, err := l.Tail(cid, c)
+	data, err := l.tail(cid, c)
 	must(t, err)
 	return string(data)
 }
@@ -56,7 +56,7 @@ func TestTailReturnsTheLastLines(t *testing.T) {
 	for _, path := range []string{"", "/elsewhere/0.log"} {
 		c.LogPath = path
 		if got := tail(t, l, c); !strings.Contains(got, "after the restart") {
-			t.Errorf("Tail = %.100q, want the log of the latest restart", got)
+			t.Errorf("tail = %.100q, want the log of the latest restart", got)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestTailIncludesRotatedLog(t *testing.T) {
 		"0.log.20260102-040405.gz": "\x1f\x8b", "0.log.20260102-050405.tmp": "x",
 	})
 	if got := tail(t, l, c); got != "2026-01-02T03:04:05.000000002Z stdout two\n2026-01-02T03:04:05.000000003Z stdout three\n" {
-		t.Errorf("Tail = %q, want the lines two and three, from the newest rotated log and the current one", got)
+		t.Errorf("tail = %q, want the lines two and three, from the newest rotated log and the current one", got)
 	}
 }
 
@@ -99,21 +99,21 @@ func TestTailReadsOnlyTheEndOfLargeLogs(t *testing.T) {
 func TestMissingLogIsNoError(t *testing.T) {
 	l, c := newLogs(t, nil)
 	if got := tail(t, l, c); got != "" {
-		t.Errorf("Tail of a missing file = %q, want nothing", got)
+		t.Errorf("tail of a missing file = %q, want nothing", got)
 	}
 	c.LogPath = ""
 	for _, l := range []Logs{l, {}, {Root: l.Root}} {
 		if got := tail(t, l, c); got != "" {
-			t.Errorf("Tail without a path = %q, want nothing", got)
+			t.Errorf("tail without a path = %q, want nothing", got)
 		}
 	}
 	c.Container = ""
 	if got := tail(t, l, c); got != "" {
-		t.Errorf("Tail without a container = %q, want nothing", got)
+		t.Errorf("tail without a container = %q, want nothing", got)
 	}
 }
 
-// Tail does not follow links, does not block on a FIFO, and does not read other directories.
+// tail does not follow links, does not block on a FIFO, and does not read other directories.
 func TestP10_TailReadsOnlyRegularFilesBelowTheRoot(t *testing.T) {
 	outside := filepath.Join(t.TempDir(), "shadow")
 	must(t, os.WriteFile(outside, []byte(line(1, "secret")), 0o644))
@@ -145,8 +145,8 @@ func TestP10_TailReadsOnlyRegularFilesBelowTheRoot(t *testing.T) {
 		must(t, create(filepath.Join(l.Root, "team_web-0_u1", "app", "0.log")))
 		for _, path := range []string{c.LogPath, ""} {
 			c.LogPath = path
-			if got, _ := l.Tail(cid, c); len(got) != 0 {
-				t.Errorf("%s: Tail = %q, want nothing", name, got)
+			if got, _ := l.tail(cid, c); len(got) != 0 {
+				t.Errorf("%s: tail = %q, want nothing", name, got)
 			}
 		}
 	}
@@ -154,8 +154,8 @@ func TestP10_TailReadsOnlyRegularFilesBelowTheRoot(t *testing.T) {
 	for _, path := range []string{"/../../" + outside, "/../" + filepath.Base(filepath.Dir(outside)) + "/shadow",
 		"//" + outside, "/x\x00y", "/", "/.", "/.."} {
 		c.LogPath = kubeletLogs + path
-		if got, _ := l.Tail(cid, c); len(got) != 0 {
-			t.Errorf("Tail of %q = %q, want nothing", path, got)
+		if got, _ := l.tail(cid, c); len(got) != 0 {
+			t.Errorf("tail of %q = %q, want nothing", path, got)
 		}
 	}
 }

@@ -100,7 +100,7 @@ func (g *Gatherer) Gather(ctx context.Context, id cgroup.ID, c identity.Containe
 	add(contextarchive.PodFile, data, err)
 	data, err = g.containerJSON(ctx, id, c, pod)
 	add(contextarchive.ContainerFile, data, err)
-	data, err = g.Logs.Tail(id, c)
+	data, err = g.Logs.tail(id, c)
 	add(contextarchive.LogFile, data, err)
 	return files, errors.Join(failed...)
 }

@@ -29,7 +29,7 @@ func TestLastingProblemsAreRepeatedEvery15Minutes(t *testing.T) {
 		for range 60 {
 			r.SettingsRefused(t.Context(), "refused")
 			r.RuntimeMissing(t.Context(), "missing")
-			r.SpoolFull(t.Context(), "full")
+			r.spoolFull(t.Context(), "full")
 			r.StoreUnavailable(t.Context(), "unavailable")
 			r.OtherHandler(t.Context(), "|/bin/false")
 			r.FileQuarantined("/var/coredump/.aside", "unidentified")

@@ -71,7 +71,7 @@ func TestNodeProblemsCreateNodeEvents(t *testing.T) {
 	for range 10 {
 		r.SettingsRestored(t.Context(), "core_pattern", `core_pattern was "core"`)
 		r.SettingsRefused(t.Context(), `core_pattern is "|/bin/false"`)
-		r.SpoolFull(t.Context(), "10 GiB of 10 GiB are used")
+		r.spoolFull(t.Context(), "10 GiB of 10 GiB are used")
 		r.StoreUnavailable(t.Context(), "connection refused\x1b[31m")
 	}
 	got := events.take()
@@ -110,7 +110,7 @@ func TestEventsAreSentToAPIServer(t *testing.T) {
 	failed := value(t, `events_total{reason="CoreDumpSpoolFull",result="failed"}`)
 	for i, report := range []func(){
 		func() { r.CaptureEnded(ctx, newTestCrash(), admission.Counts{}) },
-		func() { r.SpoolFull(ctx, "full") },
+		func() { r.spoolFull(ctx, "full") },
 	} {
 		report()
 		e := <-created

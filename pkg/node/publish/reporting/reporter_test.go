@@ -250,7 +250,7 @@ func TestEachProblemOfASettingHasItsOwnSeries(t *testing.T) {
 func TestReporterWorksWithoutKubernetes(t *testing.T) {
 	r := New(nil, "node-1")
 	r.CaptureEnded(t.Context(), newTestCrash(), admission.Counts{})
-	r.SpoolFull(t.Context(), "full")
+	r.spoolFull(t.Context(), "full")
 	r.Forwarded(t.Context(), "pipe", ForwardedHost)
 	r.CaptureFailed(t.Context(), "socket", errors.New("broken"))
 	if value(t, `forwarded_total{reason="host"}`) < 1 || value(t, `captures_total{mode="socket",result="failed"}`) < 1 {

@@ -75,7 +75,7 @@ func (m SpoolMonitor) RecoverUnsafe(ctx context.Context, recovered func()) {
 			err = errors.Join(err, failed)
 		}
 		if dumps > 0 || len(paths) > 0 && err == nil {
-			m.Reporter.SpoolReplaced(ctx, m.Spool.Path(), dumps)
+			m.Reporter.spoolReplaced(ctx, m.Spool.Path(), dumps)
 			recovered()
 		}
 		if err != nil && !errors.Is(err, spool.ErrWriting) {
@@ -99,7 +99,7 @@ func (m SpoolMonitor) countLosses(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.Reporter.DumpsLost(ctx, lost)
+	m.Reporter.dumpsLost(ctx, lost)
 	skipped, err := m.Spool.ResetSkipped()
 	if err != nil {
 		return err
@@ -128,7 +128,7 @@ func (m SpoolMonitor) updateUsage(ctx context.Context) error {
 	spoolBytes.Set(float64(usage.Bytes))
 	spoolFreeBytes.Set(float64(free.Bytes))
 	if full := !free.Entry || free.Bytes < capture.MinSpace; full && !m.NoCopies {
-		m.Reporter.SpoolFull(ctx, fmt.Sprintf("--min-free and --spool-size leave %s for dumps; %d dumps (%s) wait for their upload in %s",
+		m.Reporter.spoolFull(ctx, fmt.Sprintf("--min-free and --spool-size leave %s for dumps; %d dumps (%s) wait for their upload in %s",
 			bytesize.Phrase(free.Bytes), usage.Entries, bytesize.Phrase(usage.Bytes), m.Spool.Path()))
 	}
 	return nil
