@@ -95,7 +95,8 @@ func TestRulesOfTheNode(t *testing.T) {
 		{"cmd/nodehandler/importer", "pkg/node/pipeline", false},
 		{"cmd/nodehandler/app", "pkg/node/pipeline", true},
 	} {
-		broken := slices.ContainsFunc(rules, func(r rule) bool { return r.violation(c.pkg, []string{module + c.imported}) != "" })
+		imported := []string{module + c.imported}
+		broken := slices.ContainsFunc(rules, func(r rule) bool { return r.violation(c.pkg, imported) != "" })
 		if broken == c.allowed {
 			t.Errorf("%s may import %s: %t, want %t", c.pkg, c.imported, !broken, c.allowed)
 		}

@@ -84,5 +84,4 @@
 //	a core for which the disk has no space    capture/direct.go, pipeline/direct.go
 //	how tenants share captures and snapshots  pod/admission/admitter.go, spool/share.go
 //	a counter of crashes                      CaptureEnded in publish/reporting
-//	how often a loop writes a record or log   publish/pace/pace.go
 package node

@@ -65,8 +65,8 @@ func (o fileOwner) OptedOut() bool { return o.node.settings.OptedOut(o.container
 func (o fileOwner) ReportRemoved(ctx context.Context, file string) {
 	invalid := o.node.settings.Unreported(o.container.ClaimedPod())
 	// The other settings do not apply to files.
-	invalid = slices.DeleteFunc(invalid, func(i admission.InvalidSetting) bool { return i.Key != admission.KeyCapture })
-	o.node.reporter.FileOptedOut(ctx, o.container, file, invalid)
+	isOther := func(i admission.InvalidSetting) bool { return i.Key != admission.KeyCapture }
+	o.node.reporter.FileOptedOut(ctx, o.container, file, slices.DeleteFunc(invalid, isOther))
 }
 
 func (o fileOwner) ReportEmpty(ctx context.Context, file string, written time.Time) {

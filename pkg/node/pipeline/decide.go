@@ -43,7 +43,8 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	pod.SettingsUnknown = errors.Is(s.identityErr, identity.ErrUnavailable)
 	pod.ForbidsCores = crash.Meta.ForbidsCores
 	pod.Container = crashedContainer(&crash.Meta, s.container)
-	pod.Spare = crash.Meta.Snapshot && h.opts.Exits != nil && podrequest.IsStanding(pod.Annotations[coredump.SnapshotAnnotation])
+	pod.Spare = crash.Meta.Snapshot && h.opts.Exits != nil &&
+		podrequest.IsStanding(pod.Annotations[coredump.SnapshotAnnotation])
 	// Without the mark, as on a full disk, the dump counts as captured without a decision.
 	unmarked := pod.Unconfirmed && h.markProvisional(crash.Entry, pod) != nil
 	s.decision = h.opts.Admitter.Admit(pod)

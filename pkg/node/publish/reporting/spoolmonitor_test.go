@@ -20,7 +20,9 @@ func TestCrashesThatTheKernelDroppedAreInTheMetricOnce(t *testing.T) {
 	required.NoError(t, err)
 	defer s.Close()
 	r, _ := newReporter()
-	m := SpoolMonitor{Spool: s, Admitter: admission.New(admission.Config{}), Copier: podcopy.New(podcopy.Limits{}), Reporter: r}
+	m := SpoolMonitor{
+		Spool: s, Admitter: admission.New(admission.Config{}), Copier: podcopy.New(podcopy.Limits{}), Reporter: r,
+	}
 	before, err := testutil.GetCounterMetricValue(kernelDropped)
 	required.NoError(t, err)
 	required.NoError(t, s.CountSkipped(3))
