@@ -47,7 +47,7 @@ type namespaceCache struct {
 type withoutCrashKey struct{}
 
 // WithoutCrash returns a context for requests for which no crash waits. An outage of kube-apiserver
-// during these requests is not reported; see Kubernetes.ReportTo.
+// during these requests is not reported; see KubernetesOptions.Report.
 func WithoutCrash(ctx context.Context) context.Context {
 	return context.WithValue(ctx, withoutCrashKey{}, true)
 }
