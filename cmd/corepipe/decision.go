@@ -59,7 +59,7 @@ func (c *invocation) send(s *spool.Spool, request *ipc.Request) (*capture.Decisi
 	return ipc.Ask(s.SocketPath(), request, time.Duration(wait))
 }
 
-// nodeHandler implements capture.NodeHandler and capture.Uploader.
+// nodeHandler implements capture.NodeHandler.
 type nodeHandler struct{ *ipc.Conn }
 
 func (n nodeHandler) Opened(files []corestack.File) {

@@ -15,12 +15,12 @@
 //
 // The rule determines which crashes share a group. Its first version is frozen in package
 // firstrule. Five further packages use the results: crashgroup counts the crashes of each group,
-// crashversion relates them to versions, crashloop finds the beginning of a loop, table defines the
-// columns of lists, and memory explains the memory usage before an OOM kill. Package lastwords
-// chooses the lines of a log that say why, and the class of their error. Package podexit explains
-// an exit from what Kubernetes knows about it, and crashrun orders the failures of one run. Package
-// optout reads whether a pod may be recorded, emptydir finds the directory from which its dumps are
-// collected, and javaoptions reads the heap limit of Java in its spec.
+// crashversion finds the version that introduced a bug, crashloop finds the beginning of a loop,
+// table defines the columns of lists, and memory explains the memory usage before an OOM kill.
+// Package lastwords chooses the lines of a log that say why, and the class of their error. Package
+// podexit explains an exit from what Kubernetes knows about it, and crashrun orders the failures of
+// one run. Package optout reads whether a pod may be recorded, emptydir finds the directory from
+// which its dumps are collected, and javaoptions reads the heap limit of Java in its spec.
 //
 // Growth alone proves no leak. Memory grows in the same way while a program loads data, or has not
 // yet collected its garbage. The explanation names all causes that the evidence allows, and the

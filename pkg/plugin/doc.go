@@ -12,9 +12,9 @@
 //	answer               adds the dumps and the group, and relates a crash to what fails now
 //	facts, pages         print the answer as JSON and HTML; commands/info prints text
 //
-// The other packages serve downloads and debuggers: dumpfiles, fetch, gdbremote, debuginfod,
-// symbolize and variables. cli and apierror have what all commands share, and clustertest a fake
-// API server for their tests.
+// fetch transfers a dump, and resumes after interruptions. dumpfiles arranges it and its programs
+// on this machine. gdbremote, debuginfod, symbolize and variables serve debuggers. cli and apierror
+// have what all commands share, and clustertest a fake API server for their tests.
 //
 // Where to begin a change:
 //

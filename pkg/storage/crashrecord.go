@@ -34,7 +34,7 @@ func EncodeCrash(k CrashKey, c *v1alpha1.PodCrash) ([]byte, error) {
 }
 
 // DecodeCrash parses the record of k, which was written at modified. It returns ErrCorrupt if the
-// record is invalid; see decodeRecord.
+// record is invalid. A record can be forged, so its metadata comes from the key.
 func DecodeCrash(k CrashKey, data []byte, modified time.Time) (*v1alpha1.PodCrash, error) {
 	if len(data) > MaxRecordSize {
 		return nil, errRecordTooLarge(int64(len(data)))

@@ -27,5 +27,4 @@
 // _output/corpus.jsonl contains the stacks. Add those that differ to varying.jsonl.
 //
 // without-log.jsonl contains the cores of .NET and Ruby before the trace in their log is added.
-// testdata/upgrade contains programs with bugs that release 21d51f4 grouped in another way.
 package corpus

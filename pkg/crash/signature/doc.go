@@ -30,7 +30,8 @@
 //   - A trace from a log has its error instead of the signal. If memory ran out, it has no function.
 //
 // The third and the fourth rule compute the same hash for a record, but can read another class or
-// trace from a log. Corrected and Coarser connect their groups. Only an error during a stop has
-// another hash in the fourth rule, so its earlier signatures name the group of the same error at
-// other times. The fifth rule differs only for callbacks, and Callback connects their groups.
+// trace from a log. In the records of releases up to 0.11.0, Corrected and Coarser connect their
+// groups. Only an error during a stop has another hash in the fourth rule, so its earlier
+// signatures name the group of the same error at other times. The fifth rule differs only for
+// callbacks, and Callback connects their groups.
 package signature

@@ -6,9 +6,10 @@
 //
 //	dumpdir -> corequeue -> upload
 //
-// The analysis of crashes enters that way only here. A Queue lets each core get its summary and
-// its crash group, and reports and records its crash. A new file also waits some seconds, in which
-// the exit of its container can claim it.
+// The analysis of crashes enters that way only here. Item.Open gives each core a
+// publish.FileSummarizer, which adds its summary and its crash group during the upload. The Queue
+// then reports and records the crash. A new file also waits some seconds, in which the exit of its
+// container can claim it.
 package corequeue
 
 import (
@@ -66,7 +67,8 @@ type Recorder interface {
 // Options configure a Queue. Only Pool is required.
 type Options struct {
 	Pool Pool
-	// Recorder is nil without a spool. Crashes are then neither recorded nor reported.
+	// Recorder is nil without a spool. Crashes are then neither recorded nor reported. Otherwise
+	// Reporter is required.
 	Recorder Recorder
 	Reporter Reporter
 	// Exits is nil if no exit can claim a file. It needs Recorder and LacksCores.

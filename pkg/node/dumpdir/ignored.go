@@ -37,8 +37,7 @@ var ignoreReasons = []IgnoreReason{
 	IgnoredSymlink, IgnoredHardLink, IgnoredFIFO, IgnoredSocket, IgnoredDevice, IgnoredDirectory, IgnoredMount,
 }
 
-// IgnoredError is returned by Root.open for a file that is never uploaded. The file is left
-// unchanged.
+// IgnoredError describes a file that is never uploaded. The file is left unchanged.
 type IgnoredError struct {
 	Path   string
 	Reason IgnoreReason

@@ -170,8 +170,7 @@ type Options struct {
 	Copier       *podcopy.Copier
 }
 
-// Handler handles crashes. It implements ipc.Handler and ipc.Uploader, and is safe for concurrent
-// use.
+// Handler handles crashes. It implements ipc.Handler, and is safe for concurrent use.
 type Handler struct {
 	*upload.Scans
 	opts Options

@@ -21,8 +21,9 @@ func (c *Crash) Summarize(d *v1alpha1.CoreDump, info corefile.CrashInfo) {
 	crash.Finish(d.PodCrash(), info, c.Trace, c.LogTrace)
 }
 
-// FileSummarizer returns the Summarizer for a core file, which has no stack traces. trace is the
-// fatal trace in the log of its container, or nil.
+// FileSummarizer returns the Summarizer for a core file. The node cannot read its program, so the
+// summary has only what the core contains. trace is the fatal trace in the log of its container, or
+// nil.
 func FileSummarizer(trace *logtrace.Trace) upload.Summarizer {
 	return (&Crash{Meta: &spool.Meta{}, LogTrace: trace}).Summarize
 }

@@ -31,7 +31,7 @@ func (e *Explanation) nameHolders() {
 	e.Holder = holder
 }
 
-// CanNameHolder reports whether nameHolders can change the title of a group.
+// CanNameHolder reports whether the holders in a heap dump can change the title of a group.
 func CanNameHolder(g *v1alpha1.CrashGroup) bool {
 	return g.Status.Reason == memory.JavaError || g.Status.Reason == cause.FullJavaHeap
 }

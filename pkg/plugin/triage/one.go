@@ -43,8 +43,8 @@ func Workload(ctx context.Context, s *cluster.Session, name, selector string) *S
 	return &w.State
 }
 
-// Readiness returns the result of State.readiness for a workload. It reads only pods and
-// controllers.
+// Readiness returns a sentence that counts the ready pods of a workload, or "" for a task or an
+// ended pod. It reads only pods and controllers.
 func Readiness(ctx context.Context, s *cluster.Session, workload string) string {
 	if w := newReader(s).find(ctx, workload, ""); w != nil {
 		return w.readiness()

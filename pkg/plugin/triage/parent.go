@@ -28,7 +28,7 @@ func (r *reader) findChildCrash(ctx context.Context, w *workload, run *inquiry.R
 	if !hasCores && !r.single { // the state of a single workload has no groups
 		return false
 	}
-	child, err := r.in(w.Namespace).ChildCrashWithLog(ctx, w.finding.run, run.Log)
+	child, err := r.in(w.Namespace).ChildCrash(ctx, w.finding.run, run.Log)
 	if hasCores { // otherwise, the API can be missing
 		r.Failed(cluster.PartRecords, err)
 	}

@@ -9,7 +9,7 @@
 // without the format of its logger, a Level, and the roles from the table in roles.go.
 //
 // Levels and roles determine the groups of exits. After a release, a change needs a new rule for
-// groups; see formerGroups in pkg/crash/podexit.
+// groups; see pkg/crash/frames/table.go.
 //
 // Tenants write the logs, so the work for a line is linear in its length. The texts are limited,
 // but can contain secrets and any characters.
