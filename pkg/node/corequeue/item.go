@@ -78,7 +78,7 @@ func (f *Item) Preview(identify func(*v1alpha1.CoreDump), trace *logtrace.Trace)
 	return &o.Core, o.Preview()
 }
 
-// Join gives a claimed file the record, the trace and the log of c, which is the crash of the file
+// Join sets the record, the trace and the log of a claimed file from c, the crash of the file
 // and its exit. exit is exits.Exit.Entry. The upload removes that exit.
 func (f *Item) Join(c *publish.Crash, exit string) { f.joined, f.exit = c, exit }
 

@@ -6,7 +6,7 @@
 //
 //	dumpdir -> corequeue -> upload
 //
-// The analysis of crashes enters that way only here. Item.Open gives each core a
+// The analysis of crashes enters that way only here. For each core, Item.Open sets a
 // publish.FileSummarizer, which adds its summary and its crash group during the upload. The Queue
 // then reports and records the crash. A new file also waits some seconds, in which the exit of its
 // container can claim it.
