@@ -7,6 +7,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -76,9 +77,13 @@ func (a *App) Run(ctx context.Context, cmd *cobra.Command, args []string) int {
 		parsed = true
 		return expandPaths(cmd.Flags())
 	}
-	err := cmd.ExecuteContext(ctx)
+	selected, err := cmd.ExecuteContextC(ctx)
 	if err != nil && !parsed {
 		err = Usagef("%w", err)
 	}
-	return a.PrintError(ctx, err)
+	code := a.PrintError(ctx, err)
+	if code == ExitUsage {
+		fmt.Fprintf(a.ErrOut, "See %s --help.\n", selected.CommandPath())
+	}
+	return code
 }

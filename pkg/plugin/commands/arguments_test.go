@@ -85,13 +85,14 @@ func TestCompletionOffersAWorkloadWithoutCrashes(t *testing.T) {
 func TestInvalidCommandLines(t *testing.T) {
 	c := clustertest.New(t, Command)
 	for _, args := range [][]string{
-		{"download"}, {"download", "a", "b"}, {"bogus"}, {"list", "--bogus"}, {"list", "--sort-by=x"}, {"list", "-o", "x"},
+		{"download"}, {"download", "a", "b"}, {"list", "--bogus"}, {"list", "--sort-by=x"}, {"list", "-o", "x"},
 		{"list", "--since=-1h"}, {"list", "-l", "a=b=c"}, {"list", "--field-selector=spec.podName"}, {"info", "x", "-o", "x"}, {"download", "x", "--latest=-1"}, {"download", "x", "--parallel=0"},
 		{"debug", "x", "--executable=a", "--debugger-image=b"}, {"debug", "x", "y", "--executable=a"},
 		{"debug", "x", "--debugger=ed", "--executable=a"}, {"debug", "x", "--debugger-image=b", "--image-access=x"}, {"debug", "x", "--wait=0s"},
 	} {
-		c.Expect(2, []string{"See kubectl coredump --help."}, args...)
+		c.Expect(2, []string{"See kubectl coredump " + args[0] + " --help."}, args...)
 	}
+	c.Expect(2, []string{"See kubectl coredump --help."}, "bogus")
 }
 
 // A server answers that there are no dumps, or that a permission is missing.
