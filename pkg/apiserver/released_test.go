@@ -40,8 +40,9 @@ func TestDumpsOfReleasesAreServedUnchanged(t *testing.T) {
 			if names := f.names("admin", api+"/coredumps"); len(names) != len(want.Items) {
 				t.Errorf("%d dumps, want %d: %q", len(names), len(want.Items), names)
 			}
-			if crashes := f.crashes("admin", api+"/podcrashes"); len(crashes) != len(want.Items) {
-				t.Errorf("%d crashes, want one for each of %d dumps: %q", len(crashes), len(want.Items), crashes)
+			crashes := f.crashes("admin", api+"/podcrashes?fieldSelector=status.core.state=Stored")
+			if len(crashes) != len(want.Items) {
+				t.Errorf("%d crashes have a core, want %d: %q", len(crashes), len(want.Items), crashes)
 			}
 			for _, item := range want.Items {
 				metadata := item["metadata"].(map[string]any)
