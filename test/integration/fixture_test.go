@@ -88,6 +88,8 @@ type core struct {
 	size                      int
 	seed                      uint64
 	time                      time.Time
+	// content replaces the bytes that size and seed select, unless it is nil.
+	content []byte
 }
 
 // sum returns the SHA-256 of the core.
@@ -96,7 +98,12 @@ func (c core) sum() string {
 	return hex.EncodeToString(s[:])
 }
 
-func (c core) bytes() []byte { return corefiletest.Core(max(c.size, corefiletest.MinSize+64), c.seed) }
+func (c core) bytes() []byte {
+	if c.content != nil {
+		return c.content
+	}
+	return corefiletest.Core(max(c.size, corefiletest.MinSize+64), c.seed)
+}
 
 // file creates the core with the name that the kernel would use.
 func (c core) file(t *testing.T, dir string) string {

@@ -12,11 +12,24 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"example.io/coredump/test/required"
 )
 
 // Record writes coredumps.json of a new release, and data.tar.gz with the content of dir. Without a
 // recording, it does nothing.
 func Record(t testing.TB, dir, coredumps string) {
+	t.Helper()
+	if Recording() == "" {
+		return
+	}
+	RecordFile(t, dir, "data.tar.gz")
+	required.NoError(t, os.WriteFile(filepath.Join(Recording(), "coredumps.json"), []byte(coredumps), 0o644))
+}
+
+// RecordFile writes an archive of a new release with the content of dir. Without a recording, it
+// does nothing.
+func RecordFile(t testing.TB, dir, archive string) {
 	t.Helper()
 	if Recording() == "" {
 		return
@@ -54,14 +67,6 @@ func Record(t testing.TB, dir, coredumps string) {
 		}
 		return err
 	})
-	err = errors.Join(err, w.Close(), z.Close(), os.MkdirAll(Recording(), 0o755))
-	if err == nil {
-		err = os.WriteFile(filepath.Join(Recording(), "data.tar.gz"), b.Bytes(), 0o644)
-	}
-	if err == nil {
-		err = os.WriteFile(filepath.Join(Recording(), "coredumps.json"), []byte(coredumps), 0o644)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	required.NoError(t, errors.Join(err, w.Close(), z.Close(), os.MkdirAll(Recording(), 0o755)))
+	required.NoError(t, os.WriteFile(filepath.Join(Recording(), archive), b.Bytes(), 0o644))
 }
