@@ -31,8 +31,11 @@ import (
 // while dumps, direct uploads, crash records and repeats wait on the node. test/released records
 // this data for a new release.
 func TestStoredDataHasAllForms(t *testing.T) {
+	required.Programs(t, "gcc")
+	allowCores(t)
 	r := newRecording(t, "recorded")
 	data := r.data
+	r.mountDumpDir(t)
 
 	h := r.start(t, "file://"+filepath.Join(data, "bucket"), "--store-modules")
 	r.crash(t, "checkout", simulated{})
@@ -43,6 +46,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	r.coreFile(t, 2, ".gz", "gzip -c")
 	r.coreFile(t, 3, ".zst", "zstd -q -c")
 	r.drained(t, h)
+	r.storeCallback(t)
 	for i, compression := range []string{"none", "gzip"} {
 		h = r.start(t, "file://"+filepath.Join(data, "bucket"), "--compression="+compression)
 		r.coreFile(t, 4+i, "", "cat")
@@ -52,8 +56,13 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	if n := strings.Count(served, `"kind": "CoreDump"`); n != 8 { // without the unidentified one
 		t.Errorf("%d dumps are served, want 8", n)
 	}
-	if out, err := shared.system.GC(t.Context(), "--store=file://"+filepath.Join(data, "bucket"), "--max-bytes=15Gi"); err != nil {
+	gc := []string{"--store=file://" + filepath.Join(data, "bucket"), "--max-bytes=15Gi"}
+	if out, err := shared.system.GC(t.Context(), append(gc, "--max-age=60d")...); err != nil {
 		t.Fatalf("gc: %v\n%s", err, out)
+	}
+	out, err := shared.system.GC(t.Context(), append(gc, "--max-age=30d")...)
+	if !strings.Contains(out, "lowered limit waits") {
+		t.Fatalf("gc with a lower limit returns %v, want it to wait:\n%s", err, out)
 	}
 
 	const spoolSize = 64 << 20
@@ -80,23 +89,28 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	direct.end(t)
 	r.crash(t, "checkout", simulated{forbidsCores: true})
 	r.crash(t, "web-0", simulated{cut: 80_000, kill: true})
+	r.replaceSpools(t)
+	r.setUpNode(t)
 	for pattern, want := range map[string]int{
-		".spool/ready/*/core": 3, ".spool/incoming/*/core": 1, r.namespace + "/web-0/app/core-*": 1,
-		".spool/ready/*/stored": 1, ".spool/ready/*/nospace": 1,
+		"node/.spool/ready/*/core": 3, "node/.spool/incoming/*/core": 1, "node/" + r.namespace + "/web-0/app/core-*": 1,
+		"node/.spool/ready/*/stored": 1, "node/.spool/ready/*/nospace": 1,
+		"unsafe/node/.spool/ready/*/core": 2, "unsafe/node/.spool.unsafe-*/ready/*/core": 1,
 	} {
-		if found, err := filepath.Glob(filepath.Join(data, "node", pattern)); err != nil || len(found) != want {
+		if found, err := filepath.Glob(filepath.Join(data, pattern)); err != nil || len(found) != want {
 			t.Errorf("%d dumps wait as %s, want %d; %v", len(found), pattern, want, err)
 		}
 	}
-	for files, field := range map[string]string{
-		"node/.spool/ready/*/meta.json": `"logDir":"recorded_checkout_`, "node/.spool/pods.json": `"claimsCores":true`,
-		"bucket/_gc/*.json": `"appliedTotal":`, "node/.spool/*/*/meta.json": `"forbidsCores":true`,
+	for files, fields := range map[string][]string{
+		"node/.spool/ready/*/meta.json":        {`"logDir":"recorded_checkout_`, `"forbidsCores":true`},
+		"node/.spool/pods.json":                {`"claimsCores":true`, `"mountsDumpDir":true`},
+		"node/.spool/judge.json":               {`"containers":{"app":`},
+		"bucket/_gc/*.json":                    {`"appliedTotal":`, `"loweredLimits":`, `"since":`},
+		"unsafe/node/.spool/ready/*/meta.json": {`"untrusted":true`},
+		"run/core_pattern":                     {"core\n"},
 	} {
-		if content := shell(t, data, "", "cat "+files); !strings.Contains(content, field) {
-			t.Errorf("%s lacks %s:\n%s", files, field, content)
-		}
+		contains(t, shell(t, data, "", "cat "+files), fields...)
 	}
-	shell(t, data, "", "find host -type f ! -name '*.json' -delete") // the programs
+	shell(t, data, "", "find host unsafe/host -type f ! -name '*.json' -delete") // the programs
 	released.Record(t, data, served)
 }
 

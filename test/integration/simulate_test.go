@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -185,24 +186,40 @@ func (h *held) end(t *testing.T) {
 	required.NoError(t, h.corepipe.Wait())
 }
 
-// largestMapping returns the largest writable mapping of a process, with its content.
-func largestMapping(t *testing.T, pid int) (m corefiletest.Mapping) {
+// mappings returns the mappings of a process. Only the writable ones have their content.
+func mappings(t *testing.T, pid int) (all []corefiletest.Mapping) {
 	t.Helper()
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
 	required.NoError(t, err)
-	for line := range strings.Lines(string(maps)) {
-		var start, end uint64
-		if _, err := fmt.Sscanf(line, "%x-%x rw", &start, &end); err == nil && end-start > m.Size {
-			m = corefiletest.Mapping{Start: start, Size: end - start}
-		}
-	}
 	memory, err := os.Open(fmt.Sprintf("/proc/%d/mem", pid))
 	required.NoError(t, err)
 	defer memory.Close()
-	m.Bytes = make([]byte, m.Size)
-	_, err = memory.ReadAt(m.Bytes, int64(m.Start))
-	required.NoError(t, err)
-	return m
+	for line := range strings.Lines(string(maps)) {
+		var m corefiletest.Mapping
+		var end uint64
+		var permissions string
+		_, err := fmt.Sscanf(line, "%x-%x %s %x", &m.Start, &end, &permissions, &m.Offset)
+		required.NoError(t, err)
+		m.Size = end - m.Start
+		m.Exec = strings.Contains(permissions, "x")
+		if i := strings.Index(line, "/"); i >= 0 {
+			m.Path = strings.TrimSpace(line[i:])
+		}
+		if strings.HasPrefix(permissions, "rw") {
+			m.Bytes = make([]byte, m.Size)
+			_, err = memory.ReadAt(m.Bytes, int64(m.Start))
+			required.NoError(t, err)
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// largestMapping returns the largest writable mapping of a process, with its content.
+func largestMapping(t *testing.T, pid int) corefiletest.Mapping {
+	t.Helper()
+	m := slices.MaxFunc(mappings(t, pid), func(a, b corefiletest.Mapping) int { return len(a.Bytes) - len(b.Bytes) })
+	return corefiletest.Mapping{Start: m.Start, Size: m.Size, Bytes: m.Bytes}
 }
 
 // fillSpool lets a quarantined entry use bytes of --spool-size, until remove is called.

@@ -16,9 +16,7 @@ import (
 
 // The node handler is down during the crash. Release 0.11.0 ignores the limit, as after a rollback.
 func TestHardLimitOfZeroAppliesToAWaitingCore(t *testing.T) {
-	if unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{Max: unix.RLIM_INFINITY}) != nil { // sudo sets it to 0
-		required.Missing(t, "the node handler needs a hard limit for cores above 0")
-	}
+	allowCores(t)
 	for name, want := range map[string]string{"current": "Missing ulimit", "release": "Stored "} {
 		t.Run(name, func(t *testing.T) {
 			r := newRecording(t, "ulimit-"+name)
@@ -33,5 +31,13 @@ func TestHardLimitOfZeroAppliesToAWaitingCore(t *testing.T) {
 				t.Errorf("the record has the core %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// allowCores removes the hard limit for cores that node handlers inherit from the tests.
+func allowCores(t *testing.T) {
+	t.Helper()
+	if unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{Max: unix.RLIM_INFINITY}) != nil { // sudo sets it to 0
+		required.Missing(t, "the node handler needs a hard limit for cores above 0")
 	}
 }
