@@ -40,7 +40,8 @@ var lastTests = []string{
 	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestKustomizeRestoresThePatternOfFileMode",
 	"TestHelmChart", "TestRelease", "TestTemporaryStore",
-	"TestUpgradeFromRelease", "TestFileModeOnANewNode", "TestRestrictedTenantsUseClaims", "TestFileModeRecipe",
+	"TestUpgradeFromReleaseWithKustomize", "TestUpgradeFromReleaseWithHelm",
+	"TestFileModeOnANewNode", "TestRestrictedTenantsUseClaims", "TestFileModeRecipe",
 	"TestHelmRestoresThePatternOfFileMode", "TestNeighborsCostNoCore",
 }
 
