@@ -38,7 +38,7 @@ func Command(a *cli.App) *cobra.Command {
 		Long: "snapshot prints the stacks of all threads of a running process, which stops briefly and then continues. " +
 			"Its core is stored like the core of a crash, for info, download and debug.\n\n" +
 			"The node copies the memory while the process runs, and corrects the copy in a second stop of at most 500ms. " +
-			"On a Xeon with 2.0 GHz, that was usually too short for 1 GiB. The core is then not exact: its memory is from different moments. " +
+			"That can be too short for 1 GiB. The core is then not exact: its memory is from different moments. " +
 			"With --exact, the process stops as long as necessary, " + exactPause + ". Its probes and clients can time out meanwhile. " +
 			"The limit is 30s plus 5s for each GiB.\n\n" +
 			"Even a smaller core can be inexact on a slow or busy node, " +
