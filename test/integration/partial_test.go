@@ -90,7 +90,7 @@ func (f *fixture) killDownload(t *testing.T, dir string, size int64, args ...str
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, &stderr)
+		t.Fatalf("the download has not begun: %v\n%s", err, &stderr)
 	}
 }
 
