@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -43,6 +42,13 @@ func (f *fixture) startWallet(t *testing.T, m mode, ns, limit string, annotation
 	return pod, sleep
 }
 
+// crashOnNode sends SIGSEGV to a process of the node, which can be a virtual machine.
+func crashOnNode(t *testing.T, pid int) {
+	t.Helper()
+	_, err := onNode(`kill -SEGV "$1"`, pid)
+	required.NoError(t, err)
+}
+
 // storeHasKey reports whether an object of the namespace, or an unidentified one, has walletKey.
 func (f *fixture) storeHasKey(t *testing.T, ns string) bool {
 	t.Helper()
@@ -68,7 +74,7 @@ func testHardLimitOfZero(t *testing.T, m mode) {
 		}
 	}
 	says("snapshot", pod.Name)
-	required.NoError(t, syscall.Kill(sleep, syscall.SIGSEGV))
+	crashOnNode(t, sleep)
 	for _, c := range f.awaitCrashes(t, user, pod, v1alpha1.CoreMissing, 2) {
 		if s := c.Status; s.Core.Reason != "ulimit" || s.Summary == nil || len(s.Summary.Frames) == 0 || s.Group == "" && !c.Spec.Process.Snapshot {
 			t.Errorf("the record has the status %+v, want the reason ulimit, a stack and a group", s)
@@ -92,7 +98,7 @@ func testHardLimitOfZero(t *testing.T, m mode) {
 		annotations := map[string]map[string]string{"annotated": {admission.KeyCapture: admission.Enabled}}
 		pod, sleep := f.startWallet(t, m, ns, limit, annotations[name])
 		f.awaitPod(t, ns, pod.Name, podRunning)
-		required.NoError(t, syscall.Kill(sleep, syscall.SIGSEGV))
+		crashOnNode(t, sleep)
 		core := f.download(t, user, f.awaitDumps(t, user, pod, 1)[0])
 		if out := gdb(t, "/bin/sleep", core, "x/20000s $sp", "echo"); !strings.Contains(out, "KEY="+walletKey) || !f.storeHasKey(t, ns) {
 			t.Errorf("%s: gdb or the search in the store does not find the secret, want a whole core", name)
@@ -108,7 +114,7 @@ func testOptOutInTheDumpDirectory(t *testing.T) {
 	for _, ns := range []string{bank, shop} {
 		pod, sleep := f.startWallet(t, file, ns, "ulimit -c unlimited", nil)
 		pods[ns] = pod
-		required.NoError(t, syscall.Kill(sleep, syscall.SIGSEGV))
+		crashOnNode(t, sleep)
 	}
 	user := f.user(t, shop)
 	f.download(t, user, f.awaitDumps(t, user, pods[shop], 1)[0])
