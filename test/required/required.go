@@ -5,7 +5,9 @@
 package required
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 )
 
@@ -44,8 +46,13 @@ func Alertmanager(t testing.TB) string {
 func unpacked(t testing.TB, debianPackage, program string) string {
 	t.Helper()
 	NotQuick(t, "needs "+program)
-	file := "../_output/" + debianPackage + "/usr/bin/" + program
-	for _, name := range []string{program, file, "../" + file, "../../" + file} {
+	dir, err := os.Getwd()
+	NoError(t, err)
+	names := []string{program}
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		names = append(names, filepath.Join(dir, "_output", debianPackage, "usr/bin", program))
+	}
+	for _, name := range names {
 		if path, err := exec.LookPath(name); err == nil {
 			return path
 		}
