@@ -3,7 +3,7 @@
 
 // Package dumpdir finds the dumps that other programs write to a directory. A Source watches the
 // dump directory of the node, and a Volume an emptyDir of a pod. recognize.go has the formats for
-// both. inspect.go selects the files of a Source, and volumefile.go those of a Volume. optout.go
+// both. inspect.go selects the files of a Source, and volumefile.go those of a Volume. pods.go
 // removes the files of pods that have opted out, and stray.go handles pods that mount the whole
 // dump directory.
 //
