@@ -66,6 +66,7 @@ type Pool struct {
 
 // New returns a pool that uploads to dumps.
 func New(dumps *storage.Dumps, opts Options) *Pool {
+	queueLength.Set(0) // the dumps of an earlier pool can be gone with their directory
 	due := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[*task]{Queue: newTurns()})
 	return &Pool{
 		dumps: dumps, opts: opts,

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/component-base/metrics/testutil"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/storage"
@@ -67,6 +69,22 @@ func TestWaitingDumpsAreUploadedAtShutdown(t *testing.T) {
 			t.Errorf("%s is still on the node", d.pod)
 		}
 	}
+}
+
+// Administrators wait for a length of 0 before they delete a node.
+func TestNewPoolForgetsTheQueueLength(t *testing.T) {
+	check := func(want float64) {
+		t.Helper()
+		if got, err := testutil.GetGaugeMetricValue(queueLength); err != nil || got != want {
+			t.Errorf("queue_length is %v (%v), want %v", got, err, want)
+		}
+	}
+	earlier := New(nil, Options{})
+	defer earlier.queue.ShutDown()
+	earlier.Offer(newDump("gone"))
+	check(1)
+	defer New(nil, Options{}).queue.ShutDown()
+	check(0)
 }
 
 func TestUploadsAreCanceledAfterGracePeriod(t *testing.T) {
