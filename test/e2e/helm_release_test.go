@@ -41,7 +41,7 @@ func TestRelease(t *testing.T) {
 	r.checkOwnImagesHaveNoDigests(t)
 
 	f.removeDeployment(t)
-	f.quickStartVolume(t, filepath.Join(dir, "release"), "")
+	f.loadQuickStart(t)
 	t.Cleanup(func() {
 		_, _ = f.cluster.Helm(context.WithoutCancel(t.Context()), f.helm, "uninstall", "coredump", "--wait")
 	})

@@ -177,9 +177,8 @@ func (f *fixture) startQuickStart(t *testing.T, class, accessKey, secretKey stri
 	return bucket
 }
 
-// quickStartVolume loads the image of the store, and creates the directory data with a volume of a
-// StorageClass for it.
-func (f *fixture) quickStartVolume(t *testing.T, data, class string) {
+// loadQuickStart loads the image of the store.
+func (f *fixture) loadQuickStart(t *testing.T) {
 	t.Helper()
 	server, err := cluster.QuickStart(t.Context(), os.Getenv("COREDUMP_S3SERVER"))
 	if err != nil {
@@ -188,8 +187,17 @@ func (f *fixture) quickStartVolume(t *testing.T, data, class string) {
 	if err := f.node.LoadImage(t.Context(), cluster.QuickStartImage, server); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// quickStartVolume calls loadQuickStart, and creates the directory data with a volume of a
+// StorageClass for it. The cleanup deletes the volume, because the claim of a later test would take
+// any of the free ones.
+func (f *fixture) quickStartVolume(t *testing.T, data, class string) {
+	t.Helper()
+	f.loadQuickStart(t)
 	mustRun(t, "mkdir", "--mode=777", data) // as provisioners of local volumes do
-	_, err = f.client(t).CoreV1().PersistentVolumes().Create(t.Context(), &corev1.PersistentVolume{
+	volumes := f.client(t).CoreV1().PersistentVolumes()
+	volume, err := volumes.Create(t.Context(), &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{Name: filepath.Base(data)},
 		Spec: corev1.PersistentVolumeSpec{
 			StorageClassName:       class,
@@ -201,6 +209,11 @@ func (f *fixture) quickStartVolume(t *testing.T, data, class string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() {
+		if err := volumes.Delete(context.WithoutCancel(t.Context()), volume.Name, metav1.DeleteOptions{}); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // mustRun runs a command, also during the cleanup of a test, and returns its output.
