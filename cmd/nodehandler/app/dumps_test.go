@@ -112,3 +112,17 @@ func coresWithoutRecord(t *testing.T, url string) (n int) {
 	}
 	return n
 }
+
+// uploaded describes the dumps in the store, sorted.
+func uploaded(t *testing.T, url string) (dumps []string) {
+	t.Helper()
+	for _, d := range storagetest.Dumps(t, openStore(t, url)) {
+		text := fmt.Sprintf("%s %d", d.Spec.PodName, d.Status.Size)
+		if d.Status.Truncated {
+			text += " truncated"
+		}
+		dumps = append(dumps, text)
+	}
+	slices.Sort(dumps)
+	return dumps
+}

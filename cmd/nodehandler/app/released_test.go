@@ -10,9 +10,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -562,34 +559,6 @@ func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
 	})
 }
 
-// serveObjects serves objects by their paths, and returns the path of a kubeconfig. The test fails
-// if the client creates an object, except for Events with the given reasons or eventAboutMachine.
-func serveObjects(t *testing.T, objects map[string]string, reasons ...string) (kubeconfig string) {
-	t.Helper()
-	reasons = append(reasons, eventAboutMachine)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch object, found := objects[r.URL.Path]; {
-		case r.Method == http.MethodPost:
-			body, _ := io.ReadAll(r.Body)
-			if !slices.ContainsFunc(reasons, func(reason string) bool { return bytes.Contains(body, []byte(reason)) }) {
-				t.Errorf("the node handler has sent POST %s, want no new object", r.URL.Path)
-			}
-		case !found, r.URL.Query().Has("sendInitialEvents"): // the client then sends a list
-			http.NotFound(w, r)
-		case r.URL.Query().Has("watch"):
-			<-r.Context().Done()
-		default:
-			w.Header().Set("Content-Type", "application/json")
-			fmt.Fprint(w, object)
-		}
-	}))
-	t.Cleanup(server.Close)
-	kubeconfig = filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(kubeconfig, fmt.Appendf(nil, `{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}],
-		"clusters": [{"name": "c", "cluster": {"server": %q}}]}`, server.URL), 0o600))
-	return kubeconfig
-}
-
 // loggedWithDump returns the only line of the log of a dump, after its time. It returns "" if the
 // dump has no crash context.
 func loggedWithDump(t *testing.T, b storage.Bucket, d *v1alpha1.CoreDump) string {
@@ -634,18 +603,4 @@ func TestCopyOfReleaseStaysOnTheNode(t *testing.T) {
 	if _, err := os.Stat(marked); err != nil {
 		t.Errorf("the copy must stay: %v", err)
 	}
-}
-
-// uploaded describes the dumps in the store, sorted.
-func uploaded(t *testing.T, url string) (dumps []string) {
-	t.Helper()
-	for _, d := range storagetest.Dumps(t, openStore(t, url)) {
-		text := fmt.Sprintf("%s %d", d.Spec.PodName, d.Status.Size)
-		if d.Status.Truncated {
-			text += " truncated"
-		}
-		dumps = append(dumps, text)
-	}
-	slices.Sort(dumps)
-	return dumps
 }
