@@ -167,6 +167,17 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 	t.Run("61fdffa7", func(t *testing.T) { // also has direct uploads, two of them with only their early record
 		checkCrashesOfRelease(t, "61fdffa7", time.Date(2027, 1, 5, 14, 10, 0, 0, time.UTC))
 	})
+	t.Run("61837dab", func(t *testing.T) { // also has the fifth rule, the reason ulimit, and texts that are not UTF-8
+		f := checkCrashesOfRelease(t, "61837dab", time.Date(2027, 1, 8, 10, 50, 0, 0, time.UTC))
+		f.checkLogs("shop", map[string]string{
+			"7d409c6095": "caf\ufffd \ufffd\ufffd \ufffd\ufffd\ufffd \ufffd\ufffd <a href=\"x\">&amp; \\u0041 \u2028\u2029 \U0001f4a5 " +
+				"\x7f 18446744073709551616 1e400",
+		})
+		files := f.downloadContext("odd.app.20270108t104851z-ee8a5a5b93")
+		if log := files["log.txt"]; !strings.Contains(log, "caf\xe9") {
+			t.Errorf("the log in the crash context is %q, want its invalid bytes unchanged", log)
+		}
+	})
 	t.Run("a62ab79d", func(t *testing.T) { // also has probe, traceSeconds, podMemory, and lines after a crash
 		f := checkCrashesOfRelease(t, "a62ab79d", time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC))
 		f.checkLogs("shop", map[string]string{

@@ -44,7 +44,7 @@ func TestUpgradeFromReleaseWithHelm(t *testing.T) {
 	}
 	f.mustHelm(t, "upgrade", "--install", "coredump", filepath.Join(released.Programs(t), "chart"), "--wait",
 		"--create-namespace", "--set=image.registry="+image.Registry+",image.tag="+releaseTag,
-		"--set=quickStart.enabled=true,recommended=true,inspectCluster=true,clusterName=test",
+		"--set=quickStart.enabled=true,retention.maxBytes=15Gi,recommended=true,inspectCluster=true,clusterName=test",
 		"--set=nodehandler.extraArgs={"+minFree+"}")
 	u.checkInstallation(t, releaseTag)
 
@@ -54,34 +54,28 @@ func TestUpgradeFromReleaseWithHelm(t *testing.T) {
 		f.runSteps(t, "cd "+work+"; "+u.documented(t, "helm get values[^`]+"))
 		values := filepath.Join(work, "my-values.yaml")
 		replaceIn(t, values, releaseTag, currentTag)
-		// From 0.11.0, a quickStart volume needs a limit.
-		_, err := f.cluster.Helm(t.Context(), f.helm, append(upgrade, "-f", values)...)
-		if err == nil || !strings.Contains(err.Error(), "retention.maxBytes") {
-			t.Fatalf("the upgrade without a limit returns %v, want the advice to set retention.maxBytes", err)
-		}
-		f.mustHelm(t, append(upgrade, "-f", values, "--set=retention.maxBytes=15Gi")...)
+		f.mustHelm(t, append(upgrade, "-f", values)...)
 	})
 	f.checkHelmTest(t)
 	u.changeTo(t, releaseTag, func() {
 		f.runSteps(t, strings.Replace(u.documented(t, "helm rollback[^`]+"), "REVISION", "1", 1))
 	})
 
-	f.mustHelm(t, append(upgrade, "--reuse-values", "--set=image.tag="+currentTag+",retention.maxBytes=15Gi")...)
+	f.mustHelm(t, append(upgrade, "--reuse-values", "--set=image.tag="+currentTag)...)
 	u.awaitImages(t, currentTag, allPrograms)
 	f.checkPodSecurity(t)
 	u.checkDump(t, u.crash(t))
 }
 
-// upgradeOverlay is like artifacts/examples/my-cluster.yaml, with the credentials of the store. It
-// selects the images by a former name, which 0.11.0 still accepts.
+// upgradeOverlay is like artifacts/examples/my-cluster.yaml, with the credentials of the store.
 const upgradeOverlay = `resources: [../artifacts/overlays/self-signed]
 components: [../artifacts/components/recommended]
 configMapGenerator:
 - {name: coredump, namespace: coredump-system, behavior: merge, literals: ["COREDUMP_STORE=%[1]s", CLUSTER_NAME=test]}
 images:
-- {name: registry.example.io/coredump/apiserver, newName: coredump.invalid/apiserver, newTag: %[2]s}
-- {name: registry.example.io/coredump/gc, newName: coredump.invalid/gc, newTag: %[2]s}
-- {name: registry.example.io/coredump/nodehandler, newName: coredump.invalid/nodehandler, newTag: %[2]s}
+- {name: coredump.invalid/apiserver, newTag: %[2]s}
+- {name: coredump.invalid/gc, newTag: %[2]s}
+- {name: coredump.invalid/nodehandler, newTag: %[2]s}
 patches:
 - target: {kind: DaemonSet, name: coredump-nodehandler}
   patch: '[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "%[3]s"}]'
@@ -124,12 +118,6 @@ func TestUpgradeFromReleaseWithKustomize(t *testing.T) {
 	f.admin(t, "apply", "-k", overlay)
 	u.checkInstallation(t, releaseTag)
 
-	// From 0.11.0, the overlay needs the current names of the images. That alone changes nothing.
-	installed := f.admin(t, "kustomize", overlay)
-	replaceIn(t, kustomization, "name: registry.example.io/coredump/", "name: coredump.invalid/")
-	if got := f.admin(t, "kustomize", overlay); got != installed {
-		t.Errorf("with the current names, the overlay renders\n%s\nwant\n%s", got, installed)
-	}
 	apply := func(manifests, formerTag, tag string) {
 		useManifests(manifests)
 		replaceIn(t, kustomization, "newTag: "+formerTag, "newTag: "+tag)

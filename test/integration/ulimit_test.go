@@ -14,10 +14,11 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// The node handler is down during the crash. Release 0.11.0 ignores the limit, as after a rollback.
+// The node handler is down during the crash. The last release follows it, as after a rollback.
 func TestHardLimitOfZeroAppliesToAWaitingCore(t *testing.T) {
 	allowCores(t)
-	for name, want := range map[string]string{"current": "Missing ulimit", "release": "Stored "} {
+	const want = "Missing ulimit"
+	for _, name := range []string{"current", "release"} {
 		t.Run(name, func(t *testing.T) {
 			r := newRecording(t, "ulimit-"+name)
 			r.start(t, shared.store.URL()).Kill()
