@@ -5,7 +5,8 @@
 #   hack/install-deps.sh [test] [verify] [bench] [node] [nested] [soak] [vm] [arm64] [ceph]
 #
 # If it cannot install a package, for example without root, it prints the missing programs and
-# succeeds. Tests that need them are skipped, and checks fail.
+# succeeds. Tests that need them are skipped, and checks fail. Debian's Node.js is too old, so
+# hack/test-env.sh installs that.
 set -euo pipefail
 
 # program, package, purpose, reason
@@ -18,9 +19,7 @@ lldb        lldb            test    opens served cores; its adapter opens downlo
 g++         g++             test    builds programs for stack traces
 rustc       rustc-web       test    builds programs for stack traces; newer than the package rustc
 musl-gcc    musl-tools      test    builds programs for stack traces
-node        nodejs          test    crashes for stack traces
 javac       default-jdk-headless test crashes for stack traces
-npm         npm             test    installs the emulator of Azure Blob Storage
 xz          xz-utils        test    compresses symbol tables
 patchelf    patchelf        test    changes programs as Nix does
 dwz         dwz             test    moves debug information as Debian does

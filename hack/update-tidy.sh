@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Runs go mod tidy for each module of the repository. The modules that share many dependencies with
-# the project get its versions, because packages with equal versions are compiled only once.
+# the project get its versions, because packages with equal versions are compiled only once. Helm
+# keeps its own, because it follows each release of Kubernetes only after some months.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 go mod tidy
 mapfile -t project < <(awk '$2 ~ /^v[0-9]/ {print "-require=" $1 "@" $2}' go.mod)
-for mod in kubernetes s3server gcsserver helm; do
+for mod in kubernetes s3server gcsserver; do
   go -C "hack/external/$mod" mod edit "${project[@]}"
 done
 # The replace lines for the libraries of Kubernetes would override these versions.

@@ -19,8 +19,8 @@ import (
 	"k8s.io/klog/v2"
 )
 
-// RejectAnonymous rejects anonymous requests, except for probes. Delegated authentication has no
-// option for this.
+// RejectAnonymous rejects anonymous requests, except for probes. The option of delegated
+// authentication does not apply to the anonymous requests that kube-apiserver forwards.
 func RejectAnonymous(next authenticator.Request) authenticator.Request {
 	return authenticator.RequestFunc(func(req *http.Request) (*authenticator.Response, bool, error) {
 		resp, ok, err := next.AuthenticateRequest(req)

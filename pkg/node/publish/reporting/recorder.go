@@ -90,8 +90,8 @@ const (
 	// maxLimiters is the maximum number of stored limiters. After the eviction of its limiter, an
 	// object can have another burst, within the limits of the node.
 	maxLimiters = 4096
-	// eventsPerSecond and eventsBurst limit the Events of the whole node. client-go keeps Events in
-	// memory for two minutes if it cannot deliver them.
+	// eventsPerSecond and eventsBurst limit the Events of the whole node. client-go sends one at a
+	// time, and retries each for two minutes. It drops new Events while its queue of 1,000 is full.
 	eventsPerSecond, eventsBurst = 1, 100
 )
 

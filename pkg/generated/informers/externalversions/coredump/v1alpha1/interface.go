@@ -11,13 +11,13 @@ import (
 
 // Interface provides access to all the informers in this group version.
 type Interface interface {
-	// CoreDumps returns a CoreDumpInformer.
+	// CoreDumps returns a TypedCoreDumpInformer.
 	CoreDumps() TypedCoreDumpInformer
-	// CoreDumpEndpoints returns a CoreDumpEndpointInformer.
+	// CoreDumpEndpoints returns a TypedCoreDumpEndpointInformer.
 	CoreDumpEndpoints() TypedCoreDumpEndpointInformer
-	// CrashGroups returns a CrashGroupInformer.
+	// CrashGroups returns a TypedCrashGroupInformer.
 	CrashGroups() TypedCrashGroupInformer
-	// PodCrashes returns a PodCrashInformer.
+	// PodCrashes returns a TypedPodCrashInformer.
 	PodCrashes() TypedPodCrashInformer
 }
 
