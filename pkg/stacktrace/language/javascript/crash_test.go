@@ -28,8 +28,12 @@ func TestFramesEqualErrorStack(t *testing.T) {
 		"maglev":    {"--no-turbofan", "optimized.mjs"}, // the compiler of Node.js 24 that runs before Turbofan
 	}
 	required.Programs(t, "node")
+	byVersion := map[string]string{}
 	for _, node := range append(stacktest.Runtimes(t, "node"), "node") {
-		version := strings.TrimSpace(stacktest.Run(t, node, "-p", "parseInt(process.versions.node)"))
+		byVersion[strings.TrimSpace(stacktest.Run(t, node, "-p", "process.versions.node"))] = node
+	}
+	for version, node := range byVersion {
+		major, _, _ := strings.Cut(version, ".")
 		for name, args := range tests {
 			t.Run(version+"-"+name, func(t *testing.T) {
 				p, output := crash(t, node, args...)
@@ -38,7 +42,7 @@ func TestFramesEqualErrorStack(t *testing.T) {
 					frames = append(frames, languagetest.Format(s.Frames)...)
 				}
 				compare(t, frames, output)
-				languagetest.Record(t, "node-"+version+"-"+name, Language, p)
+				languagetest.Record(t, "node-"+major+"-"+name, Language, p)
 			})
 		}
 	}
