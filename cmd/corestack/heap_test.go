@@ -8,7 +8,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,18 +22,10 @@ import (
 	"example.io/coredump/test/required"
 )
 
-var compiler = flag.String("go", "go", "the go command that builds the programs with heap profiles")
-
 // buildGo builds a program in testdata without symbols.
 func buildGo(t *testing.T, source string, flags ...string) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "program")
-	cmd := exec.Command(*compiler, append(append([]string{"build", "-trimpath", "-ldflags=-s -w", "-o", program}, flags...), source)...)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GO111MODULE=off") // older versions cannot read go.mod
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v failed: %v\n%s", cmd, err, out)
-	}
-	return program
+	return stacktest.BuildGo(t, source, append(flags, "-ldflags=-s -w")...)
 }
 
 // readHeap starts a program, and reads its heap profile after it has answered some lines, while it
@@ -120,6 +111,12 @@ func TestHeapProfileOfRunningProgram(t *testing.T) {
 		}
 	})
 	t.Run("limits", func(t *testing.T) { testHeapLimits(t, own, server) })
+	t.Run("unsupported version", func(t *testing.T) {
+		heap, err := readHeap(t, own, 1, stacktest.AsFutureGo(t, server))
+		if err != nil || heap == nil || heap.UnsupportedRuntime != "Go 1.99" || heap.Language != stacktrace.Other || heap.Bytes != 0 {
+			t.Errorf("ReadHeap = %+v, %v; want only the version, without the language Go", heap, err)
+		}
+	})
 	t.Run("not Go", func(t *testing.T) {
 		if heap, err := readHeap(t, own, 1, "cat"); err != nil || heap != nil {
 			t.Errorf("ReadHeap = %+v, %v; want neither a profile nor an error", heap, err)

@@ -69,8 +69,13 @@ var errorsByFunctions = []struct {
 	{"runtime.gopanic,runtime.panicmem", ErrorGoNil},
 	{"runtime.gopanic,runtime.panicBounds", ErrorGoBounds}, // since Go 1.26
 	{"runtime.gopanic,runtime.goPanicIndex", ErrorGoBounds},
+	{"runtime.gopanic,runtime.nilinterhash", ErrorGoPanic}, // the type of a key has no hash
+	{"runtime.gopanic,runtime.interhash", ErrorGoPanic},
+	{"runtime.gopanic,runtime.mapassign", ErrorGoNilMap}, // the compiler selects one by the type of the key
+	{"runtime.gopanic,runtime.mapassign_fast32", ErrorGoNilMap},
+	{"runtime.gopanic,runtime.mapassign_fast64", ErrorGoNilMap},
+	{"runtime.gopanic,runtime.mapassign_fast64ptr", ErrorGoNilMap},
 	{"runtime.gopanic,runtime.mapassign_faststr", ErrorGoNilMap},
-	{"runtime.gopanic,runtime.mapassign", ErrorGoNilMap},
 	{"runtime.gopanic", ErrorGoPanic},
 	{"runtime.throw", ErrorGoFatal},
 }

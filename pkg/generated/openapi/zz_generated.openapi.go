@@ -2218,6 +2218,13 @@ func schema_pkg_apis_coredump_v1alpha1_HeapProfile(ref common.ReferenceCallback)
 							Format:      "",
 						},
 					},
+					"unsupportedRuntime": {
+						SchemaProps: spec.SchemaProps{
+							Description: "unsupportedRuntime names the version of the program's runtime, such as \"Go 1.19\", if the node cannot read its heap. The language is then other.",
+							Type:        []string{"string"},
+							Format:      "",
+						},
+					},
 					"limit": {
 						SchemaProps: spec.SchemaProps{
 							Description: "limit is the size in bytes to which the runtime lets its heap grow: MaxHeapSize of Java, --max-old-space-size of Node.js, or GOMEMLIMIT. It is 0 if it is unknown.",

@@ -34,6 +34,10 @@ func TestHeapProfileIsReadOnlyForKnownPodsThatHaveNotOptedOut(t *testing.T) {
 		"several processes": {others: capture.Others{Count: 2, Bytes: 7}, want: &v1alpha1.HeapProfile{
 			Language: "other", ProcessBytes: 5, OtherProcesses: 2, OtherProcessBytes: 7,
 		}},
+		"unsupported Go": {
+			heap: &stacktrace.Heap{Language: stacktrace.Other, UnsupportedRuntime: "Go 1.99"},
+			want: &v1alpha1.HeapProfile{Language: v1alpha1.OtherLanguage, UnsupportedRuntime: "Go 1.99"},
+		},
 		"disabled":         {heap: &stacktrace.Heap{Disabled: true}, want: &v1alpha1.HeapProfile{Disabled: true}},
 		"not Go":           {},
 		"opted out":        {heap: leak, optedOut: true},

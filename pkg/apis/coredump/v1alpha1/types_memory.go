@@ -61,6 +61,10 @@ type HeapProfile struct {
 	// and describe Go.
 	// +optional
 	Language string `json:"language,omitempty"`
+	// unsupportedRuntime names the version of the program's runtime, such as "Go 1.19", if the node
+	// cannot read its heap. The language is then other.
+	// +optional
+	UnsupportedRuntime string `json:"unsupportedRuntime,omitempty"`
 	// limit is the size in bytes to which the runtime lets its heap grow: MaxHeapSize of Java,
 	// --max-old-space-size of Node.js, or GOMEMLIMIT. It is 0 if it is unknown.
 	// +optional

@@ -4,11 +4,7 @@
 package golang
 
 import (
-	"flag"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,38 +17,18 @@ import (
 	"example.io/coredump/test/required"
 )
 
-var compiler = flag.String("go", "go", "the go command that builds the programs that crash")
-
-// build compiles a program in testdata.
-func build(t *testing.T, cgo bool, source string, flags ...string) string {
-	t.Helper()
-	required.Programs(t, *compiler)
-	program := filepath.Join(t.TempDir(), "program")
-	cmd := exec.Command(*compiler, append(append([]string{"build", "-trimpath", "-o", program}, flags...), source)...)
-	// Older versions of Go cannot read the go.mod of this module.
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GO111MODULE=off")
-	if cgo {
-		required.Programs(t, "gcc")
-		cmd.Env = append(cmd.Env, "CGO_ENABLED=1", "CC=gcc")
-	}
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v failed: %v\n%s", cmd, err, out)
-	}
-	return program
-}
-
 // TestStacksAreThoseOfGo compares the goroutines with those that Go prints.
 func TestStacksAreThoseOfGo(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		flags []string
-		how   []string // see testdata/crash.go
+		how   []string // see testdata/crash
 	}{
 		{"complete", nil, []string{"panic", "overflow"}},
 		{"stripped", []string{"-ldflags=-s -w"}, []string{"throw"}},
 		{"stripped PIE", []string{"-buildmode=pie", "-ldflags=-s -w"}, []string{"fault"}},
 	} {
-		program := build(t, false, "testdata/crash.go", test.flags...)
+		program := stacktest.BuildGo(t, "testdata/crash", test.flags...)
 		for _, how := range test.how {
 			t.Run(test.name+" "+how, func(t *testing.T) {
 				// The environment would be part of the recordings.
@@ -72,6 +48,13 @@ func compare(t *testing.T, p *stacktrace.Process, output string) {
 	want := printed(output)
 	if len(want) < 10 {
 		t.Errorf("Go has printed %d goroutines", len(want))
+	}
+	if minorVersion(p.Modules[0].File.Section(".go.buildinfo")) >= 27 {
+		for _, text := range []string{"main.(*list[...]).each[...](", `] {order: "[17]"}:`} {
+			if !strings.Contains(output, text) {
+				t.Errorf("Go has not printed %q, want a generic method and labels:\n%s", text, output)
+			}
+		}
 	}
 	all := languagetest.Stacks(t, Language, p)
 	for name, want := range want {
@@ -108,7 +91,7 @@ func equal(s stacktrace.Stack, name string, want []string) bool {
 }
 
 var (
-	printedGoroutine = regexp.MustCompile(`^goroutine (\d+) .*\[([^],]+)[^]]*\]:$`)
+	printedGoroutine = regexp.MustCompile(`^goroutine (\d+) [^[]*\[([^],]+)[^]]*\]( \{.*\})?:$`)
 	printedFunction  = regexp.MustCompile(`^(\S.*)\([^(]*\)$`)
 	printedLine      = regexp.MustCompile(`^\t(\S+:\d+)`)
 	printedElided    = regexp.MustCompile(`^\.\.\.(\d+) frames elided\.\.\.$`)
@@ -149,7 +132,9 @@ func printed(output string) map[string][]string {
 }
 
 func TestCallsThroughC(t *testing.T) {
-	program := build(t, true, "./testdata/cgo", "-buildmode=pie", "-ldflags=-s -w -linkmode=external")
+	required.Programs(t, "gcc")
+	t.Setenv("CGO_ENABLED", "1")
+	program := stacktest.BuildGo(t, "testdata/cgo", "-buildmode=pie", "-ldflags=-s -w -linkmode=external")
 	core := kerneltest.Core(t, []string{"GOTRACEBACK=crash"}, program)
 	for _, s := range languagetest.Stacks(t, Language, stacktest.Open(t, core)) {
 		var functions []string

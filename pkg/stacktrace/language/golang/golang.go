@@ -43,6 +43,27 @@ type program struct {
 
 type section struct{ start, end uint64 }
 
+// VersionError is the error for a program whose version of Go has no known layout.
+type VersionError struct {
+	// minor is the result of minorVersion.
+	minor int
+}
+
+func (e VersionError) Error() string {
+	if e.minor == 0 {
+		return "this build of Go is not supported: its version is unknown, or older than 1.18"
+	}
+	return fmt.Sprintf("version 1.%d of Go is not supported", e.minor)
+}
+
+// runtime returns a value for stacktrace.Heap.UnsupportedRuntime.
+func (e VersionError) runtime() string {
+	if e.minor == 0 {
+		return "this build of Go"
+	}
+	return fmt.Sprintf("Go 1.%d", e.minor)
+}
+
 // open returns the Go program in a module, or nil if the module has no Go functions.
 //
 // It returns an error if the program is damaged or was built with an unsupported version of Go.
@@ -61,11 +82,8 @@ func open(m *stacktrace.Module) (*program, error) {
 	}
 	minor := minorVersion(info)
 	l := layouts[minor]
-	if minor == 0 {
-		return nil, errors.New("read Go program: its version of Go is unknown, or older than 1.18")
-	}
 	if l == nil {
-		return nil, fmt.Errorf("read Go program: version 1.%d of Go is not supported", minor)
+		return nil, fmt.Errorf("read Go program: %w", VersionError{minor})
 	}
 	p := &program{file: stacktrace.Reader{Memory: m, Budget: maxRead}, bias: m.Bias, machine: m.File.Machine, layout: l}
 	start, err := p.header(m.File)

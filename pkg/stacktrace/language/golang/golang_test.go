@@ -31,3 +31,20 @@ func TestOtherVersionsOfGoAreNotSupported(t *testing.T) {
 		t.Errorf("got %v, %v", runtime, err)
 	}
 }
+
+func TestNamesAreThoseThatEachVersionPrints(t *testing.T) {
+	for _, test := range []struct {
+		minor      int
+		name, want string
+	}{
+		{27, "main.(*depot).count.func1", "main.(*depot).count.func1"},
+		{27, "main.sum[go.shape.[]int].func1", "main.sum[...].func1"},
+		{27, "main.(*List[go.shape.[]int]).Len", "main.(*List[...]).Len"},
+		{27, "main.(*List[go.shape.[]int]).Map[go.shape.map[string]int].func1", "main.(*List[...]).Map[...].func1"},
+		{26, "main.setup[go.shape.int].get[go.shape.int].func1", "main.setup[...].func1"},
+	} {
+		if got := layouts[test.minor].printedName(test.name); got != test.want {
+			t.Errorf("with Go 1.%d, %s has the name %s, want %s", test.minor, test.name, got, test.want)
+		}
+	}
+}

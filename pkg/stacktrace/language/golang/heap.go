@@ -19,10 +19,14 @@ const (
 
 // ReadHeap returns the heap profile of a process, or nil if it is no Go program. The process can
 // run meanwhile, because the runtime never changes or removes the stacks in the profile. ReadHeap
-// returns an error unless it has read all of them. The texts of the result are printable.
+// returns an error unless it has read all of them. For an unsupported version of Go, the result
+// only names that version. The texts of the result are printable.
 func ReadHeap(process *stacktrace.Process) (*stacktrace.Heap, error) {
 	for _, m := range process.Modules {
 		p, err := open(m)
+		if version, ok := errors.AsType[VersionError](err); ok {
+			return &stacktrace.Heap{Language: stacktrace.Other, UnsupportedRuntime: version.runtime()}, nil
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -24,7 +24,7 @@ import (
 // or 3.14t, which is free-threaded.
 func interpreters(t *testing.T) map[string]string {
 	t.Helper()
-	programs := append(stacktest.Runtimes(t, "python3"), "/usr/bin/python3")
+	programs := append(stacktest.Runtimes(t, "python3"), "python3", "/usr/bin/python3")
 	for minor := 8; minor <= 15; minor++ {
 		programs = append(programs, fmt.Sprintf("python3.%d", minor))
 	}

@@ -6,9 +6,11 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"runtime"
 	"runtime/debug"
+	"runtime/pprof"
 	"sync"
 	"syscall"
 	"time"
@@ -19,12 +21,13 @@ var (
 	channel = make(chan int)
 	cond    = sync.NewCond(new(sync.Mutex))
 	group   sync.WaitGroup
+	waiters = []func(){receive, send, choose, lock, sleep, wait, join, poll, read, receive, labeled}
 )
 
 func main() {
 	mutex.Lock()
 	group.Add(1)
-	for _, f := range []func(){receive, send, choose, lock, sleep, wait, join, poll, read, receive} {
+	for _, f := range waiters {
 		go f()
 	}
 	b := make([]byte, 1<<20)
@@ -41,6 +44,10 @@ func send()    { channel <- 1 }
 func lock()    { mutex.Lock() }
 func sleep()   { time.Sleep(time.Hour) }
 func join()    { group.Wait() }
+
+func labeled() {
+	pprof.Do(context.Background(), pprof.Labels("order", "[17]"), func(context.Context) { receive() })
+}
 
 func choose() {
 	select {
