@@ -6,18 +6,21 @@ package apiserver
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/sharding"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
 	"example.io/coredump/pkg/generated/clientset/versioned"
 	"example.io/coredump/pkg/generated/informers/externalversions"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/test/required"
 )
 
 // clientConfig returns the configuration of a client that prefers protobuf, as many controllers do.
@@ -117,6 +120,50 @@ func TestInformers(t *testing.T) {
 			f.eventually("the remaining objects", has(keys...))
 			// The informer calls its handlers after it has updated the lister.
 			f.eventually("two calls of DeleteFunc", func() bool { return deleted.Load() == 2 })
+		})
+	}
+}
+
+// The server ignores shardSelector, so each informer filters the objects by itself.
+func TestShardedInformersShareTheDumps(t *testing.T) {
+	t.Parallel()
+	for name, tweak := range map[string]func(*metav1.ListOptions){
+		"WatchList": func(*metav1.ListOptions) {},
+		"List":      withoutWatchList,
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := start(t)
+			var want []string
+			put := func(pod string) {
+				for i := range 16 {
+					want = append(want, f.put("shop", pod, "app", i+1, []byte("core")).Name())
+				}
+				slices.Sort(want)
+			}
+			put("web-0")
+			client, err := versioned.NewForConfig(f.clientConfig())
+			required.NoError(t, err)
+			var shards []cache.Store
+			for i := range 2 {
+				selector, err := sharding.NewShardRangeSelector("object.metadata.uid", i, 2)
+				required.NoError(t, err)
+				factory := externalversions.NewSharedInformerFactoryWithOptions(client, 0,
+					externalversions.WithShardSelector(selector), externalversions.WithTweakListOptions(tweak))
+				shards = append(shards, factory.Coredump().V1alpha1().CoreDumps().Informer().GetStore())
+				factory.StartWithContext(t.Context())
+				t.Cleanup(factory.Shutdown)
+			}
+			eachOnce := func() bool {
+				var got []string
+				for _, key := range slices.Concat(shards[0].ListKeys(), shards[1].ListKeys()) {
+					got = append(got, strings.TrimPrefix(key, "shop/"))
+				}
+				slices.Sort(got)
+				return slices.Equal(got, want)
+			}
+			f.eventually("each listed dump in one shard", eachOnce)
+			put("web-1")
+			f.eventually("each new dump in one shard", eachOnce)
 		})
 	}
 }
