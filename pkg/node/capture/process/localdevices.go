@@ -4,7 +4,6 @@
 package process
 
 import (
-	"bufio"
 	"fmt"
 	"io"
 	"iter"
@@ -92,10 +91,8 @@ type mount struct{ device, directory, kind string }
 // separator "-".
 func mounts(mountinfo io.Reader) iter.Seq[mount] {
 	return func(yield func(mount) bool) {
-		lines := bufio.NewScanner(mountinfo)
-		lines.Buffer(nil, 64<<10)
-		for lines.Scan() {
-			location, fileSystem, ok := strings.Cut(lines.Text(), " - ")
+		for line := range readableLines(mountinfo) {
+			location, fileSystem, ok := strings.Cut(line, " - ")
 			fields := strings.Fields(location)
 			kind, _, _ := strings.Cut(fileSystem, " ")
 			if ok && len(fields) > 4 && !yield(mount{fields[2], fields[4], kind}) {

@@ -42,13 +42,25 @@ func parseMapping(line string) (m mapping, ok bool) {
 // fileMappings returns the mappings of files in maps, sorted by address.
 func fileMappings(maps io.Reader) iter.Seq[mapping] {
 	return func(yield func(mapping) bool) {
-		lines := bufio.NewScanner(maps)
-		lines.Buffer(nil, 64<<10)
-		for lines.Scan() {
-			if m, ok := parseMapping(lines.Text()); ok && m.inode != "0" && m.path != "" && !yield(m) {
+		for line := range readableLines(maps) {
+			if m, ok := parseMapping(line); ok && m.inode != "0" && m.path != "" && !yield(m) {
 				return
 			}
 		}
+	}
+}
+
+// maxLine limits a line of a file in /proc. The paths in it can be longer than PATH_MAX.
+const maxLine = 64 << 10
+
+// readableLines returns the lines of a file in /proc, up to an error or a line above maxLine.
+func readableLines(file io.Reader) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		lines := bufio.NewScanner(file)
+		lines.Buffer(nil, maxLine)
+		for lines.Scan() && yield(lines.Text()) {
+		}
+		_ = lines.Err() // a missing mount or mapping only keeps a file closed, and the trace says so
 	}
 }
 

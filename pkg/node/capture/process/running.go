@@ -5,6 +5,7 @@ package process
 
 import (
 	"debug/elf"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -87,7 +88,10 @@ func (p *Process) Mappings() ([]Mapping, error) {
 		return nil, err
 	}
 	defer smaps.Close()
-	all := parseSmaps(smaps, kinds)
+	all, err := parseSmaps(smaps, kinds)
+	if p.running && err != nil && !errors.Is(err, unix.ESRCH) { // a snapshot would lack memory
+		return nil, fmt.Errorf("read mappings of the process: %w", err)
+	}
 	if p.running && len(all) == maxMappings {
 		return nil, fmt.Errorf("the process has too many mappings: the limit is %d", maxMappings-1)
 	}

@@ -20,19 +20,20 @@ const maxMappings = 1 << 17
 type fileKinds map[string]heldcore.Kind
 
 // parseSmaps returns the mappings in /proc/<pid>/smaps; see proc_pid_smaps(5). Each has a line as
-// in maps, then lines with sizes and the protection key, and its flags last.
-func parseSmaps(smaps io.Reader, kinds fileKinds) (all []Mapping) {
+// in maps, then lines with sizes and the protection key, and its flags last. After an error, it
+// also returns the mappings before it.
+func parseSmaps(smaps io.Reader, kinds fileKinds) (all []Mapping, _ error) {
 	var described mapping
 	var m Mapping
 	lines := bufio.NewScanner(smaps)
-	lines.Buffer(make([]byte, 64<<10), 64<<10)
+	lines.Buffer(make([]byte, maxLine), maxLine)
 	for lines.Scan() && len(all) < maxMappings {
 		name, value, _ := bytes.Cut(lines.Bytes(), []byte(" "))
 		switch string(name) {
 		case "Rss:", "Swap:", "Shared_Hugetlb:", "Private_Hugetlb:":
 			kib, err := strconv.ParseUint(string(bytes.Trim(value, " kB")), 10, 53)
 			if m.Resident += kib << 10; err != nil {
-				return all
+				return all, nil
 			}
 			m.Written = m.Written || string(name) == "Swap:" && kib > 0
 		case "Anonymous:":
@@ -40,7 +41,7 @@ func parseSmaps(smaps io.Reader, kinds fileKinds) (all []Mapping) {
 		case "ProtectionKey:":
 			key, err := strconv.ParseUint(string(bytes.TrimSpace(value)), 10, 8)
 			if m.Key = int(key); err != nil {
-				return all
+				return all, nil
 			}
 		case "VmFlags:":
 			m.flags = string(value)
@@ -57,12 +58,12 @@ func parseSmaps(smaps io.Reader, kinds fileKinds) (all []Mapping) {
 			}
 			var ok bool
 			if described, ok = parseMapping(lines.Text()); !ok {
-				return all
+				return all, nil
 			}
 			m = Mapping{Mapping: heldcore.Mapping{Start: described.start, End: described.end, Offset: described.offset}, Path: described.path}
 		}
 	}
-	return all
+	return all, lines.Err()
 }
 
 // of returns the kind of a mapping with the flags that has reports.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/node/capture/heldcore"
+	"example.io/coredump/test/required"
 )
 
 const smaps = `1000-3000 rw-p 00000000 00:00 0                          [heap]
@@ -39,7 +40,9 @@ Rss:                   4 kB
 
 // The last mapping is incomplete, as if the process had ended.
 func TestMappingsHaveTheirKindsAndSizes(t *testing.T) {
-	got := heldMappings(parseSmaps(strings.NewReader(smaps), fileKinds{"0:1": heldcore.SharedMemory, "254:0": heldcore.Local}))
+	all, err := parseSmaps(strings.NewReader(smaps), fileKinds{"0:1": heldcore.SharedMemory, "254:0": heldcore.Local})
+	required.NoError(t, err)
+	got := heldMappings(all)
 	want := []heldcore.Mapping{
 		{Start: 0x1000, End: 0x3000, Resident: 8192, Key: 3, Kind: heldcore.Anonymous},
 		{Start: 0x3000, End: 0x4000, Offset: 0x2000, Kind: heldcore.SharedMemory},
@@ -61,8 +64,16 @@ func FuzzSmaps(f *testing.F) {
 	f.Add(string(own))
 	f.Add(smaps)
 	f.Fuzz(func(t *testing.T, text string) {
-		if got, most := len(parseSmaps(strings.NewReader(text), nil)), strings.Count(text, "VmFlags:"); got > most {
+		all, _ := parseSmaps(strings.NewReader(text), nil) // a line can be too long
+		if got, most := len(all), strings.Count(text, "VmFlags:"); got > most {
 			t.Errorf("parseSmaps returns %d mappings, want at most the %d complete ones", got, most)
 		}
 	})
+}
+
+func TestLineThatIsTooLongIsAnError(t *testing.T) {
+	long := "7f0000000000-7f0000001000 r--p 00000000 fe:00 17 /" + strings.Repeat("a/", maxLine) + "\nVmFlags: rd\n"
+	if all, err := parseSmaps(strings.NewReader(long+smaps), nil); err == nil {
+		t.Errorf("parseSmaps returns %d mappings, want an error", len(all))
+	}
 }
