@@ -69,7 +69,7 @@ type recorder struct {
 
 func newRecorder(name string, progress, log io.Writer) *recorder {
 	return &recorder{
-		stage:    stage{Name: name, Start: time.Now(), Counts: map[string]int{}},
+		Name: name, Start: time.Now(), Counts: map[string]int{},
 		progress: progress, log: log, running: map[string][]byte{}, parallel: map[string]bool{},
 	}
 }

@@ -26,11 +26,9 @@ import (
 // clientConfig returns the configuration of a client that prefers protobuf, as many controllers do.
 func (f *fixture) clientConfig() *rest.Config {
 	return &rest.Config{
-		Host: f.url, BearerToken: "admin", Dial: transport(f.t, true).DialContext, TLSClientConfig: rest.TLSClientConfig{Insecure: true},
-		ContentConfig: rest.ContentConfig{
-			AcceptContentTypes: runtime.ContentTypeProtobuf + "," + runtime.ContentTypeJSON,
-			ContentType:        runtime.ContentTypeProtobuf,
-		},
+		Host: f.url, BearerToken: "admin", Dial: transport(f.t, true).DialContext, Insecure: true,
+		AcceptContentTypes: runtime.ContentTypeProtobuf + "," + runtime.ContentTypeJSON,
+		ContentType:        runtime.ContentTypeProtobuf,
 	}
 }
 

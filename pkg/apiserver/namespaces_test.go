@@ -42,5 +42,5 @@ func (n *namespaces) recreate(t testing.TB, name, uid string) {
 }
 
 func namespace(name, uid string) *corev1.Namespace {
-	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(uid)}}
+	return &corev1.Namespace{Name: name, UID: types.UID(uid)}
 }

@@ -60,7 +60,7 @@ func (c *Core) loadedExecutable(name string) loadedFile {
 
 // loadedAt returns the file with its first page at an address.
 func loadedAt(base uint64, page []byte, name string) loadedFile {
-	l := loadedFile{file: &file{Module: Module{Path: name}, page: pageELF}}
+	l := loadedFile{file: &file{Path: name, page: pageELF}}
 	i, _ := readImage(page)
 	first := i.segment(func(h *elf.ProgHeader) bool { return h.Off == 0 })
 	if first == nil {

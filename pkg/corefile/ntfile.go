@@ -121,7 +121,7 @@ func (c *Core) fileOf(path []byte, at *mapping) *file {
 		m.cut = m.cut || factor > 1
 		return nil
 	}
-	f := &file{Module: Module{Path: strings.TrimSuffix(string(path), deleted)}}
+	f := &file{Path: strings.TrimSuffix(string(path), deleted)}
 	m.files = append(m.files, f)
 	m.byPath[string(path)] = f
 	m.texts += len(path)

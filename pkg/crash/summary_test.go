@@ -26,7 +26,7 @@ func serverCrash() corefile.CrashInfo {
 			{Address: 0x55d0c8a3ff2c, Module: "/app/server", Offset: 0x1f2c, BuildID: id},
 			{Address: 0x55d0c8a3fa00, Module: "/app/server", Offset: 0x1a00, BuildID: id},
 		},
-		Others:  []corefile.ThreadLocation{{TID: 1, Location: corefile.Location{Address: 0x1000}}},
+		Others:  []corefile.ThreadLocation{{TID: 1, Address: 0x1000}},
 		Modules: []corefile.Module{{Path: "/app/server", BuildID: id, Start: 0x55d0c8a3e000}},
 	}
 }
@@ -73,7 +73,7 @@ func TestSummaryContainsCrashInfo(t *testing.T) {
 		Frames: []v1alpha1.CrashFrame{
 			{Address: "0x55d0c8a3ff2c", Module: "/app/server", Offset: "0x1f2c", BuildID: id}, {Address: "0x55d0c8a3fa00", Module: "/app/server", Offset: "0x1a00", BuildID: id},
 		},
-		Others:  []v1alpha1.ThreadPlace{{TID: 1, CrashFrame: v1alpha1.CrashFrame{Address: "0x1000"}}},
+		Others:  []v1alpha1.ThreadPlace{{TID: 1, Address: "0x1000"}},
 		Modules: []v1alpha1.CrashModule{{Path: "/app/server", BuildID: id, Start: "0x55d0c8a3e000"}},
 	}
 	if !reflect.DeepEqual(s, want) || len(s.Signature) != 16 {

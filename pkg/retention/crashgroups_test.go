@@ -63,7 +63,7 @@ func TestNewestDumpOfEachGroupStays(t *testing.T) {
 func TestGroupsKeepTheNumberAndTheNewestHalf(t *testing.T) {
 	for seed := range uint64(10 * cases) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		p := Policy{Limits: Limits{MaxPerContainer: 1 + r.IntN(8)}}
+		p := Policy{MaxPerContainer: 1 + r.IntN(8)}
 		p.KeepLast = r.IntN(p.MaxPerContainer + 1)
 		var letters string
 		for range 1 + r.IntN(25) {

@@ -51,7 +51,7 @@ func TestUnrelatedObjectsAreNotRemoved(t *testing.T) {
 	delete(want, dump.Body(storage.CodecZstd))
 	delete(want, dump.Context())
 
-	everything := Policy{Limits: Limits{MaxAge: 1, MaxBytes: 1, MaxPerContainer: 1}, MaxTotalBytes: 1, OrphanGrace: 1, UnfinishedUploadGrace: 1, GoneNamespaceGrace: 1}
+	everything := Policy{MaxAge: 1, MaxBytes: 1, MaxPerContainer: 1, MaxTotalBytes: 1, OrphanGrace: 1, UnfinishedUploadGrace: 1, GoneNamespaceGrace: 1}
 	if _, err := gc(t, b, everything, &Cluster{UID: "here"}, now); err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func TestModuleThatWasStoredAgainIsSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan := Policy{Limits: Limits{MaxAge: day}}.Plan(inv, nil, now)
+	plan := Policy{MaxAge: day}.Plan(inv, nil, now)
 	b.module("a", "u", "01", 0)
 	b.age(uploading[0], 0) // the node has not written the description yet
 	result, err := plan.Execute(t.Context(), b)
@@ -165,7 +165,7 @@ func TestUnidentifiedDumpsExpireByAgeOnly(t *testing.T) {
 	b := newBucket(t)
 	old := b.commit(storage.UnknownNamespace, "1", 30*day, Origin{})
 	young := b.commit(storage.UnknownNamespace, "2", 9*day, Origin{})
-	p := Policy{Limits: Limits{MaxAge: 20 * day}, GoneNamespaceGrace: 7 * day}
+	p := Policy{MaxAge: 20 * day, GoneNamespaceGrace: 7 * day}
 	if _, err := gc(t, b, p, &Cluster{UID: "here"}, now); err != nil {
 		t.Fatal(err)
 	}

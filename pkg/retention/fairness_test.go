@@ -64,7 +64,7 @@ func TestFullHistoryCountsEachCrashOnce(t *testing.T) {
 		const most = 10
 		b := &storagetest.Memory{}
 		cluster := &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "s-1"}}}
-		policy := Policy{Limits: Limits{MaxAge: time.Hour}, MaxCountedAge: 5 * day}
+		policy := Policy{MaxAge: time.Hour, MaxCountedAge: 5 * day}
 		var ids []string
 		for today := range 40 {
 			for i := 0; today < 10 && i < 5; i++ {

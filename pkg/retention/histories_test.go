@@ -112,7 +112,7 @@ func TestNamespacesWithEqualNamesHaveSeparateHistories(t *testing.T) {
 		b := &storagetest.Memory{}
 		east := &Cluster{UID: "east", Namespaces: map[string]Namespace{"shop": {UID: "e-1", Created: time.Now()}}}
 		west := &Cluster{UID: "west", Namespaces: map[string]Namespace{"shop": {UID: "w-1", Created: time.Now()}}}
-		p := Policy{Limits: Limits{MaxAge: 3 * day}, MaxCountedAge: 3 * day, GoneNamespaceGrace: 7 * day}
+		p := Policy{MaxAge: 3 * day, MaxCountedAge: 3 * day, GoneNamespaceGrace: 7 * day}
 		want := map[string]int64{}
 		for i := range 30 {
 			if i == 10 {
@@ -168,7 +168,7 @@ func TestDumpStaysUntilHistoryCountsItsCrash(t *testing.T) {
 				}}
 				cluster := &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "s-1"}}}
 				run := func() Result {
-					result, err := collect(t.Context(), faulty, Policy{Limits: Limits{MaxAge: time.Minute}}, cluster)
+					result, err := collect(t.Context(), faulty, Policy{MaxAge: time.Minute}, cluster)
 					if err != nil {
 						t.Error(err)
 					}
@@ -207,7 +207,7 @@ func TestDumpStaysIfFirstRunCannotCountItsCrash(t *testing.T) {
 		time.Sleep(day)
 		cluster := &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "s-1"}}}
 		for _, bucket := range []storage.Bucket{faulty, b} {
-			if _, err := collect(t.Context(), bucket, Policy{Limits: Limits{MaxAge: time.Hour}}, cluster); err != nil {
+			if _, err := collect(t.Context(), bucket, Policy{MaxAge: time.Hour}, cluster); err != nil {
 				t.Error(err)
 			}
 			if n := counted(t, b, "shop", "s-1"); n != 1 {
@@ -276,7 +276,7 @@ func TestRepeatedUploadIsNotCountedAgain(t *testing.T) {
 					storagetest.Put(t, b, o.Key, storagetest.Read(t, later, o.Key))
 				}
 			}
-			if _, err := collect(t.Context(), b, Policy{Limits: Limits{MaxAge: 3 * day}, MaxCrashAge: 365 * day}, cluster); err != nil {
+			if _, err := collect(t.Context(), b, Policy{MaxAge: 3 * day, MaxCrashAge: 365 * day}, cluster); err != nil {
 				t.Fatal(err)
 			}
 			if n := counted(t, b, "shop", "s-1"); n != 1 {
@@ -294,7 +294,7 @@ func TestHistoryIsForgottenAfterMaxCrashAge(t *testing.T) {
 		cluster := &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "s-1"}}}
 		for i := range 12 {
 			time.Sleep(30 * day)
-			if _, err := collect(t.Context(), b, Policy{Limits: Limits{MaxAge: day}, MaxCrashAge: 300 * day}, cluster); err != nil {
+			if _, err := collect(t.Context(), b, Policy{MaxAge: day, MaxCrashAge: 300 * day}, cluster); err != nil {
 				t.Fatal(err)
 			}
 			if n, want := counted(t, b, "shop", "s-1"), map[bool]int64{true: 1, false: 0}[i < 11]; n != want {
@@ -325,7 +325,7 @@ func TestReaderCountsCrashesThatGCMovesMeanwhile(t *testing.T) {
 func gcDuringRead(t *testing.T, earlier, request int) bool {
 	t.Helper()
 	b := &storagetest.Memory{}
-	p := Policy{Limits: Limits{MaxAge: day}, MaxCountedAge: 3 * day}
+	p := Policy{MaxAge: day, MaxCountedAge: 3 * day}
 	gc := func() {
 		if _, err := collect(t.Context(), b, p, &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "s-1"}}}); err != nil {
 			t.Error(err)

@@ -39,7 +39,7 @@ func (k *killed) Ping(ctx context.Context) error {
 }
 
 func TestInterruptedRunLeavesOnlyOrphansForNextRun(t *testing.T) {
-	p := Policy{Limits: Limits{MaxAge: day}, OrphanGrace: day}
+	p := Policy{MaxAge: day, OrphanGrace: day}
 	for n := range 5 {
 		b := newBucket(t)
 		b.module("a", "u", "00ff", 9*day)
@@ -83,7 +83,7 @@ func TestFailedRemovalIsCountedAndOthersContinue(t *testing.T) {
 		b := newBucket(t)
 		kept := b.commit("a", "1", 2*day, Origin{})
 		b.commit("a", "2", 2*day, Origin{})
-		result, err := gc(t, protect(b, kept.Record(), kind), Policy{Limits: Limits{MaxAge: day}}, nil, now)
+		result, err := gc(t, protect(b, kept.Record(), kind), Policy{MaxAge: day}, nil, now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -106,7 +106,7 @@ func TestCanceledContextStopsExecution(t *testing.T) {
 	want := b.Content()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err = Policy{Limits: Limits{MaxAge: day}}.Plan(inv, nil, now).Execute(ctx, b)
+	_, err = Policy{MaxAge: day}.Plan(inv, nil, now).Execute(ctx, b)
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("error %v", err)
 	}

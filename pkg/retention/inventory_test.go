@@ -59,7 +59,7 @@ func (c crashLoops) List(context.Context, string, string) iter.Seq2[storage.Obje
 // in artifacts allows 512 MiB.
 func TestInventoryNeedsLittleMemory(t *testing.T) {
 	const n = maxListedInDir / 2
-	policy := Policy{Limits: Limits{MaxAge: 1, MaxBytes: 1 << 30}, MaxTotalBytes: 1 << 40, MaxCrashAge: 1}
+	policy := Policy{MaxAge: 1, MaxBytes: 1 << 30, MaxTotalBytes: 1 << 40, MaxCrashAge: 1}
 	for name, c := range map[string]struct {
 		bucket storage.Bucket
 		limit  int64

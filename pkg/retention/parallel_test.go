@@ -32,7 +32,7 @@ type teams struct {
 
 // tight removes records and logs of teams by each rule.
 var tight = Policy{
-	Limits:        Limits{MaxRecordsPerGroup: 2, MaxBytes: 2500},
+	MaxRecordsPerGroup: 2, MaxBytes: 2500,
 	MaxTotalBytes: 30_000, MaxCountedAge: 9 * day, MaxCrashAge: 10 * day, OrphanGrace: day,
 }
 

@@ -20,7 +20,7 @@ const before2020 = 20 * 365 * day
 func dump(name string, age time.Duration, bytes int64, from *Origin) *Dump {
 	parts := strings.Split(name, "/")
 	d := &Dump{
-		Key:     Key{Namespace: parts[0], Dir: strings.TrimSuffix(name, parts[3]), ID: fmt.Sprintf("20261101t000000z-%010s", parts[3])},
+		Namespace: parts[0], Dir: strings.TrimSuffix(name, parts[3]), ID: fmt.Sprintf("20261101t000000z-%010s", parts[3]),
 		Crashed: now.Add(-age), Stored: now.Add(-age), Bytes: bytes, Origin: from, objects: objects{record: true, firstBody: true},
 	}
 	return d
@@ -259,7 +259,7 @@ func TestPlanForDeletedNamespaces(t *testing.T) {
 		UID: "east", Namespaces: map[string]Namespace{"a": {UID: "cur", Created: now.Add(-10 * day)}},
 		Missing: map[string]time.Time{"a/old": now.Add(-8 * day), "b/": now.Add(-8 * day), "b/old": now.Add(-6 * day), "c/old": now.Add(-8 * day)},
 	}
-	gone := Policy{GoneNamespaceGrace: 7 * day, Limits: Limits{MinRetention: day}}
+	gone := Policy{GoneNamespaceGrace: 7 * day, MinRetention: day}
 	for _, tc := range []planTest{
 		{name: "the namespace of unidentified dumps is never missing",
 			policy: gone,
@@ -292,7 +292,7 @@ func TestP21_ModulesOfANamespaceAreLimited(t *testing.T) {
 		for i := range maxModules + 1 {
 			inv.Dumps = append(inv.Dumps, moduleDump("a", "u", i+1, 2*day-time.Duration(i), 1))
 		}
-		if got := short(Policy{Limits: Limits{MaxPerContainer: limit}}.Plan(inv, nil, now)); !slices.Equal(got, want) {
+		if got := short(Policy{MaxPerContainer: limit}.Plan(inv, nil, now)); !slices.Equal(got, want) {
 			t.Errorf("limit %d: got %q, want %q", limit, got, want)
 		}
 	}

@@ -34,7 +34,7 @@ func random(r *rand.Rand) (*Inventory, *Cluster) {
 	inv := &Inventory{}
 	for i := range r.IntN(40) {
 		d := &Dump{
-			Key:    Key{Namespace: pick(r, "a", "a-b", "ab"), ID: fmt.Sprintf("20261101t000000z-%010x", i)},
+			Namespace: pick(r, "a", "a-b", "ab"), ID: fmt.Sprintf("20261101t000000z-%010x", i),
 			Stored: now.Add(-time.Duration(r.IntN(40)-2) * day),
 			Bytes:  int64(r.IntN(100)),
 			Origin: pick(r, origins...),
@@ -295,9 +295,9 @@ func TestSelectedDumpsStaySelected(t *testing.T) {
 		RuleOrphan:               func(p Policy) Policy { return Policy{OrphanGrace: p.OrphanGrace} },
 		RuleUnfinishedUpload:     func(p Policy) Policy { return Policy{UnfinishedUploadGrace: p.UnfinishedUploadGrace} },
 		RuleGoneNamespace:        func(p Policy) Policy { return Policy{GoneNamespaceGrace: p.GoneNamespaceGrace} },
-		RuleMaxAge:               func(p Policy) Policy { return Policy{Limits: Limits{MaxAge: p.MaxAge, KeepLast: p.KeepLast}} },
-		RuleMaxPerContainer:      func(p Policy) Policy { return Policy{Limits: Limits{MaxPerContainer: p.MaxPerContainer}} },
-		RuleMaxBytesPerNamespace: func(p Policy) Policy { return Policy{Limits: Limits{MaxBytes: p.MaxBytes}} },
+		RuleMaxAge:               func(p Policy) Policy { return Policy{MaxAge: p.MaxAge, KeepLast: p.KeepLast} },
+		RuleMaxPerContainer:      func(p Policy) Policy { return Policy{MaxPerContainer: p.MaxPerContainer} },
+		RuleMaxBytesPerNamespace: func(p Policy) Policy { return Policy{MaxBytes: p.MaxBytes} },
 		RuleMaxBytes:             func(p Policy) Policy { return Policy{MaxTotalBytes: p.MaxTotalBytes} },
 	}
 	for rule, policy := range alone {

@@ -36,7 +36,7 @@ func FuzzStateOfAnotherCluster(f *testing.F) {
 		storagetest.Put(t, b, StateKey("west"), data)
 		inv, err := Scan(t.Context(), b)
 		required.NoError(t, err)
-		inv.Dumps = []*Dump{{Key: Key{Namespace: "a"}}}
+		inv.Dumps = []*Dump{{Namespace: "a"}}
 		state, err := LoadState(t.Context(), b, "east")
 		required.NoError(t, err)
 		running, err := state.ReadClusters(t.Context(), configured, inv, time.Now())

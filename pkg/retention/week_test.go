@@ -158,7 +158,7 @@ func (w *week) gc(kill int) bool {
 		return nil
 	}}
 	cluster := &Cluster{UID: "here", Namespaces: map[string]Namespace{"shop": {UID: "shop-1", Created: time.Now().Add(-90 * day)}}}
-	p := Policy{Limits: Limits{MaxPerContainer: 3}, MaxCrashAge: 365 * day, MaxCountedAge: 2 * day, OrphanGrace: day, GoneNamespaceGrace: day}
+	p := Policy{MaxPerContainer: 3, MaxCrashAge: 365 * day, MaxCountedAge: 2 * day, OrphanGrace: day, GoneNamespaceGrace: day}
 	_, err := collect(w.t.Context(), b, p, cluster)
 	if err != nil && !errors.Is(err, errKilled) {
 		w.t.Error(err)

@@ -23,7 +23,7 @@ var aKey = Key{"shop", "app-0", "main", anID}
 
 func aRecord() *v1alpha1.CoreDump {
 	return &v1alpha1.CoreDump{
-		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "shop", "example.com/tier": ""}},
+		Labels: map[string]string{"app": "shop", "example.com/tier": ""},
 		Spec: v1alpha1.CoreDumpSpec{PodName: "app-0", ContainerName: "main",
 			Process: v1alpha1.Process{Executable: "/app/server", Time: metav1.Time{Time: aKey.Time()}}},
 		Status: v1alpha1.CoreDumpStatus{Size: 10, StoredSize: 5, Codec: "zst", SHA256: strings.Repeat("0f", 32)},

@@ -111,8 +111,7 @@ func corrupt(key, format string, args ...any) error {
 
 // withKey adds the operation and the key to err unless it contains them.
 func withKey(op, key string, err error) error {
-	var e *Error
-	if errors.As(err, &e) {
+	if _, ok := errors.AsType[*Error](err); ok {
 		return err
 	}
 	return &Error{Op: op, Key: key, Err: err}

@@ -105,7 +105,7 @@ func (b *bench) writeCrashes(ctx context.Context, c *cluster.Cluster, set crashS
 		return err
 	}
 	for i := range set.namespaces {
-		ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: groupNamespace(i)}}
+		ns := &corev1.Namespace{Name: groupNamespace(i)}
 		if ns, err = client.CoreV1().Namespaces().Create(ctx, ns, metav1.CreateOptions{}); err != nil {
 			return err
 		}

@@ -86,7 +86,7 @@ func (p idlePods) create(ctx context.Context, c *control, dir string) error {
 	pods := client.CoreV1().Pods(metav1.NamespaceDefault)
 	for range p.count {
 		created, err := pods.Create(ctx, &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{GenerateName: "idle-", Annotations: map[string]string{coredump.CollectVolumeAnnotation: "dumps"}},
+			GenerateName: "idle-", Annotations: map[string]string{coredump.CollectVolumeAnnotation: "dumps"},
 			Spec: corev1.PodSpec{
 				NodeName: "node-1", Volumes: []corev1.Volume{{Name: "dumps"}}, // an emptyDir by default
 				Containers: []corev1.Container{{Name: container, Image: "app", VolumeMounts: []corev1.VolumeMount{{Name: "dumps", MountPath: "/dumps"}}}},

@@ -188,7 +188,7 @@ func createObjects(ctx context.Context, c *cluster.Cluster, n, size int) error {
 		return err
 	}
 	for i := range listNamespaces {
-		ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: listNamespace(i)}}
+		ns := &corev1.Namespace{Name: listNamespace(i)}
 		if _, err := client.CoreV1().Namespaces().Create(ctx, ns, metav1.CreateOptions{}); err != nil {
 			return err
 		}
@@ -198,8 +198,8 @@ func createObjects(ctx context.Context, c *cluster.Cluster, n, size int) error {
 	for i := range n {
 		group.Go(func() error {
 			m := &corev1.ConfigMap{
-				ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("checkout-5d8f7c9b4-%06d", i), Labels: map[string]string{"bench": ""}},
-				Data:       map[string]string{"record": strings.Repeat("x", size)},
+				Name: fmt.Sprintf("checkout-5d8f7c9b4-%06d", i), Labels: map[string]string{"bench": ""},
+				Data: map[string]string{"record": strings.Repeat("x", size)},
 			}
 			_, err := client.CoreV1().ConfigMaps(listNamespace(i*listNamespaces/n)).Create(ctx, m, metav1.CreateOptions{})
 			return err

@@ -152,7 +152,7 @@ func (s *shop) serveLog(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s *shop) createNode(ctx context.Context, kubelet net.Addr) error {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node"}}
+	n := &corev1.Node{Name: "node"}
 	if a, ok := kubelet.(*net.TCPAddr); ok {
 		n.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: a.IP.String()}}
 		n.Status.DaemonEndpoints.KubeletEndpoint.Port = int32(a.Port)
@@ -162,7 +162,7 @@ func (s *shop) createNode(ctx context.Context, kubelet net.Addr) error {
 }
 
 func (s *shop) createNamespace(ctx context.Context, name string) error {
-	_, err := s.client.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+	_, err := s.client.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{Name: name}, metav1.CreateOptions{})
 	return err
 }
 
@@ -173,8 +173,8 @@ func shopTemplate(workload int) corev1.PodTemplateSpec {
 		c.Env = append(c.Env, corev1.EnvVar{Name: fmt.Sprint("SETTING_", i), Value: strings.Repeat("x", 40)})
 	}
 	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": fmt.Sprint("app-", workload)}},
-		Spec:       corev1.PodSpec{NodeName: "node", Containers: []corev1.Container{c}},
+		Labels: map[string]string{"app": fmt.Sprint("app-", workload)},
+		Spec:   corev1.PodSpec{NodeName: "node", Containers: []corev1.Container{c}},
 	}
 }
 
@@ -210,7 +210,7 @@ func (s *shop) createPod(ctx context.Context, namespace string, workload int, in
 	ready := corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: s.ended}
 	c := corev1.ContainerStatus{Name: container, Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 	e := &corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{Name: p.Name}, Type: corev1.EventTypeNormal, Reason: "Started", LastTimestamp: s.ended,
+		Name: p.Name, Type: corev1.EventTypeNormal, Reason: "Started", LastTimestamp: s.ended,
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: namespace, Name: p.Name, UID: p.UID},
 	}
 	if fails {

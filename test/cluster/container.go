@@ -28,7 +28,7 @@ func (c *Cluster) CreateContainer(ctx context.Context, pod metav1.ObjectMeta, na
 	if err != nil {
 		return nil, err
 	}
-	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: pod.Namespace}}
+	ns := &corev1.Namespace{Name: pod.Namespace}
 	if _, err := client.CoreV1().Namespaces().Create(ctx, ns, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
 		return nil, err
 	}

@@ -160,8 +160,7 @@ func startIsolated(dir string, discardLogs bool) (code int, err error) {
 	err = inside.Wait()
 	signal.Stop(signals)
 	close(signals)
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		if code := exit.ExitCode(); code > 0 {
 			return code, nil
 		}

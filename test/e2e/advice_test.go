@@ -101,8 +101,8 @@ func TestAdviceLeadsToADump(t *testing.T) {
 			image: adviceImage, command: java("-Xmx32m", "Cart"),
 			change: func(_ *corev1.PodSpec, c *corev1.Container) {
 				port := intstr.FromInt(8080)
-				c.StartupProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: port}}, PeriodSeconds: 1, FailureThreshold: 120}
-				c.LivenessProbe = &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/cart", Port: port}}, PeriodSeconds: 1, TimeoutSeconds: 30}
+				c.StartupProbe = &corev1.Probe{TCPSocket: &corev1.TCPSocketAction{Port: port}, PeriodSeconds: 1, FailureThreshold: 120}
+				c.LivenessProbe = &corev1.Probe{HTTPGet: &corev1.HTTPGetAction{Path: "/cart", Port: port}, PeriodSeconds: 1, TimeoutSeconds: 30}
 			},
 			cause: "before the kill: java.lang.OutOfMemoryError: Java heap space",
 			steps: []string{"run java with " + dumpOn + " -XX:HeapDumpPath=/dumps", mount, annotate},
@@ -213,7 +213,7 @@ var adviceSteps = []struct {
 
 func mountEmptyDir(pod *corev1.PodSpec, path string) {
 	name := filepath.Base(path)
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, EmptyDir: &corev1.EmptyDirVolumeSource{}})
 	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts, corev1.VolumeMount{Name: name, MountPath: path})
 }
 
@@ -241,7 +241,7 @@ func (f *fixture) followAdvice(t *testing.T, name string, j journey) {
 		return out
 	}
 
-	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": name}}, Spec: crashing(ns, "", j.command...).Spec}
+	template := corev1.PodTemplateSpec{Labels: map[string]string{"app": name}, Spec: crashing(ns, "", j.command...).Spec}
 	template.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	c := &template.Spec.Containers[0]
 	c.Image = j.image
@@ -251,7 +251,7 @@ func (f *fixture) followAdvice(t *testing.T, name string, j journey) {
 		j.change(&template.Spec, c)
 	}
 	deployments := f.client(t).AppsV1().Deployments(ns)
-	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: appsv1.DeploymentSpec{
+	deployment := &appsv1.Deployment{Name: name, Spec: appsv1.DeploymentSpec{
 		Selector: &metav1.LabelSelector{MatchLabels: template.Labels}, Template: template,
 		Strategy: appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType},
 	}}

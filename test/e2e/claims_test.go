@@ -137,7 +137,7 @@ func TestRestrictedTenantsUseClaims(t *testing.T) {
 		whole := example(lab, "whole")
 		whole.Spec.Containers[0].VolumeMounts[0].SubPathExpr = ""
 		f.crashIn(t, start(t, whole))
-		d := f.awaitDumps(t, users[lab], &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: lab, Name: "unknown"}}, 1)[0]
+		d := f.awaitDumps(t, users[lab], &corev1.Pod{Namespace: lab, Name: "unknown"}, 1)[0]
 		f.download(t, users[lab], d)
 		if aside, _ := filepath.Glob(filepath.Join(watched, ".aside/*")); len(aside) > 0 {
 			t.Errorf("the quarantine has %q, want nothing", aside)

@@ -43,9 +43,8 @@ func testCopies(t *testing.T, ns, user string) {
 		t.Fatal(err)
 	}
 	reader := pod.Spec.Containers[1]
-	now.Spec.EphemeralContainers = []corev1.EphemeralContainer{{EphemeralContainerCommon: corev1.EphemeralContainerCommon{
-		Name: "later", Image: crashImage, ImagePullPolicy: corev1.PullNever, Command: reader.Command, VolumeMounts: reader.VolumeMounts, SecurityContext: reader.SecurityContext,
-	}}}
+	now.Spec.EphemeralContainers = []corev1.EphemeralContainer{{
+		Name: "later", Image: crashImage, ImagePullPolicy: corev1.PullNever, Command: reader.Command, VolumeMounts: reader.VolumeMounts, SecurityContext: reader.SecurityContext}}
 	if _, err := f.client(t).CoreV1().Pods(ns).UpdateEphemeralContainers(t.Context(), pod.Name, now, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +96,7 @@ func copying(t *testing.T, ns, name string, command ...string) *corev1.Pod {
 	mustRun(t, "chmod", "777", volume.Path) // like an emptyDir
 	pod := distroless(crashing(ns, name, command...))
 	pod.Annotations = map[string]string{"coredump.example.io/core-pattern": dumps + "/core-%e-%p"}
-	pod.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{HostPath: volume}}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "dumps", HostPath: volume}}
 	pod.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "dumps", MountPath: dumps}}
 	reader := pod.Spec.Containers[0]
 	reader.Name = "reader"

@@ -187,7 +187,7 @@ func scenarioPod(namespace, name string, s corpus.Scenario, cause corpus.Cause) 
 	pod.Labels = map[string]string{corpus.ScenarioLabel: s.Name, corpus.CauseLabel: cause.Name}
 	pod.Spec.TerminationGracePeriodSeconds = new(int64(1))
 	pod.Spec.AutomountServiceAccountToken = new(false)
-	pod.Spec.Volumes = []corev1.Volume{{Name: "tmp", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "tmp", EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 	c := &pod.Spec.Containers[0]
 	c.Image = corpusImage
 	c.WorkingDir = "/tmp"

@@ -42,7 +42,7 @@ func TestEachCrashCountsOnceForItsWorkload(t *testing.T) {
 	echo := launch("echo", "/launcher", "/launcher", "/crash")
 	stop := launch("stop", "/launcher", "/launcher")
 	for range 4 {
-		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{GenerateName: "nightly-"}}
+		job := &batchv1.Job{GenerateName: "nightly-"}
 		job.Spec.BackoffLimit = new(int32(0))
 		job.Spec.Template.Spec = crashing(ns, "", "/crash").Spec
 		_, err := f.client(t).BatchV1().Jobs(ns).Create(t.Context(), job, metav1.CreateOptions{})

@@ -152,15 +152,15 @@ func (f *fixture) startDeath(t *testing.T, ns string, d death, programs string) 
 	pod := crashing(ns, d.name, d.command...)
 	pod.Labels = map[string]string{"death": d.name}
 	pod.Spec.Volumes = []corev1.Volume{
-		{Name: "in", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: programs}}},
-		{Name: "data", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+		{Name: "in", HostPath: &corev1.HostPathVolumeSource{Path: programs}},
+		{Name: "data", EmptyDir: &corev1.EmptyDirVolumeSource{}},
 	}
 	c := &pod.Spec.Containers[0]
 	c.Image = d.image
 	c.VolumeMounts = []corev1.VolumeMount{{Name: "in", MountPath: "/in"}, {Name: "data", MountPath: "/data"}}
 	c.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("128Mi")}
 	c.Stdin = d.name == "result"
-	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: pod.Labels}, Spec: pod.Spec}
+	template := corev1.PodTemplateSpec{Labels: pod.Labels, Spec: pod.Spec}
 	client := f.client(t)
 	var err error
 	switch kind, _, _ := strings.Cut(d.name, "-"); kind {

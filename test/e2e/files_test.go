@@ -196,8 +196,8 @@ func (f *fixture) checkFailedJob(t *testing.T, _ mode) {
 	pod.Annotations[coredump.CollectFilesAnnotation] = "rank*"
 	pod.Spec.Containers[0].Image = languagesImage
 	_, err := f.client(t).BatchV1().Jobs(ns).Create(t.Context(), &batchv1.Job{
-		ObjectMeta: metav1.ObjectMeta{Name: pod.Name},
-		Spec:       batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}},
+		Name: pod.Name,
+		Spec: batchv1.JobSpec{BackoffLimit: new(int32(0)), Template: corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec}},
 	}, metav1.CreateOptions{})
 	required.NoError(t, err)
 	await(t, func(ctx context.Context) error {

@@ -192,7 +192,7 @@ func (f *fixture) storeCrash(t *testing.T, key storage.CrashKey, crash *v1alpha1
 func oldCrashOf(pod *corev1.Pod, at time.Time) (*v1alpha1.PodCrash, storage.CrashKey) {
 	owner := pod.OwnerReferences[0]
 	key := storage.Key{Namespace: pod.Namespace, Pod: pod.Name, Container: "gate", ID: storage.NewID(at, pod.Name)}
-	c := &v1alpha1.PodCrash{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: key.Name(), Labels: pod.Labels}}
+	c := &v1alpha1.PodCrash{Namespace: pod.Namespace, Name: key.Name(), Labels: pod.Labels}
 	started := metav1.NewTime(at.Add(-time.Hour))
 	c.Spec.PodName = pod.Name
 	c.Spec.PodUID = "old"

@@ -57,7 +57,7 @@ func (f *fixture) namedNamespace(t *testing.T, name string) string {
 	t.Helper()
 	core := f.client(t).CoreV1()
 	await(t, func(ctx context.Context) error { // an earlier namespace can still have the name
-		_, err := core.Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+		_, err := core.Namespaces().Create(ctx, &corev1.Namespace{Name: name}, metav1.CreateOptions{})
 		return err
 	})
 	// The context ends before the first cleanup, so all namespaces of a test are deleted together.

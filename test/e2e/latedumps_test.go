@@ -115,7 +115,7 @@ func (f *fixture) askAboutDumps(t *testing.T, name string, d lateDump) {
 
 // deployment returns deployment/app.
 func (d lateDump) deployment(t *testing.T) *appsv1.Deployment {
-	pod := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "app"}}, Spec: crashing("", "", d.command...).Spec}
+	pod := corev1.PodTemplateSpec{Labels: map[string]string{"app": "app"}, Spec: crashing("", "", d.command...).Spec}
 	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	c := &pod.Spec.Containers[0]
 	c.Image = d.image
@@ -126,7 +126,7 @@ func (d lateDump) deployment(t *testing.T) *appsv1.Deployment {
 	mountEmptyDir(&pod.Spec, "/dumps")
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, coredump.CollectVolumeAnnotation, "/dumps")
 	return &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: "app"},
-		Spec:       appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{MatchLabels: pod.Labels}, Template: pod},
+		Name: "app",
+		Spec: appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{MatchLabels: pod.Labels}, Template: pod},
 	}
 }

@@ -77,7 +77,7 @@ var file = mode{
 		}
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "coredump", MountPath: watched, SubPathExpr: "$(POD_NAMESPACE)/$(POD_NAME)/" + container})
 		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{
-			Name: "coredump", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: watched, Type: new(corev1.HostPathDirectory)}},
+			Name: "coredump", HostPath: &corev1.HostPathVolumeSource{Path: watched, Type: new(corev1.HostPathDirectory)},
 		})
 	},
 }

@@ -120,7 +120,7 @@ func (g growth) pod(ns, name string) *corev1.Pod {
 	c.Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: *resource.NewQuantity(g.limit<<20, resource.BinarySI)}
 	c.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m")} // a fair share on a busy machine
 	c.VolumeMounts = []corev1.VolumeMount{{Name: "scratch", MountPath: "/scratch"}}
-	pod.Spec.Volumes = []corev1.Volume{{Name: "scratch", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}}}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "scratch", EmptyDir: &corev1.EmptyDirVolumeSource{Medium: corev1.StorageMediumMemory}}}
 	return pod
 }
 

@@ -134,7 +134,7 @@ func TestOptOutAppliesWhileTheNodeHandlerIsDown(t *testing.T) {
 	other := f.namespace(t, "not-opted-out")
 	restore := f.removeNodeHandler(t)
 	for _, ns := range []string{bank, other} {
-		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "report"}, Spec: batchv1.JobSpec{
+		job := &batchv1.Job{Name: "report", Spec: batchv1.JobSpec{
 			BackoffLimit: new(int32(0)), Template: corev1.PodTemplateSpec{Spec: crashing(ns, "", "/crash").Spec},
 		}}
 		_, err := f.client(t).BatchV1().Jobs(ns).Create(t.Context(), job, metav1.CreateOptions{})

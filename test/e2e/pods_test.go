@@ -29,7 +29,7 @@ const container = "app"
 // crashing returns a pod with one container that runs a command of crashImage once.
 func crashing(namespace, name string, command ...string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
+		Namespace: namespace, Name: name,
 		Spec: corev1.PodSpec{
 			RestartPolicy: corev1.RestartPolicyNever,
 			Containers:    []corev1.Container{{Name: container, Image: crashImage, ImagePullPolicy: corev1.PullNever, Command: command}},

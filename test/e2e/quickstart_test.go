@@ -198,7 +198,7 @@ func (f *fixture) quickStartVolume(t *testing.T, data, class string) {
 	mustRun(t, "mkdir", "--mode=777", data) // as provisioners of local volumes do
 	volumes := f.client(t).CoreV1().PersistentVolumes()
 	volume, err := volumes.Create(t.Context(), &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: filepath.Base(data)},
+		Name: filepath.Base(data),
 		Spec: corev1.PersistentVolumeSpec{
 			StorageClassName:       class,
 			Capacity:               corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("100Gi")},

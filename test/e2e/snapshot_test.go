@@ -150,7 +150,7 @@ func hanging(ns, name, image string, command ...string) *corev1.Pod {
 	// Without a request, a thread that spins can wait two seconds for the CPU beside other tests.
 	pod.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("20m")}
 	pod.Spec.Containers[0].ReadinessProbe = &corev1.Probe{
-		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Port: intstr.FromInt32(8080)}},
+		HTTPGet:       &corev1.HTTPGetAction{Port: intstr.FromInt32(8080)},
 		PeriodSeconds: 1, FailureThreshold: 1, TimeoutSeconds: 60, // only /stop must make it fail
 	}
 	return pod

@@ -51,7 +51,7 @@ func (f *fixture) deployCollecting(t *testing.T, m mode) {
 // withCollectedVolume makes a pod restricted, and mounts an emptyDir that the node collects.
 func withCollectedVolume(pod *corev1.Pod, path string, medium corev1.StorageMedium) *corev1.Pod {
 	pod.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "dumps"}
-	pod.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{Medium: medium}}}}
+	pod.Spec.Volumes = []corev1.Volume{{Name: "dumps", EmptyDir: &corev1.EmptyDirVolumeSource{Medium: medium}}}
 	pod.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "dumps", MountPath: path}}
 	return distroless(pod)
 }
@@ -80,7 +80,7 @@ func TestHeapDumpsOutliveTheirPods(t *testing.T) {
 	pod.Labels = map[string]string{"app": "orders"}
 	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	_, err := f.client(t).AppsV1().Deployments(ns).Create(t.Context(), &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Name: "orders"},
+		Name: "orders",
 		Spec: appsv1.DeploymentSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: pod.Labels}, Template: corev1.PodTemplateSpec{ObjectMeta: pod.ObjectMeta, Spec: pod.Spec},
 		},

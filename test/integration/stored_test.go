@@ -22,7 +22,7 @@ func (f *fixture) newCrash(t *testing.T, namespace string, at time.Time) *v1alph
 	t.Helper()
 	k := storage.Key{Namespace: namespace, Pod: "web-0", Container: "app", ID: storage.NewID(at, at.String())}
 	return &v1alpha1.PodCrash{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: k.Name()},
+		Namespace: namespace, Name: k.Name(),
 		Spec: v1alpha1.CoreDumpSpec{
 			PodName: k.Pod, ContainerName: k.Container, NamespaceUID: f.uid(t, namespace),
 			Process: v1alpha1.Process{Executable: "/app/server", SignalName: "SIGSEGV", Time: metav1.NewTime(at)},
@@ -68,9 +68,9 @@ func (f *fixture) storeDump(t *testing.T, c *v1alpha1.PodCrash, log string) {
 	body := storage.Body{Reader: bytes.NewReader(content.bytes()), Context: archive}
 	err = storage.NewDumps(f.bucket(t)).Commit(t.Context(), k, body, func(stored storage.Object) (*v1alpha1.CoreDump, error) {
 		return &v1alpha1.CoreDump{
-			ObjectMeta: metav1.ObjectMeta{Labels: c.Labels},
-			Spec:       c.Spec,
-			Status:     v1alpha1.CoreDumpStatus{Size: stored.Size, SHA256: content.sum(), Summary: c.Status.Summary},
+			Labels: c.Labels,
+			Spec:   c.Spec,
+			Status: v1alpha1.CoreDumpStatus{Size: stored.Size, SHA256: content.sum(), Summary: c.Status.Summary},
 		}, nil
 	})
 	if err != nil {

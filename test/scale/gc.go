@@ -32,7 +32,7 @@ func init() { logsapi.ReapplyHandling = logsapi.ReapplyHandlingIgnoreUnchanged }
 func (b *Bucket) runHourly(ctx context.Context, store storage.Bucket, runs int, flags []string) error {
 	var namespaces []runtime.Object
 	for _, n := range append(slices.Clone(b.cluster.Namespaces), Namespace{Name: metav1.NamespaceSystem, UID: b.cluster.UID}) {
-		namespaces = append(namespaces, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: n.Name, UID: types.UID(n.UID)}})
+		namespaces = append(namespaces, &corev1.Namespace{Name: n.Name, UID: types.UID(n.UID)})
 	}
 	client := fake.NewClientset(namespaces...)
 	gc := app.App{

@@ -41,7 +41,7 @@ func (c *Cluster) Create(ctx context.Context, config *rest.Config, withWorkloads
 	for i := range c.Namespaces {
 		group.Go(func() error {
 			n := &c.Namespaces[i]
-			created, err := namespaces.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: n.Name}}, metav1.CreateOptions{})
+			created, err := namespaces.Create(ctx, &corev1.Namespace{Name: n.Name}, metav1.CreateOptions{})
 			if err != nil {
 				return err
 			}
@@ -63,8 +63,8 @@ func deploy(ctx context.Context, client kubernetes.Interface, namespace, name, r
 	meta := metav1.ObjectMeta{Name: name, Annotations: map[string]string{"deployment.kubernetes.io/revision": "1"}}
 	selector := &metav1.LabelSelector{MatchLabels: map[string]string{"app": name}}
 	template := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: selector.MatchLabels},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: examples()[0].Spec.Image}}},
+		Labels: selector.MatchLabels,
+		Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: examples()[0].Spec.Image}}},
 	}
 	d := &appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{Selector: selector, Template: template}}
 	d, err := create(ctx, client.AppsV1().Deployments(namespace), d, func(d *appsv1.Deployment) {

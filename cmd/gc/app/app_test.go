@@ -18,7 +18,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
@@ -143,7 +142,7 @@ func TestNamespaceLimitsReplaceFlags(t *testing.T) {
 }
 
 func TestNamespaceRuleIsSkippedWithoutAPIServer(t *testing.T) {
-	for name, client := range map[string]*fake.Clientset{"unavailable": fake.NewClientset(), "without kube-system": fake.NewClientset(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "x"}})} {
+	for name, client := range map[string]*fake.Clientset{"unavailable": fake.NewClientset(), "without kube-system": fake.NewClientset(&corev1.Namespace{Name: "x"})} {
 		t.Run(name, func(t *testing.T) {
 			if name == "unavailable" {
 				client.PrependReactor("list", "namespaces", func(clienttesting.Action) (bool, runtime.Object, error) {

@@ -51,7 +51,7 @@ type environment struct {
 func newEnvironment(t *testing.T, namespaces ...string) *environment {
 	var objects []runtime.Object
 	for _, name := range append(namespaces, "kube-system") {
-		objects = append(objects, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(now.Add(-365 * day))}})
+		objects = append(objects, &corev1.Namespace{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(now.Add(-365 * day))})
 	}
 	return &environment{t: t, client: fake.NewClientset(objects...), now: now, cluster: "kube-system"}
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/fake"
 
@@ -61,7 +60,7 @@ func (s *slips) in(cluster string) *slips {
 	s.cluster = cluster
 	s.client = fake.NewClientset()
 	if cluster != unknown {
-		s.client = fake.NewClientset(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system", UID: types.UID(cluster)}})
+		s.client = fake.NewClientset(&corev1.Namespace{Name: "kube-system", UID: types.UID(cluster)})
 	}
 	return s
 }

@@ -24,9 +24,7 @@ import (
 
 func handler(ready corev1.ConditionStatus) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: "system", Name: "handler-1", Labels: map[string]string{"app.kubernetes.io/name": "coredump-nodehandler"},
-		},
+		Namespace: "system", Name: "handler-1", Labels: map[string]string{"app.kubernetes.io/name": "coredump-nodehandler"},
 		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
 	}
 }
@@ -35,10 +33,10 @@ func handler(ready corev1.ConditionStatus) *corev1.Pod {
 // one record of a pod with the UID recorded.
 func newChecker(recorded string, listErr error, objects ...runtime.Object) (*checker, *strings.Builder) {
 	core := fake.NewClientset(append(objects,
-		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: account, UID: "owner"}},
+		&corev1.ServiceAccount{Namespace: "system", Name: account, UID: "owner"},
 		&corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: exitPod, UID: "new"},
-			Spec:       corev1.PodSpec{NodeName: "node-1"},
+			Namespace: "system", Name: exitPod, UID: "new",
+			Spec: corev1.PodSpec{NodeName: "node-1"},
 		})...)
 	api := coredumpfake.NewSimpleClientset()
 	api.PrependReactor("list", "podcrashes", func(a clienttesting.Action) (bool, runtime.Object, error) {

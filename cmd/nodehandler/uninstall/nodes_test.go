@@ -23,14 +23,14 @@ func TestAwaitDaemonSetPrintsNodesThatAreNotRestored(t *testing.T) {
 	labels := map[string]string{"app": "uninstall"}
 	pod := func(node string, ready corev1.ConditionStatus) *corev1.Pod {
 		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: "on-" + node, Labels: labels},
-			Spec:       corev1.PodSpec{NodeName: node},
-			Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
+			Namespace: "system", Name: "on-" + node, Labels: labels,
+			Spec:   corev1.PodSpec{NodeName: node},
+			Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
 		}
 	}
 	set := &appsv1.DaemonSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: "uninstall", Generation: 1},
-		Spec:       appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: labels}},
+		Namespace: "system", Name: "uninstall", Generation: 1,
+		Spec: appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: labels}},
 	}
 	client := fake.NewClientset(set, pod("n1", corev1.ConditionTrue), pod("n2", corev1.ConditionTrue), pod("n3", corev1.ConditionFalse), pod("n4", corev1.ConditionFalse))
 	logs := map[string]string{
@@ -80,9 +80,9 @@ Restored 2 of 4 nodes
 // Only the Events show that an admission policy refuses the pods.
 func TestAwaitDaemonSetNamesTheEventsIfPodsAreMissing(t *testing.T) {
 	client := fake.NewClientset(&appsv1.DaemonSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: "uninstall"},
-		Spec:       appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "uninstall"}}},
-		Status:     appsv1.DaemonSetStatus{DesiredNumberScheduled: 1},
+		Namespace: "system", Name: "uninstall",
+		Spec:   appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "uninstall"}}},
+		Status: appsv1.DaemonSetStatus{DesiredNumberScheduled: 1},
 	})
 	u := &uninstallation{daemonSets: client.AppsV1().DaemonSets("system"), pods: client.CoreV1().Pods("system"), name: "uninstall"}
 	err := u.await(t.Context(), time.Nanosecond, &bytes.Buffer{})

@@ -22,7 +22,7 @@ func Index(images ...Image) (v1.ImageIndex, error) {
 		if err != nil {
 			return nil, err
 		}
-		platforms = append(platforms, mutate.IndexAddendum{Add: built, Descriptor: v1.Descriptor{Platform: i.platform()}})
+		platforms = append(platforms, mutate.IndexAddendum{Add: built, Platform: i.platform()})
 		if i.SBOM == nil {
 			continue
 		}
@@ -60,7 +60,7 @@ func (i Image) attestation(subject v1.Hash) (mutate.IndexAddendum, error) {
 	manifest, err := mutate.Append(base, mutate.Addendum{
 		Layer: static.NewLayer(statement, types.MediaType("application/vnd.in-toto+json")), Annotations: map[string]string{"in-toto.io/predicate-type": predicateType},
 	})
-	return mutate.IndexAddendum{Add: manifest, Descriptor: v1.Descriptor{Platform: &none, Annotations: map[string]string{
+	return mutate.IndexAddendum{Add: manifest, Platform: &none, Annotations: map[string]string{
 		"vnd.docker.reference.type": "attestation-manifest", "vnd.docker.reference.digest": subject.String(),
-	}}}, err
+	}}, err
 }

@@ -26,7 +26,7 @@ type counter struct {
 
 func newCounter() *counter {
 	return &counter{
-		Group: Group{Hours: map[string]uint32{}}, days: map[string]int64{},
+		Hours: map[string]uint32{}, days: map[string]int64{},
 		versions: map[crashversion.ID]*v1alpha1.CrashVersion{}, nodes: map[string]*v1alpha1.CrashNode{},
 	}
 }

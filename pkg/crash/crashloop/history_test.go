@@ -41,7 +41,7 @@ func describe(o *Onset) string {
 }
 
 func TestOnsetIsTheBeginningOfThePresentLoop(t *testing.T) {
-	g := &v1alpha1.CrashGroup{ObjectMeta: metav1.ObjectMeta{Name: "bug"}}
+	g := &v1alpha1.CrashGroup{Name: "bug"}
 	for name, c := range map[string]struct {
 		exits []exit
 		want  string
@@ -67,7 +67,7 @@ func TestOnsetIsTheBeginningOfThePresentLoop(t *testing.T) {
 }
 
 func TestOnsetBeforeTheRecordsNeedsAGroupWithoutAPause(t *testing.T) {
-	g := &v1alpha1.CrashGroup{ObjectMeta: metav1.ObjectMeta{Name: "bug"}}
+	g := &v1alpha1.CrashGroup{Name: "bug"}
 	g.Status.FirstTime.Time = second(2)
 	g.Status.Versions = []v1alpha1.CrashVersion{{Revision: "v2", StartTime: &metav1.Time{Time: begin}, FirstTime: g.Status.FirstTime, Count: 90}}
 	h := New(records(exit{20000, 1}, exit{20002, 1}, exit{20013, 1}), second(19900), nil, second(20100))

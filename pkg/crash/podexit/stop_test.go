@@ -14,7 +14,7 @@ import (
 // killedRun returns a run of 100 seconds that the kubelet has stopped at 90 seconds.
 func killedRun(started time.Time, probe v1alpha1.Ending, t Timing) *Evidence {
 	return &Evidence{
-		Run:    Run{Code: 137, Started: started, Finished: started.Add(100*time.Second + 700*time.Millisecond)},
+		Code: 137, Started: started, Finished: started.Add(100*time.Second + 700*time.Millisecond),
 		Status: &Status{Role: Role{Liveness: t, Startup: t}},
 		Events: Events{Probe: probe, Stop: started.Add(90 * time.Second)},
 	}

@@ -16,8 +16,8 @@ import (
 func TestGroupsOfAWorkloadNeverHaveEqualRows(t *testing.T) {
 	list := &v1alpha1.CrashGroupList{}
 	add := func(program, reason string, stack ...v1alpha1.CrashFrame) {
-		g := v1alpha1.CrashGroup{Spec: v1alpha1.CrashGroupSpec{Program: program}, Status: v1alpha1.CrashGroupStatus{Reason: reason, Frames: stack}}
-		g.Name = fmt.Sprint("shop-00000", len(list.Items))
+		g := v1alpha1.CrashGroup{Spec: v1alpha1.CrashGroupSpec{Program: program}, Status: v1alpha1.CrashGroupStatus{Reason: reason, Frames: stack},
+			Name: fmt.Sprint("shop-00000", len(list.Items))}
 		list.Items = append(list.Items, g)
 	}
 	for _, name := range []string{"load", "save"} {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/node/capture/process"
-	"example.io/coredump/pkg/node/spool"
 )
 
 // Names of files in the directory of corepipe.
@@ -68,13 +67,11 @@ const ShortAnswerTimeout = Duration(500 * time.Millisecond)
 // size of the disk, and for corepipe also AnswerTimeout and AnswerSlots.
 func DefaultConfig() Config {
 	return Config{
-		Limits: Limits{
-			MaxSize:      512 << 30,
-			CutSize:      64 << 20,
-			Quota:        spool.Quota{MaxBytes: 64 << 30, MaxEntries: 4096, MinFreeInodes: 10_000},
-			Deadline:     Duration(10 * time.Minute),
-			StallTimeout: Duration(time.Minute),
-		},
+		MaxSize:  512 << 30,
+		CutSize:  64 << 20,
+		MaxBytes: 64 << 30, MaxEntries: 4096, MinFreeInodes: 10_000,
+		Deadline:      Duration(10 * time.Minute),
+		StallTimeout:  Duration(time.Minute),
 		AnswerTimeout: ShortAnswerTimeout,
 		AnswerSlots:   32,
 		MaxConcurrent: 8,

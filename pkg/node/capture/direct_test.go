@@ -56,7 +56,7 @@ func newDirectCrash(t *testing.T, free int64) *directCrash {
 		directGrace = defaultDirectGrace
 		traceHold = defaultTraceHold
 	})
-	c := &directCrash{fakeNodeHandler: fakeNodeHandler{second: direct}}
+	c := &directCrash{second: direct}
 	c.read = func(pipe *os.File) []byte {
 		b, _ := io.ReadAll(pipe) // the test compares the bytes
 		return b
@@ -273,7 +273,7 @@ func TestRateOfADirectUpload(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now().Add(-c.spent)
-			s := &Session{Started: start, Config: &Config{Limits: Limits{Deadline: Duration(c.timeout), StallTimeout: Duration(time.Minute)}}}
+			s := &Session{Started: start, Config: &Config{Deadline: Duration(c.timeout), StallTimeout: Duration(time.Minute)}}
 			transfer := newTransfer(s, direct)
 			defer transfer.head.Close()
 			w := transfer.paced(nil, c.size, start)

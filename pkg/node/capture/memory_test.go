@@ -18,7 +18,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/capture/heldcore"
 	"example.io/coredump/pkg/node/spool"
@@ -94,9 +93,9 @@ func newHeldMemory(t *testing.T, memory io.ReaderAt, cleanup func()) (m *heldMem
 		Mappings: []corefiletest.Mapping{{Start: address, Size: size, Bytes: make([]byte, size)}},
 	})
 	core, err := heldcore.Open(bytes.NewReader(b), int64(len(b)), heldcore.Process{
-		ProcessMemory: corefile.ProcessMemory{Memory: memory, Pages: bytes.NewReader(make([]byte, size))},
-		Mappings:      []heldcore.Mapping{{Start: address, End: address + size, Kind: heldcore.Local}},
-		Killed:        func() bool { return false },
+		Memory: memory, Pages: bytes.NewReader(make([]byte, size)),
+		Mappings: []heldcore.Mapping{{Start: address, End: address + size, Kind: heldcore.Local}},
+		Killed:   func() bool { return false },
 	})
 	must(t, err)
 	return &heldMemory{core: core, layout: core.Whole(int64(len(b))), cleanup: cleanup}, int64(len(b) - size)

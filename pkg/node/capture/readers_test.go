@@ -73,9 +73,9 @@ func (s *slowMemory) open(t *testing.T) (m *heldMemory, off int64) {
 	})
 	missing := readerFunc(func(b []byte) (int, error) { clear(b); return len(b), nil })
 	core, err := heldcore.Open(bytes.NewReader(b), int64(len(b)), heldcore.Process{
-		ProcessMemory: corefile.ProcessMemory{Memory: s, Pages: missing},
-		Mappings:      []heldcore.Mapping{{Start: slowStart, End: slowStart + size, Kind: heldcore.Local}},
-		Killed:        func() bool { return false },
+		Memory: s, Pages: missing,
+		Mappings: []heldcore.Mapping{{Start: slowStart, End: slowStart + size, Kind: heldcore.Local}},
+		Killed:   func() bool { return false },
 	})
 	must(t, err)
 	m = &heldMemory{core: core, layout: core.Whole(int64(len(b))), cleanup: func() {}}

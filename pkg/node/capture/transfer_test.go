@@ -46,7 +46,7 @@ func newSession(t testing.TB) (*Session, *os.File) {
 	t.Cleanup(func() { r.Close(); w.Close() })
 	return &Session{
 		Stream: r, Entry: newEntry(t, t.TempDir()), Started: time.Now(),
-		Config: &Config{Limits: Limits{MaxSize: 1 << 30, CutSize: 1 << 20, Deadline: Duration(time.Hour), StallTimeout: Duration(time.Hour)}},
+		Config: &Config{MaxSize: 1 << 30, CutSize: 1 << 20, Deadline: Duration(time.Hour), StallTimeout: Duration(time.Hour)},
 	}, w
 }
 

@@ -94,9 +94,9 @@ func (n *node) request() identity.VolumeRequest {
 	defer n.mu.Unlock()
 	r := identity.VolumeRequest{Running: true, Pod: identity.Container{
 		Namespace: "shop", NamespaceUID: "u", Pod: "orders", PodUID: "uid", Container: "app", Verified: true, Annotations: maps.Clone(n.annotations),
-	}}
-	r.Volume = "dumps"
-	r.Dir = n.subDir
+	},
+		Volume: "dumps",
+		Dir:    n.subDir}
 	r.Files, r.Invalid = admission.FilePatterns(n.annotations)
 	r.Shared = n.shared
 	r.Finished = n.finished.Load()

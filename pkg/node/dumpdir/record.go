@@ -33,7 +33,7 @@ func (r *Rules) record(name string, values corename.Values, c PathIdentity, s st
 			File:     printable(name),
 			Handler:  r.Version,
 		},
-	}, ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace}}
+	}, Namespace: c.Namespace}
 }
 
 // id returns the ID of the dump, which stays the same until the file changes.

@@ -63,7 +63,7 @@ func (r *fakeRuntime) end(namespace, name string, code int32, reason string) (*e
 	}
 	now := time.Now()
 	r.runs = append(r.runs, exits.Container{
-		ID: cgroup.ID{PodUID: podUID, ContainerID: id}, Namespace: namespace, Name: name, Sandbox: namespace,
+		PodUID: podUID, ContainerID: id, Namespace: namespace, Name: name, Sandbox: namespace,
 		Created: now.Add(time.Duration(len(r.runs))), State: runtimeapi.ContainerState_CONTAINER_EXITED,
 	})
 	s := &runtimeapi.ContainerStatus{Id: id, ExitCode: code, Reason: reason, StartedAt: 1, FinishedAt: now.UnixNano(), LogPath: namespace}

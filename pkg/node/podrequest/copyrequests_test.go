@@ -12,7 +12,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/fake"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -58,8 +57,8 @@ func runPods(t *testing.T, k8s *identity.Kubernetes) *identity.Kubernetes {
 func TestCopyRequestsAreSavedInSpool(t *testing.T) {
 	pod := func(name string, annotations map[string]string) *corev1.Pod {
 		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, UID: types.UID("uid-" + name), Annotations: annotations},
-			Spec:       corev1.PodSpec{NodeName: "n1"},
+			Namespace: "shop", Name: name, UID: types.UID("uid-" + name), Annotations: annotations,
+			Spec: corev1.PodSpec{NodeName: "n1"},
 		}
 	}
 	const capture = "coredump.example.io/capture"

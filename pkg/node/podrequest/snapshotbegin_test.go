@@ -48,7 +48,7 @@ func newHangingPod(t *testing.T, label string) *hangingPod {
 		if label == "down" {
 			return true, nil, errors.New("refused")
 		}
-		return true, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{UID: "u", Labels: map[string]string{admission.KeyCapture: label}}}, nil
+		return true, &corev1.Namespace{UID: "u", Labels: map[string]string{admission.KeyCapture: label}}, nil
 	})
 	pods := identity.NewKubernetes(noWatchList{f.client.CoreV1()}, "n1", identity.KubernetesOptions{
 		Report: func(_ context.Context, result error) {

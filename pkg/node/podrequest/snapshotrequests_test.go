@@ -48,7 +48,7 @@ type snapshotFixture struct {
 
 // checkoutPod returns the pod of a snapshotFixture.
 func checkoutPod() *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout", UID: "uid"}}
+	pod := &corev1.Pod{Namespace: "shop", Name: "checkout", UID: "uid"}
 	pod.Spec = corev1.PodSpec{NodeName: "n1", Containers: []corev1.Container{{Name: "app"}, {Name: "stopped"}}}
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
 		Name: "app", ContainerID: "containerd://3f1c", Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}},

@@ -22,7 +22,7 @@ import (
 var must = required.NoError
 
 var app = identity.Container{
-	Namespace: "shop", NamespaceUID: "ns-1", Pod: "web-0", PodUID: "p-1", Container: "app", Node: identity.Node{NodeName: "n1"}, Verified: true,
+	Namespace: "shop", NamespaceUID: "ns-1", Pod: "web-0", PodUID: "p-1", Container: "app", NodeName: "n1", Verified: true,
 	Labels: map[string]string{"pod-template-hash": "5f"},
 }
 

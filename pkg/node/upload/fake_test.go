@@ -63,7 +63,7 @@ func (d *fakeDump) Open() (*Opened, error) {
 		return nil, d.openErr
 	}
 	crash := time.Unix(1_700_000_000, 0)
-	rec := &v1alpha1.CoreDump{ObjectMeta: metav1.ObjectMeta{Namespace: "ns"}}
+	rec := &v1alpha1.CoreDump{Namespace: "ns"}
 	rec.Spec.PodName = d.pod
 	rec.Spec.ContainerName = "c"
 	rec.Spec.Process = d.process

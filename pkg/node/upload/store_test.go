@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/drivers/httpstore"
 	"example.io/coredump/pkg/storage/drivers/s3"
 	"example.io/coredump/pkg/storage/storagetest"
 )
@@ -128,7 +127,7 @@ func TestDumpStaysOnNodeIfWebsiteRespondsInsteadOfStore(t *testing.T) {
 					_, _ = io.WriteString(w, c.body)
 				}))
 				defer site.Close()
-				bucket, err := s3.Open(t.Context(), s3.Options{Bucket: "dumps", Endpoint: site.URL, PathStyle: true, Checksum: checksum, Transfer: httpstore.Transfer{Attempts: 1}})
+				bucket, err := s3.Open(t.Context(), s3.Options{Bucket: "dumps", Endpoint: site.URL, PathStyle: true, Checksum: checksum, Attempts: 1})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -46,7 +46,7 @@ func New() *App {
 	config := genericclioptions.NewConfigFlags(true)
 	config.CacheDir = nil // removes the flag: the plugin does not use the cache of kubectl
 	return &App{
-		IOStreams:     genericiooptions.IOStreams{In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr},
+		In: os.Stdin, Out: os.Stdout, ErrOut: os.Stderr,
 		Config:        config,
 		System:        runtime.GOOS,
 		Now:           time.Now,

@@ -16,10 +16,10 @@ import (
 
 // Group adds a crash group of deployment/checkout.
 func (c *Cluster) Group(name, function string, count int64, last time.Duration) *v1alpha1.CrashGroup {
-	g := v1alpha1.CrashGroup{}
-	g.Namespace = "shop"
-	g.Name = name
-	g.Spec = v1alpha1.CrashGroupSpec{Workload: "deployment/checkout", Program: "server", SignalName: "SIGSEGV", Signature: function}
+	g := v1alpha1.CrashGroup{
+		Namespace: "shop",
+		Name:      name,
+		Spec:      v1alpha1.CrashGroupSpec{Workload: "deployment/checkout", Program: "server", SignalName: "SIGSEGV", Signature: function}}
 	first := metav1.NewTime(Now.Add(-20 * 24 * time.Hour))
 	g.Status = v1alpha1.CrashGroupStatus{
 		Count: count, FirstTime: first, LastTime: metav1.NewTime(Now.Add(-last)),
@@ -59,7 +59,7 @@ func (c *Cluster) RollOut(pods int32) *appsv1.Deployment {
 	d.Spec.Template.Spec.Containers = []corev1.Container{{Image: "v2"}}
 	var sets []appsv1.ReplicaSet
 	for hash, age := range map[string]time.Duration{"v1": 41 * 24 * time.Hour, "v2": 10 * time.Minute} {
-		s := appsv1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout-" + hash, Labels: labels(hash), CreationTimestamp: metav1.NewTime(Now.Add(-age))}}
+		s := appsv1.ReplicaSet{Namespace: "shop", Name: "checkout-" + hash, Labels: labels(hash), CreationTimestamp: metav1.NewTime(Now.Add(-age))}
 		s.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: "checkout", UID: "uid", Controller: new(true)}}
 		s.Spec.Template.Labels = labels(hash)
 		s.Spec.Template.Spec.Containers = []corev1.Container{{Image: hash}}

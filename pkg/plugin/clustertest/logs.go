@@ -39,7 +39,7 @@ func (c *Cluster) Restarted(age time.Duration, lines ...string) *corev1.Containe
 		ContainerID: "containerd://" + age.String(), ExitCode: ExitCode.Code, Reason: ExitCode.Reason,
 		StartedAt: metav1.NewTime(Now.Add(-age - 2*time.Second)), FinishedAt: metav1.NewTime(Now.Add(-age)),
 	}
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "pay-0", UID: "uid-of-pay-0"}}
+	p := &corev1.Pod{Namespace: "shop", Name: "pay-0", UID: "uid-of-pay-0"}
 	p.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: "pay", Controller: new(true)}}
 	p.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{

@@ -17,7 +17,6 @@ import (
 	"golang.org/x/tools/txtar"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/diff"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -181,7 +180,7 @@ func loop(c *clustertest.Cluster) (newest *v1alpha1.PodCrash) {
 		newest.Spec.Process.Exit.ErrorClass = "ConnectionRefused"
 		crash.SetExit(newest, nil)
 	}
-	c.Apps = map[string]any{"statefulsets": []appsv1.StatefulSet{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "pay"}, Spec: appsv1.StatefulSetSpec{Replicas: new(int32(2))}}}}
+	c.Apps = map[string]any{"statefulsets": []appsv1.StatefulSet{{Namespace: "shop", Name: "pay", Spec: appsv1.StatefulSetSpec{Replicas: new(int32(2))}}}}
 	c.Restarted(40 * time.Second)
 	ready := c.Pods["pay-0"].DeepCopy()
 	ready.Name = "pay-1"

@@ -112,10 +112,9 @@ func TestGateChecksTheWorkloadOfASelector(t *testing.T) {
 	c.RollOut(3)
 	c.CrashVersion("checkout-v2-a", "v2", time.Minute)
 	pod := func(kind, owner string) {
-		c.Pods[owner+"-a"] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		c.Pods[owner+"-a"] = &corev1.Pod{
 			Name: owner + "-a", Labels: map[string]string{"app": "checkout", "pod-template-hash": "v2"},
-			OwnerReferences: []metav1.OwnerReference{{Kind: kind, Name: owner, Controller: new(true)}},
-		}}
+			OwnerReferences: []metav1.OwnerReference{{Kind: kind, Name: owner, Controller: new(true)}}}
 	}
 	pod("Job", "migrate")
 	c.Expect(4, []string{"matches selector app=checkout"}, "gate", "-l", "app=checkout")

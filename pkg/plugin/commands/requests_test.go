@@ -17,9 +17,8 @@ var narrow = regexp.MustCompile(`(\.workload|\.workload.name|status\.group|owner
 
 func TestCommandsReadOnlyTheirWorkload(t *testing.T) {
 	c := newAfterIncident(t)
-	c.Pods["db-0"] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
-		Name: "db-0", OwnerReferences: []metav1.OwnerReference{{Kind: "StatefulSet", Name: "db", Controller: new(true)}},
-	}}
+	c.Pods["db-0"] = &corev1.Pod{
+		Name: "db-0", OwnerReferences: []metav1.OwnerReference{{Kind: "StatefulSet", Name: "db", Controller: new(true)}}}
 	// The numbers are the requests that resolve a name, and those that a command needs then.
 	names := map[string]int{
 		"deploy/quotes": 0, "quotes": 2, "rs/quotes-v2": 1, "group/" + c.group: 1, c.group: 2,

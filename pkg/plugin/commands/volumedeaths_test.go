@@ -39,7 +39,7 @@ func endFirstRun(c *clustertest.Cluster, code int32, lines ...string) firstRun {
 	p := c.Pod("pay-0", 5*time.Minute+endAge, false)
 	p.OwnerReferences = clustertest.OwnedBy("StatefulSet", "pay")
 	p.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "/dumps"}
-	p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+	p.Spec.Volumes = []corev1.Volume{{Name: "dumps", EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 	p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "dumps", MountPath: "/dumps"}}
 	r := firstRun{Cluster: c, pod: p, end: c.End(p, code, endAge, "").LastTerminationState.Terminated}
 	r.end.StartedAt = p.CreationTimestamp

@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
-	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -31,7 +30,7 @@ func TestOneSentenceExplainsAMissingFile(t *testing.T) {
 	truncated.Status.Truncated = true
 	file.Spec.Capture.Mode = v1alpha1.CaptureFile
 	notFound := &fetch.StatusError{Code: http.StatusNotFound}
-	withID := module{Module: corefile.Module{BuildID: "00ff"}}
+	withID := module{BuildID: "00ff"}
 	for _, c := range []struct {
 		dump        *v1alpha1.CoreDump
 		file        missingFile
@@ -63,7 +62,7 @@ func TestOneSentenceExplainsAMissingFile(t *testing.T) {
 func TestWaitingIsAdvisedOnlyForTenMinutes(t *testing.T) {
 	var dump v1alpha1.CoreDump
 	dump.Status.Context = &v1alpha1.StoredContext{Files: []v1alpha1.ContextFile{{Name: contextarchive.DigestsFile, Size: 2}}}
-	for _, m := range []module{{digest: "ab"}, {Module: corefile.Module{BuildID: "00ff"}}} {
+	for _, m := range []module{{digest: "ab"}, {BuildID: "00ff"}} {
 		c := clustertest.New(t, func(a *cli.App) *cobra.Command {
 			return &cobra.Command{Use: "warn", RunE: cluster.Run(a, func(_ context.Context, s *cluster.Session, _ []string) error {
 				missing := []missingFile{{m, &fetch.StatusError{Code: http.StatusNotFound}}}
@@ -85,7 +84,7 @@ func TestOnlyTheExecutableAndFilesOnStacksAreNamed(t *testing.T) {
 	long := strings.Repeat("/x", frames.MaxPath)
 	var missing []missingFile
 	for _, path := range []string{"/app", "/a", "/b", "/c", long} {
-		missing = append(missing, missingFile{module{Module: corefile.Module{Path: path}, executable: path == "/app"}, errNotListed})
+		missing = append(missing, missingFile{module{Path: path, executable: path == "/app"}, errNotListed})
 	}
 	stack := frames.Convert([]stacktrace.Frame{{Module: "/a"}, {Module: long}, {Module: "/b"}})
 	for name, c := range map[string]struct {

@@ -47,7 +47,7 @@ func TestSysrootNeedsNoBuildIDs(t *testing.T) {
 	if err := os.WriteFile(want, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := p.find(t.Context(), module{Module: corefile.Module{Path: "/../server"}}, nil); got != want || err != nil {
+	if got, err := p.find(t.Context(), module{Path: "/../server"}, nil); got != want || err != nil {
 		t.Errorf("found %q, %v, want %s", got, err, want)
 	}
 }

@@ -51,7 +51,7 @@ func FuzzHeapAdviceHasAtMostThreeLines(f *testing.F) {
 	f.Fuzz(func(t *testing.T, log, argument, mount string) {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "app", Args: []string{argument}, VolumeMounts: []corev1.VolumeMount{{Name: "v", MountPath: mount}}}},
-			Volumes:    []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}},
+			Volumes:    []corev1.Volume{{Name: "v", EmptyDir: &corev1.EmptyDirVolumeSource{}}},
 		}}
 		for _, r := range []*Runtime{java, node, dotNet} {
 			advice := (&Explanation{crash: &v1alpha1.PodCrash{}}).heapAdvice(r, newSetup(pod, "app", []byte(log)), "")

@@ -37,8 +37,8 @@ func OfGroup(g *v1alpha1.CrashGroup, now time.Time) Group {
 	a := crashgroup.Assess(g, now)
 	f := groupFacts{
 		Error: cmp.Or(g.Status.Reason, g.Spec.SignalName), CrashedIn: crash.GroupCrashedIn(g), State: a.Activity(), History: a.Label,
-	}
-	f.Title = explain.GroupTitle(g)
+
+		Title: explain.GroupTitle(g)}
 	f.Beginning, f.Now = crashgroup.Describe(g, now)
 	return Group{g, f}
 }

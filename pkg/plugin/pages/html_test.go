@@ -35,7 +35,7 @@ func fill(v reflect.Value, s string) {
 			fill(v.Index(i), s)
 		}
 	case reflect.Map:
-		if m, ok := v.Interface().(map[string]string); ok && m != nil {
+		if m, ok := reflect.TypeAssert[map[string]string](v); ok && m != nil {
 			clear(m)
 			m[s] = s
 		}

@@ -18,7 +18,7 @@ func TestCompareNamesChangesWithoutValues(t *testing.T) {
 	old := template("1.0.0", map[string]string{"pod-template-hash": "a"})
 	old.Annotations = map[string]string{}
 	old.Spec.InitContainers = []corev1.Container{{Name: "migrate", Image: "migrate:7"}}
-	password := &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: "db"}}
+	password := &corev1.SecretKeySelector{Name: "db"}
 	app(&old).Env = []corev1.EnvVar{{Name: "MODE"}, {Name: "KEY", ValueFrom: &corev1.EnvVarSource{SecretKeyRef: password}}}
 	app(&old).Resources.Limits = corev1.ResourceList{"memory": resource.MustParse("256Mi")}
 	for _, test := range []struct {

@@ -150,7 +150,7 @@ func TestDaemonSet(t *testing.T) {
 
 // The fake client does not know Rollouts.
 func TestRolloutOfArgo(t *testing.T) {
-	sets := appsv1.ReplicaSetList{TypeMeta: metav1.TypeMeta{APIVersion: "apps/v1", Kind: "ReplicaSetList"}}
+	sets := appsv1.ReplicaSetList{APIVersion: "apps/v1", Kind: "ReplicaSetList"}
 	for i, version := range []string{"v1", "v2", "v3"} { // v2 was aborted
 		s := replicaSet(version, 10*i, 0, 1)
 		s.Labels = map[string]string{argoLabel: version}

@@ -138,7 +138,7 @@ func (r *reader) recallJob(ctx context.Context, w *workload) {
 	job := w.controller.(*batchv1.Job)
 	s := r.in(w.Namespace)
 	crashes := "status.group!=,spec.owner.kind=Job,spec.owner.name=" + job.Name
-	found, err := s.FindCrashes(ctx, cluster.Target{Filter: cluster.Filter{Latest: 1, Fields: crashes}})
+	found, err := s.FindCrashes(ctx, cluster.Target{Latest: 1, Fields: crashes})
 	if err != nil {
 		if r.groups != nil && !cluster.LacksResource(err) { // otherwise, the API can be missing
 			r.Failed(cluster.PartRecords, err)

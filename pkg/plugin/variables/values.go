@@ -66,11 +66,11 @@ type Call struct {
 // ParseValues returns the values that Script has printed. The crashed process controls the texts,
 // so the result contains only printable ASCII.
 func ParseValues(output []byte) (*Values, error) {
-	i := bytes.LastIndex(output, []byte(marker))
-	if i < 0 {
+	_, after, ok := bytes.CutLast(output, []byte(marker))
+	if !ok {
 		return nil, errors.New("gdb did not print the variables")
 	}
-	line, _, _ := bytes.Cut(output[i+len(marker):], []byte("\n"))
+	line, _, _ := bytes.Cut(after, []byte("\n"))
 	var c Values
 	if err := json.Unmarshal(line, &c); err != nil {
 		return nil, fmt.Errorf("parse the output of gdb: %w", err)

@@ -89,8 +89,7 @@ func corrupt(err error) error {
 // archived returns a 409, after which clients do not retry.
 func archived(err error) error {
 	object := "the stored object"
-	var stored *storage.Error
-	if errors.As(err, &stored) {
+	if stored, ok := errors.AsType[*storage.Error](err); ok {
 		object = stored.Key
 	}
 	return failure(http.StatusConflict, "Archived", fmt.Sprintf("%s is %v", object, storage.ErrArchived))

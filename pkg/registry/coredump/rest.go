@@ -36,17 +36,15 @@ type REST struct {
 func NewREST(store generic.Store[v1alpha1.CoreDump]) *REST {
 	store.Resource = v1alpha1.Resource("coredumps")
 	return &REST{generic.REST[v1alpha1.CoreDump]{
-		Store: store,
-		Kind: generic.Kind[v1alpha1.CoreDump]{
-			Singular:   "coredump",
-			ShortName:  "cdump",
-			InCategory: true,
-			ToList: func(meta metav1.ListMeta, items []v1alpha1.CoreDump) runtime.Object {
-				return &v1alpha1.CoreDumpList{ListMeta: meta, Items: items}
-			},
-			ToTable: func(obj, options runtime.Object) (*metav1.Table, error) {
-				return table.New(obj, options, table.CoreDumpColumns, store.Now())
-			},
+		Store:      store,
+		Singular:   "coredump",
+		ShortName:  "cdump",
+		InCategory: true,
+		ToList: func(meta metav1.ListMeta, items []v1alpha1.CoreDump) runtime.Object {
+			return &v1alpha1.CoreDumpList{ListMeta: meta, Items: items}
+		},
+		ToTable: func(obj, options runtime.Object) (*metav1.Table, error) {
+			return table.New(obj, options, table.CoreDumpColumns, store.Now())
 		},
 		Attributes: func(d *v1alpha1.CoreDump) (labels.Set, fields.Set) {
 			return d.Labels, v1alpha1.SelectableFields(d)

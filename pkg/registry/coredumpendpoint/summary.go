@@ -97,13 +97,11 @@ func (s *summary) endpoint() *v1alpha1.CoreDumpEndpoint {
 	// The fingerprint changes the version if a dump is deleted.
 	version := listmeta.ResourceVersion(time.Unix(0, s.version), s.dumps.Fingerprint())
 	e := &v1alpha1.CoreDumpEndpoint{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace:         s.namespace,
-			Name:              s.pod,
-			UID:               types.UID(uuid.NewSHA1(uidSpace, []byte(s.namespace+"/"+s.pod)).String()),
-			ResourceVersion:   version,
-			CreationTimestamp: metav1.NewTime(s.oldest),
-		},
+		Namespace:         s.namespace,
+		Name:              s.pod,
+		UID:               types.UID(uuid.NewSHA1(uidSpace, []byte(s.namespace+"/"+s.pod)).String()),
+		ResourceVersion:   version,
+		CreationTimestamp: metav1.NewTime(s.oldest),
 		Status: v1alpha1.CoreDumpEndpointStatus{
 			PodUIDs:    uidsOf(s.uids),
 			Count:      s.count,

@@ -37,17 +37,15 @@ type REST struct {
 func NewREST(store generic.Store[v1alpha1.CrashGroup], reader *Reader) *REST {
 	store.Resource = v1alpha1.Resource("crashgroups")
 	store.KeysHaveUID = true
-	return &REST{reader: reader, REST: generic.REST[v1alpha1.CrashGroup]{
-		Store: store,
-		Kind: generic.Kind[v1alpha1.CrashGroup]{
-			Singular:  "crashgroup",
-			ShortName: "cgrp",
-			ToList: func(meta metav1.ListMeta, items []v1alpha1.CrashGroup) runtime.Object {
-				return &v1alpha1.CrashGroupList{ListMeta: meta, Items: items}
-			},
-			ToTable: func(obj, options runtime.Object) (*metav1.Table, error) {
-				return table.New(obj, options, table.CrashGroupColumns, store.Now())
-			},
+	return &REST{reader: reader,
+		Store:     store,
+		Singular:  "crashgroup",
+		ShortName: "cgrp",
+		ToList: func(meta metav1.ListMeta, items []v1alpha1.CrashGroup) runtime.Object {
+			return &v1alpha1.CrashGroupList{ListMeta: meta, Items: items}
+		},
+		ToTable: func(obj, options runtime.Object) (*metav1.Table, error) {
+			return table.New(obj, options, table.CrashGroupColumns, store.Now())
 		},
 		Attributes: func(g *v1alpha1.CrashGroup) (labels.Set, fields.Set) {
 			return g.Labels, v1alpha1.SelectableGroupFields(g)
@@ -61,8 +59,7 @@ func NewREST(store generic.Store[v1alpha1.CrashGroup], reader *Reader) *REST {
 				}
 			}
 			return q
-		},
-	}}
+		}}
 }
 
 // Get implements rest.Getter. If no group has the name, it returns the group that has replaced it.

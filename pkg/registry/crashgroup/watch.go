@@ -11,8 +11,6 @@ import (
 	"iter"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/registry/listmeta"
 	"example.io/coredump/pkg/registry/pollwatch"
@@ -141,7 +139,7 @@ func (*Reader) Deleted(obj storage.Object) (l listed, complete bool) {
 	ns, name := splitKey(k)
 	l = listed{Key: k, Object: obj, NamespaceUID: ns.uid}
 	if name != "" {
-		l.Record = &v1alpha1.CrashGroup{ObjectMeta: metav1.ObjectMeta{Namespace: ns.name, Name: name, UID: groupUID(k)}}
+		l.Record = &v1alpha1.CrashGroup{Namespace: ns.name, Name: name, UID: groupUID(k)}
 	}
 	return l, false
 }

@@ -38,7 +38,7 @@ func TestNumberOfRecentChangesIsLimited(t *testing.T) {
 func TestSizeOfRecentChangesIsLimited(t *testing.T) {
 	var c changes[v1alpha1.CoreDump]
 	for i := range listmeta.Fingerprint(maxRecent) {
-		c.add(&Batch[v1alpha1.CoreDump]{Changes: []Change[v1alpha1.CoreDump]{{Listed: storage.ListedDump{Object: storage.Object{Size: 128 << 10}}}}, fingerprint: i + 1})
+		c.add(&Batch[v1alpha1.CoreDump]{Changes: []Change[v1alpha1.CoreDump]{{Object: storage.Object{Size: 128 << 10}}}, fingerprint: i + 1})
 	}
 	if want := maxBytes / (128 << 10); c.count != want || c.bytes > maxBytes {
 		t.Errorf("%d changes of %d bytes, want %d", c.count, c.bytes, want)

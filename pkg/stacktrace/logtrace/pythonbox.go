@@ -31,7 +31,7 @@ func beginBox(stream int, line string) (loggedParser, string) {
 	if stream == 0 || !isBoxTitle(line) {
 		return nil, ""
 	}
-	return &boxTrace{pythonTrace: pythonTrace{next: replaces, errors: &pythonError, fatal: true}}, ""
+	return &boxTrace{next: replaces, errors: &pythonError, fatal: true}, ""
 }
 
 func isBoxTitle(line string) bool {

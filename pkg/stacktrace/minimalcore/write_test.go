@@ -52,7 +52,7 @@ func TestTruncatedCoreKeepsOtherSegments(t *testing.T) {
 	p := corefiletest.Process{
 		Machine: elf.EM_X86_64, Signal: 11, Code: 1, PID: 7, Comm: "server", Threads: []corefiletest.Thread{{TID: 7, PC: page, SP: stack}},
 		Mappings: []corefiletest.Mapping{{Start: page, Size: 2 * page, Bytes: make([]byte, 2*page)}, {Start: stack, Size: page, Bytes: content}},
-		Format:   corefiletest.Format{BySize: true},
+		BySize:   true,
 	}
 	whole := corefiletest.Build(p)
 	for name, change := range map[string]func(core []byte) []byte{

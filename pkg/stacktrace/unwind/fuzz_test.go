@@ -60,9 +60,9 @@ func fuzzProcess(data []byte, arm64, debug bool) *stacktrace.Process {
 	if debug {
 		name = ".debug_frame"
 	}
-	section := &elf.Section{SectionHeader: elf.SectionHeader{Name: name, Type: elf.SHT_PROGBITS, Size: size}, ReaderAt: bytes.NewReader(data)}
-	load := &elf.Prog{ProgHeader: elf.ProgHeader{Type: elf.PT_LOAD, Filesz: size}, ReaderAt: bytes.NewReader(data)}
-	table := &elf.Prog{ProgHeader: elf.ProgHeader{Type: elf.PT_GNU_EH_FRAME}}
+	section := &elf.Section{Name: name, Type: elf.SHT_PROGBITS, Size: size, ReaderAt: bytes.NewReader(data)}
+	load := &elf.Prog{Type: elf.PT_LOAD, Filesz: size, ReaderAt: bytes.NewReader(data)}
+	table := &elf.Prog{Type: elf.PT_GNU_EH_FRAME}
 	m := &stacktrace.Module{
 		Mappings: []stacktrace.Mapping{{End: size}}, Content: bytes.NewReader(data),
 		File: &elf.File{Sections: []*elf.Section{section}, Progs: []*elf.Prog{load, table}},

@@ -37,7 +37,7 @@ type LockFunc func(t *stacktrace.Thread, futex uint64) stacktrace.Wait
 
 // New returns a Finder for a process. locks find locks that are not those of the C library.
 func New(p *stacktrace.Process, locks ...LockFunc) *Finder {
-	return &Finder{Reader: stacktrace.Reader{Memory: p.Memory, Budget: budget}, process: p, locks: locks, blocked: map[int64]int64{}}
+	return &Finder{Memory: p.Memory, Budget: budget, process: p, locks: locks, blocked: map[int64]int64{}}
 }
 
 // Find returns what a thread was doing. frames is its stack.

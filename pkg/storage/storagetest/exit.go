@@ -17,7 +17,7 @@ import (
 func Exit(namespace, uid, pod string, at time.Time) (storage.CrashKey, *v1alpha1.PodCrash) {
 	k := storage.CrashKey{Namespace: namespace, Owner: uid, ID: storage.NewID(at, pod), PodHash: storage.HashPod(pod)}
 	return k, &v1alpha1.PodCrash{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: pod + ".app." + k.ID},
+		Namespace: namespace, Name: pod + ".app." + k.ID,
 		Spec: v1alpha1.CoreDumpSpec{
 			PodName: pod, ContainerName: "app", NamespaceUID: uid,
 			Process: v1alpha1.Process{Executable: "app", Time: metav1.NewTime(at), Exit: &v1alpha1.ContainerExit{Code: 1}},

@@ -58,20 +58,18 @@ func (f *fake) open(t *testing.T) (*heldcore.Core, error) {
 	}
 	file := append(corefile.EncodeHeaders(elf.EM_X86_64, headers), make([]byte, notes)...)
 	return heldcore.Open(bytes.NewReader(file), int64(len(file)), heldcore.Process{
-		ProcessMemory: corefile.ProcessMemory{
-			Memory: f.words(func(address uint64) uint64 {
-				if !f.present(address) {
-					t.Fatalf("the missing page at %#x is read", address)
-				}
-				return address
-			}),
-			Pages: f.words(func(off uint64) uint64 {
-				if f.pagesSearched++; f.present(off / 8 * page) {
-					return 1 << 63
-				}
-				return 0
-			}),
-		},
+		Memory: f.words(func(address uint64) uint64 {
+			if !f.present(address) {
+				t.Fatalf("the missing page at %#x is read", address)
+			}
+			return address
+		}),
+		Pages: f.words(func(off uint64) uint64 {
+			if f.pagesSearched++; f.present(off / 8 * page) {
+				return 1 << 63
+			}
+			return 0
+		}),
 		Mappings: f.mappings, Killed: func() bool { return f.killed }, OpenShared: func(*heldcore.Mapping) *os.File { return f.shared },
 	})
 }

@@ -33,15 +33,13 @@ func TestOnlyExclusivePagesAreReadFaster(t *testing.T) {
 	} {
 		fill := func(b []byte, with byte) int { return copy(b, bytes.Repeat([]byte{with}, len(b))) }
 		core, err := heldcore.Open(bytes.NewReader(file), int64(len(file)), heldcore.Process{
-			ProcessMemory: corefile.ProcessMemory{
-				Memory: readerAt(func(b []byte, _ int64) (int, error) { return fill(b, 'm'), nil }),
-				Pages: new(fake).words(func(off uint64) uint64 {
-					if off/corefile.PagemapEntry*page == c.shared {
-						return present
-					}
-					return present | exclusive
-				}),
-			},
+			Memory: readerAt(func(b []byte, _ int64) (int, error) { return fill(b, 'm'), nil }),
+			Pages: new(fake).words(func(off uint64) uint64 {
+				if off/corefile.PagemapEntry*page == c.shared {
+					return present
+				}
+				return present | exclusive
+			}),
 			ReadExclusive: func(b []byte, _ uint64) int {
 				if c.refused {
 					return 0

@@ -46,7 +46,7 @@ func (c *Core) kernelLayout() *Layout {
 		end = s.Offset + s.Size
 	}
 	if end < size { // a section header, which has no address; see PN_XNUM in elf(5)
-		l.parts = append(l.parts, part{Segment: corefile.Segment{Offset: end, Size: size - end}, at: end})
+		l.parts = append(l.parts, part{Offset: end, Size: size - end, at: end})
 	}
 	return l
 }

@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/node/capture/heldcore"
 	"example.io/coredump/pkg/node/linux/procfs"
 )
@@ -56,7 +55,7 @@ func (m *Memory) Open() (held heldcore.Process, err error) {
 		return held, err
 	}
 	return heldcore.Process{
-		ProcessMemory: corefile.ProcessMemory{Memory: m.memory, Pages: m.pages},
+		Memory: m.memory, Pages: m.pages,
 		Mappings:      heldMappings(described),
 		OpenShared:    func(m *heldcore.Mapping) *os.File { return p.OpenMapping(m.Start, m.End) },
 		ReadExclusive: p.ReadExclusive,

@@ -60,7 +60,7 @@ func parseSmaps(smaps io.Reader, kinds fileKinds) (all []Mapping, _ error) {
 			if described, ok = parseMapping(lines.Text()); !ok {
 				return all, nil
 			}
-			m = Mapping{Mapping: heldcore.Mapping{Start: described.start, End: described.end, Offset: described.offset}, Path: described.path}
+			m = Mapping{Start: described.start, End: described.end, Offset: described.offset, Path: described.path}
 		}
 	}
 	return all, lines.Err()

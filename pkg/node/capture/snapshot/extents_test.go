@@ -39,7 +39,7 @@ func TestExtentsHaveWhatWasSetLast(t *testing.T) {
 
 // Most test machines have no device with memory; see TestMappingsHaveTheirKindsAndSizes.
 func TestNoFilterSelectsMemoryOfTheKernel(t *testing.T) {
-	if got := new(Snapshot).classify(&process.Mapping{Mapping: heldcore.Mapping{Kind: heldcore.Hidden, Resident: 4096}}); got != 0 {
+	if got := new(Snapshot).classify(&process.Mapping{Kind: heldcore.Hidden, Resident: 4096}); got != 0 {
 		t.Errorf("the bits %#x select the mapping of a device, want none", got)
 	}
 }

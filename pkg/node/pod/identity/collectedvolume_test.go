@@ -48,7 +48,7 @@ func TestAnnotationMustNameAnEmptyDirThatAContainerWrites(t *testing.T) {
 func TestVolumeIsSharedIfTwoContainersCanWriteAtOnce(t *testing.T) {
 	mounts := []corev1.VolumeMount{{Name: "dumps"}}
 	always := corev1.ContainerRestartPolicyAlways
-	debugger := corev1.EphemeralContainer{EphemeralContainerCommon: corev1.EphemeralContainerCommon{Name: "other", VolumeMounts: mounts}}
+	debugger := corev1.EphemeralContainer{Name: "other", VolumeMounts: mounts}
 	for name, test := range map[string]struct {
 		others corev1.PodSpec
 		want   bool
@@ -63,7 +63,7 @@ func TestVolumeIsSharedIfTwoContainersCanWriteAtOnce(t *testing.T) {
 		p.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "dumps"}
 		p.Spec = test.others
 		p.Spec.Containers = append(p.Spec.Containers, corev1.Container{Name: "app", VolumeMounts: mounts})
-		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 		if got := collectedVolumeOf(p); got.Shared != test.want {
 			t.Errorf("with a %s, the result is %+v, want shared: %t", name, got, test.want)
 		}

@@ -91,9 +91,9 @@ func TestRunsOfCRIOAreListed(t *testing.T) {
 	want := Run{
 		Namespace: "oom", Pod: "leak", Name: "app", Sandbox: listed.PodSandboxId, Created: createdAt(listed.CreatedAt),
 		State: runtimeapi.ContainerState_CONTAINER_EXITED,
-	}
-	want.PodUID = "91acf94b-203f-4bcd-a1b5-e31d52acf62a"
-	want.ContainerID = listed.Id
+
+		PodUID:      "91acf94b-203f-4bcd-a1b5-e31d52acf62a",
+		ContainerID: listed.Id}
 	if got, err := c.Runs(t.Context()); err != nil || !reflect.DeepEqual(got, []Run{want}) {
 		t.Errorf("Runs = %+v, %v; want only %+v", got, err, want)
 	}

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-
-	"example.io/coredump/pkg/crash/emptydir"
 )
 
 // The first run lasts from second 10 to 60.5, and the second one begins at 60.8.
@@ -55,7 +53,7 @@ func TestFileGetsOnlyTheRunInWhichItWasFinished(t *testing.T) {
 		test.status.Name = "app"
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{test.status}
 		s := newCluster(t, ns("ns-1", at(0)), p).sources(test.cri)
-		request := &VolumeRequest{Pod: Container{PodUID: "pod-1"}, collectedVolume: collectedVolume{Collected: emptydir.Collected{Writers: []string{"app"}}}}
+		request := &VolumeRequest{Pod: Container{PodUID: "pod-1"}, Writers: []string{"app"}}
 		run := s.VolumeRun(t.Context(), request, moment(test.finished))
 		got := run.ID
 		if run.Restarted {

@@ -17,7 +17,7 @@ func TestDirectoryIsUnusedOnlyWithoutAPodThatCanMountIt(t *testing.T) {
 	neighbor := func(hostPath, subPath string, changes ...func(*corev1.Pod)) *pod {
 		p := newPod("other", at(0))
 		p.Name = "other"
-		p.Spec.Volumes = []corev1.Volume{{Name: "v", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: hostPath}}}}
+		p.Spec.Volumes = []corev1.Volume{{Name: "v", HostPath: &corev1.HostPathVolumeSource{Path: hostPath}}}
 		p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "v", SubPathExpr: subPath}}
 		field := func(path string) *corev1.EnvVarSource {
 			return &corev1.EnvVarSource{FieldRef: &corev1.ObjectFieldSelector{FieldPath: path}}

@@ -16,7 +16,7 @@ func TestOnlyContainersOfServicesRestart(t *testing.T) {
 			RestartPolicy:       policy,
 			InitContainers:      []corev1.Container{{Name: "init"}},
 			Containers:          []corev1.Container{{Name: "app"}, {Name: "once", RestartPolicy: new(corev1.ContainerRestartPolicyNever)}},
-			EphemeralContainers: []corev1.EphemeralContainer{{EphemeralContainerCommon: corev1.EphemeralContainerCommon{Name: "debug"}}},
+			EphemeralContainers: []corev1.EphemeralContainer{{Name: "debug"}},
 		}})
 		var got []string
 		for _, known := range p.Containers {

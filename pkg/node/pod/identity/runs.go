@@ -61,7 +61,7 @@ func (c *CRI) runs(ctx context.Context, filter *runtimeapi.ContainerFilter) ([]R
 func newRun(c *runtimeapi.Container) Run {
 	labels := c.Labels
 	return Run{
-		ID:        cgroup.ID{PodUID: labels[labelPodUID], ContainerID: c.Id},
+		PodUID: labels[labelPodUID], ContainerID: c.Id,
 		Namespace: labels[labelPodNamespace], Pod: labels[labelPodName], Name: labels[labelContainerName],
 		Sandbox: c.PodSandboxId, Created: createdAt(c.CreatedAt), State: c.State, Restarted: c.GetMetadata().GetAttempt() > 0,
 	}

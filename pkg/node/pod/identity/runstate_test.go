@@ -62,7 +62,7 @@ func TestStateOfTheRunOfAFile(t *testing.T) {
 		p := newPod("pod-1", at(5))
 		p.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "dumps"}
 		p.Spec.RestartPolicy = corev1.RestartPolicyAlways
-		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 		p.Spec.Containers = []corev1.Container{{Name: "app", VolumeMounts: mounts}}
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: test.app}, {Name: other.Name, State: test.other}}
 		test.change(p)
@@ -92,7 +92,7 @@ func TestOnlyAKnownExitCodeIsAFailure(t *testing.T) {
 		status.Reason = test.reason
 		p := newPod("pod-1", at(5))
 		p.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "dumps"}
-		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 		p.Spec.Containers = []corev1.Container{{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "dumps", MountPath: "/dumps"}}}}
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
 			ContainerID: "containerd://first", StartedAt: at(10), FinishedAt: at(59), ExitCode: test.code, Reason: test.reason,

@@ -37,7 +37,7 @@ func TestFileBelongsToTheFirstWriterThatRan(t *testing.T) {
 		p := newPod("pod-1", at(5))
 		p.Annotations = map[string]string{coredump.CollectVolumeAnnotation: "dumps", annotationDefaultContainer: test.defaultContainer}
 		mounts := []corev1.VolumeMount{{Name: "dumps"}}
-		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		p.Spec.Volumes = []corev1.Volume{{Name: "dumps", EmptyDir: &corev1.EmptyDirVolumeSource{}}}
 		p.Spec.InitContainers = []corev1.Container{{Name: "init", Image: "init", VolumeMounts: mounts}}
 		p.Spec.Containers = []corev1.Container{{Name: "app", Image: "app", VolumeMounts: mounts}, {Name: "worker", Image: "worker", VolumeMounts: mounts}}
 		p.Status.InitContainerStatuses = []corev1.ContainerStatus{ran("init", 10, 20)}

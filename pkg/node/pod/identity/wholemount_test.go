@@ -23,13 +23,11 @@ import (
 // plainPod returns a pod of the last hour that mounts the whole dump directory.
 func plainPod(namespace, uid string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: namespace, Name: "plain", UID: types.UID(uid), CreationTimestamp: metav1.NewTime(time.Now().Add(-time.Hour)),
-		},
+		Namespace: namespace, Name: "plain", UID: types.UID(uid), CreationTimestamp: metav1.NewTime(time.Now().Add(-time.Hour)),
 		Spec: corev1.PodSpec{
 			NodeName: "n1",
 			Volumes: []corev1.Volume{{Name: "v",
-				VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/var/coredump/"}}}},
+				HostPath: &corev1.HostPathVolumeSource{Path: "/var/coredump/"}}},
 			Containers: []corev1.Container{{Name: "app", VolumeMounts: []corev1.VolumeMount{{Name: "v", MountPath: "/cores"}}}},
 		},
 	}
@@ -108,7 +106,7 @@ func TestDeletedPodThatMountedTheWholeDirectoryIsRemembered(t *testing.T) {
 func TestWholeMountsHaveTheirCurrentSettings(t *testing.T) {
 	off := map[string]string{admission.KeyCapture: admission.Disabled}
 	namespace := func(name string, labels map[string]string) *corev1.Namespace {
-		return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), Labels: labels}}
+		return &corev1.Namespace{Name: name, UID: types.UID(name), Labels: labels}
 	}
 	annotated, replaced := plainPod("pay", "annotated"), plainPod("ci", "replaced")
 	annotated.Annotations, replaced.Annotations = off, off

@@ -38,15 +38,13 @@ func pod() *corev1.Pod {
 	env := []corev1.EnvVar{{Name: "TOKEN", Value: secret}, {Name: "EMPTY"},
 		{Name: "REF", ValueFrom: &corev1.EnvVarSource{}}}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: "team", Name: "web-0", UID: "u1",
-			Annotations:   map[string]string{corev1.LastAppliedConfigAnnotation: secret, "mine": "kept"},
-			ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubectl"}},
-		},
+		Namespace: "team", Name: "web-0", UID: "u1",
+		Annotations:   map[string]string{corev1.LastAppliedConfigAnnotation: secret, "mine": "kept"},
+		ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubectl"}},
 		Spec: corev1.PodSpec{
 			Containers:          []corev1.Container{{Name: "app", Image: "web:1", Env: env}},
 			InitContainers:      []corev1.Container{{Name: "init", Env: slices.Clone(env)}},
-			EphemeralContainers: []corev1.EphemeralContainer{{EphemeralContainerCommon: corev1.EphemeralContainerCommon{Name: "debug", Env: slices.Clone(env)}}},
+			EphemeralContainers: []corev1.EphemeralContainer{{Name: "debug", Env: slices.Clone(env)}},
 		},
 		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: "app", RestartCount: 7}}},
 	}
@@ -264,7 +262,7 @@ func TestCommandsAreRedactedByDefault(t *testing.T) {
 	p := pod()
 	const secret = "hunter2"
 	words := func() []string { return []string{"run", "--password=" + secret} }
-	probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: words()}}}
+	probe := &corev1.Probe{Exec: &corev1.ExecAction{Command: words()}}
 	hook := &corev1.LifecycleHandler{HTTPGet: &corev1.HTTPGetAction{Path: "/",
 		HTTPHeaders: []corev1.HTTPHeader{{Name: "Authorization", Value: secret}}}}
 	for _, list := range [][]corev1.Container{p.Spec.InitContainers, p.Spec.Containers} {

@@ -81,7 +81,7 @@ func TestNotesAreShortAndPrintable(t *testing.T) {
 			Outcome:   &spool.Outcome{Size: size, PromisedSize: size, Truncated: spool.Reason(reason), Suppressed: spool.Reason(reason)},
 			Trace: &stacktrace.Report{
 				Crash:  corefile.CrashInfo{Class: elf.ELFCLASS64, Signal: corefile.SIGBUS},
-				First:  &stacktrace.FirstError{Siginfo: corefile.Siginfo{Signal: corefile.SIGBUS, Code: 2}, MappedFile: exe},
+				First:  &stacktrace.FirstError{Signal: corefile.SIGBUS, Code: 2, MappedFile: exe},
 				Stacks: []stacktrace.Stack{{Frames: []stacktrace.Frame{{Function: function}}}},
 			},
 		}

@@ -147,7 +147,7 @@ func TestRefusalByAPolicyNamesTheFlagForLabels(t *testing.T) {
 func TestDebugPodHasOnlyItsOwnLabelsAndThoseOfTheFlag(t *testing.T) {
 	c := clustertest.New(t, Command)
 	d := c.Dump("checkout", time.Hour, []byte("core"))
-	c.Pods["checkout"] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: "uid-of-checkout", Labels: d.Labels}}
+	c.Pods["checkout"] = &corev1.Pod{UID: "uid-of-checkout", Labels: d.Labels}
 	c.Expect(2, []string{`--labels: Invalid value: "a b"`}, "debug", "checkout", "--debugger-image=gdb", "--labels=team=a b")
 	c.Exec = func(context.Context, cli.Program) error { return errors.New("the test needs only the pod") }
 	c.Expect(1, nil, "debug", "checkout", "--debugger-image=gdb", "--labels=team=shop,tier=test", "--labels=cost=42")

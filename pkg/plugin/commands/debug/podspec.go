@@ -12,7 +12,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"example.io/coredump/pkg/apis/coredump"
@@ -59,12 +58,10 @@ func newPod(d *v1alpha1.CoreDump, image string, o *options) *corev1.Pod {
 	// The volume holds the core and the metadata of its file system.
 	coreLimit := max(d.Status.Size, 0) + d.Status.Size/64 + 64<<20
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			GenerateName: "coredump-debug-",
-			Namespace:    d.Namespace,
-			Labels:       map[string]string{"app.kubernetes.io/name": "coredump-debug"},
-			Annotations:  map[string]string{coredump.DebugAnnotation: d.Name},
-		},
+		GenerateName: "coredump-debug-",
+		Namespace:    d.Namespace,
+		Labels:       map[string]string{"app.kubernetes.io/name": "coredump-debug"},
+		Annotations:  map[string]string{coredump.DebugAnnotation: d.Name},
 		Spec: corev1.PodSpec{
 			Affinity:                      preferNode(d.Spec.NodeName),
 			RestartPolicy:                 corev1.RestartPolicyNever,
@@ -107,9 +104,8 @@ func newPod(d *v1alpha1.CoreDump, image string, o *options) *corev1.Pod {
 		pod.Spec.Containers = append(pod.Spec.Containers, target)
 		return pod
 	}
-	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "image", VolumeSource: corev1.VolumeSource{
-		Image: &corev1.ImageVolumeSource{Reference: image, PullPolicy: corev1.PullIfNotPresent},
-	}})
+	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "image",
+		Image: &corev1.ImageVolumeSource{Reference: image, PullPolicy: corev1.PullIfNotPresent}})
 	debugger := &pod.Spec.Containers[0]
 	mount := corev1.VolumeMount{Name: "image", MountPath: targetDir, ReadOnly: true}
 	debugger.VolumeMounts = append(debugger.VolumeMounts, mount)
@@ -119,7 +115,7 @@ func newPod(d *v1alpha1.CoreDump, image string, o *options) *corev1.Pod {
 // emptyDir returns a volume with a limit in bytes. Admission policies can require that limit.
 func emptyDir(name string, limit int64) corev1.Volume {
 	source := &corev1.EmptyDirVolumeSource{SizeLimit: resource.NewQuantity(limit, resource.BinarySI)}
-	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{EmptyDir: source}}
+	return corev1.Volume{Name: name, EmptyDir: source}
 }
 
 // preferNode returns a preference for the node of the crash, which has the image. It ignores

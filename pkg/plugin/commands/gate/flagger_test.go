@@ -23,7 +23,7 @@ import (
 func TestBugOfAWithdrawnCanaryStaysNew(t *testing.T) {
 	for _, undo := range []bool{true, false} {
 		start := clustertest.Now.Add(-30*day - 25*hour - 10*minute)
-		h := &history{controller: controller{kind: deployment, replicas: 1, limit: 10, now: start, created: start}}
+		h := &history{kind: deployment, replicas: 1, limit: 10, now: start, created: start}
 		h.apply("v1")
 		h.complete()
 		canary := func(version string) {

@@ -24,7 +24,7 @@ type history struct {
 }
 
 func newHistory(kind string) *history {
-	return &history{controller: controller{kind: kind, now: clustertest.Now, created: clustertest.Now.Add(-100 * day)}}
+	return &history{kind: kind, now: clustertest.Now, created: clustertest.Now.Add(-100 * day)}
 }
 
 // upgrade returns a Deployment in which v2 has replaced v1.

@@ -135,7 +135,7 @@ func (l *loops) observe(t *testing.T, maxRecords int) (o observation) {
 }
 
 func (l *loops) gc(t *testing.T, b storage.Bucket, maxRecords int) {
-	p := retention.Policy{Limits: retention.Limits{MaxRecordsPerGroup: maxRecords}, MaxCrashAge: 365 * day, MaxCountedAge: 30 * day}
+	p := retention.Policy{MaxRecordsPerGroup: maxRecords, MaxCrashAge: 365 * day, MaxCountedAge: 30 * day}
 	cluster := &retention.Cluster{UID: "here", Namespaces: map[string]retention.Namespace{"shop": {UID: "shop-1", Created: l.created}}}
 	inv, err := retention.Scan(t.Context(), b)
 	required.NoError(t, err)

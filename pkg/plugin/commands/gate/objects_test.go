@@ -134,9 +134,8 @@ func (c *controller) pod(p *pod) object {
 func (c *controller) record(p *pod, function string, times ...time.Time) v1alpha1.PodCrash {
 	key, value := c.label(p.version)
 	kind, owner := c.owner(p.version)
-	r := v1alpha1.PodCrash{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "shop", Name: fmt.Sprintf("%s.app.%d-%s-%s", p.name, times[0].Unix(), p.name, function), Labels: map[string]string{key: value},
-	}}
+	r := v1alpha1.PodCrash{
+		Namespace: "shop", Name: fmt.Sprintf("%s.app.%d-%s-%s", p.name, times[0].Unix(), p.name, function), Labels: map[string]string{key: value}}
 	r.Spec = v1alpha1.CoreDumpSpec{
 		PodName: p.name, PodUID: p.name, PodStartTime: new(metav1.NewTime(p.started)), ContainerName: "app", Image: "example.com/web:" + p.version,
 		Owner:   &v1alpha1.OwnerReference{Kind: kind, Name: owner},

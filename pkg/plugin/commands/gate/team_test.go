@@ -72,10 +72,8 @@ func (t *team) after(from time.Time, mean time.Duration) time.Time {
 func newTeam(seed uint64) *team {
 	r := rand.New(rand.NewPCG(seed, 0))
 	t := &team{
-		controller: controller{
-			kind: oneOf(r, deployment, deployment, statefulSet, daemonSet, argo), replicas: oneOf(r, 1, 2, 3, 5), limit: oneOf(r, 0, 1, 2, 10, 10),
-			now: time.Date(2026, 12, 23, 12, r.IntN(24*60), 0, 0, time.UTC),
-		},
+		kind: oneOf(r, deployment, deployment, statefulSet, daemonSet, argo), replicas: oneOf(r, 1, 2, 3, 5), limit: oneOf(r, 0, 1, 2, 10, 10),
+		now:    time.Date(2026, 12, 23, 12, r.IntN(24*60), 0, 0, time.UTC),
 		random: r, bugs: map[string][]*bug{}, inUse: map[string]time.Duration{},
 		interval: oneOf(r, 4*time.Hour, 12*time.Hour, day, 3*day, 14*day), podLife: oneOf(r, 12*time.Hour, 5*day, 1000*day),
 	}

@@ -32,7 +32,7 @@ func killing(container string, count int32, first, last time.Duration) []corev1.
 
 // ended lets the container of the pod checkout end two minutes ago.
 func ended(c *clustertest.Cluster, code int32, reason string) *corev1.Pod {
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout", UID: "uid-of-checkout"}}
+	p := &corev1.Pod{Namespace: "shop", Name: "checkout", UID: "uid-of-checkout"}
 	p.Spec.RestartPolicy = corev1.RestartPolicyAlways
 	p.Status.Phase = corev1.PodRunning
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", LastTerminationState: corev1.ContainerState{

@@ -34,7 +34,7 @@ func (l *lister) print(ctx context.Context, records []cluster.Record) error {
 	l.addSymbols(ctx, records)
 	defer l.resolver.Warn()
 	cluster.SortRecords(records, l.sortBy)
-	objects := &metav1.List{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "List"}, Items: []runtime.RawExtension{}}
+	objects := &metav1.List{APIVersion: "v1", Kind: "List", Items: []runtime.RawExtension{}}
 	crashes := &v1alpha1.PodCrashList{}
 	var names []string
 	for _, r := range records {

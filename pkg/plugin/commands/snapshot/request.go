@@ -115,7 +115,7 @@ func (r *request) annotate(ctx context.Context, value *string) error {
 
 // snapshots returns the requested snapshots of the container.
 func (r *request) snapshots(ctx context.Context) ([]v1alpha1.PodCrash, error) {
-	t := cluster.Target{Pod: r.pod.Name, Filter: cluster.Filter{Container: r.container, UID: string(r.pod.UID)}}
+	t := cluster.Target{Pod: r.pod.Name, Container: r.container, UID: string(r.pod.UID)}
 	list, err := r.Dumps.CoredumpV1alpha1().PodCrashes(r.Namespace).List(ctx, t.Options())
 	if cli.HTTPStatus(err) == http.StatusNotFound {
 		return nil, errors.New("the cluster has no coredump API")

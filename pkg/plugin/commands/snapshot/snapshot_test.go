@@ -20,7 +20,7 @@ import (
 
 // runningPod adds the running pod checkout. answer is called with each value of its annotation.
 func runningPod(c *clustertest.Cluster, answer func(value string)) *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout", UID: "uid-of-checkout"}}
+	pod := &corev1.Pod{Namespace: "shop", Name: "checkout", UID: "uid-of-checkout"}
 	pod.Spec = corev1.PodSpec{NodeName: "node-1", Containers: []corev1.Container{{Name: "app", ReadinessProbe: &corev1.Probe{}}}}
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "app", Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
 	c.Pods[pod.Name] = pod

@@ -107,7 +107,7 @@ func (f *fixture) setArgs(args ...string) {
 }
 
 func (f *fixture) addNode(name string) *corev1.Node {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	n := &corev1.Node{Name: name}
 	n.Labels = map[string]string{corev1.LabelOSStable: "linux"}
 	n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "True", LastTransitionTime: ago(day)}}
 	return add(f, "nodes", n)
@@ -185,7 +185,7 @@ func (f *fixture) addStore() *appsv1.StatefulSet {
 // warn adds a Warning Event for an object.
 func (f *fixture) warn(o metav1.Object, message string) *corev1.Event {
 	return add(f, "events", &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{Namespace: cmp.Or(o.GetNamespace(), "default")},
+		Namespace:      cmp.Or(o.GetNamespace(), "default"),
 		InvolvedObject: corev1.ObjectReference{Name: o.GetName(), UID: o.GetUID()},
 		Type:           "Warning", Message: message, EventTime: metav1.MicroTime(ago(time.Minute)),
 	})

@@ -33,7 +33,7 @@ func (p programs) fault(stack []language.Call) (s corefile.Siginfo, interrupted 
 // finds them by pc, the address of the instruction.
 func (p *program) savedFault(process *stacktrace.Process, sp, pc uint64) (s corefile.Siginfo, ok bool) {
 	const searched = 256 // bytes after waitreason
-	r := &reader{layout: p.layout, Reader: stacktrace.Reader{Memory: process.Memory, Budget: maxRead}}
+	r := &reader{layout: p.layout, Memory: process.Memory, Budget: maxRead}
 	list, count := r.findGoroutines(p.bss.start+p.bias, p.bss.end+p.bias)
 	for i := range min(count, maxListed) {
 		g := r.Word(list + 8*i)

@@ -23,7 +23,7 @@ const (
 // program counter is a return address, if the goroutine has started.
 func (p *program) goroutines(process *stacktrace.Process) (parked []language.Task, unread int, err error) {
 	r := &reader{
-		layout: p.layout, Reader: stacktrace.Reader{Memory: process.Memory, Budget: maxRead},
+		layout: p.layout, Memory: process.Memory, Budget: maxRead,
 		machine: machines[p.machine], states: map[byte]string{},
 	}
 	list, count := r.findGoroutines(p.bss.start+p.bias, p.bss.end+p.bias)

@@ -21,7 +21,7 @@ const (
 // waiting returns the functions in which many goroutines wait, with the bytes of their stacks. The
 // process can run meanwhile. Of many goroutines, it reads a random sample.
 func (p *program) waiting(memory stacktrace.Memory) []stacktrace.HeapFunction {
-	r := &reader{layout: p.layout, Reader: stacktrace.Reader{Memory: memory, Budget: maxRead}, machine: machines[p.machine]}
+	r := &reader{layout: p.layout, Memory: memory, Budget: maxRead, machine: machines[p.machine]}
 	list, count := r.findGoroutines(p.bss.start+p.bias, p.bss.end+p.bias)
 	all := newAllocators(p)
 	step := count/maxSampled + 1

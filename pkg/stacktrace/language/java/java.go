@@ -60,7 +60,7 @@ func newVM(p *stacktrace.Process, symbols map[string]uint64) (*vm, error) {
 	}
 	const budget = 64 << 20 // fifty thousand frames
 	v := &vm{
-		Reader: stacktrace.Reader{Memory: p.Memory, Budget: budget}, process: p,
+		Memory: p.Memory, Budget: budget, process: p,
 		blobs: map[uint64]blob{}, methods: map[uint64]method{},
 	}
 	v.offsets = v.fields(v.Word(symbols[structsSymbol]))

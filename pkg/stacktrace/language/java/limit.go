@@ -19,7 +19,7 @@ import (
 // segments are the mappings of the process. p.Memory must fail for pages that are not in memory.
 func ReadHeap(p *stacktrace.Process, symbols map[string]uint64, segments []corefile.Segment) (*stacktrace.Heap, error) {
 	const budget, maxLimit = 8 << 20, 1 << 44
-	v := &vm{Reader: stacktrace.Reader{Memory: p.Memory, Budget: budget}}
+	v := &vm{Memory: p.Memory, Budget: budget}
 	offsets := v.fields(v.Word(symbols[structsSymbol]))
 	size := v.types(v.Word(symbols[typesSymbol]))["JVMFlag"]
 	heap := &stacktrace.Heap{Language: stacktrace.Java}

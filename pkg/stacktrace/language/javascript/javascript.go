@@ -48,7 +48,7 @@ type engine struct {
 
 func newEngine(p *stacktrace.Process, symbols map[string]uint64) (*engine, error) {
 	const budget = 128 << 20 // ten thousand frames
-	v := &engine{Reader: stacktrace.Reader{Memory: p.Memory, Budget: budget}, process: p, lineFeeds: map[section]int{}}
+	v := &engine{Memory: p.Memory, Budget: budget, process: p, lineFeeds: map[section]int{}}
 	l, err := newLayout(&v.Reader, symbols)
 	if err != nil {
 		return nil, err

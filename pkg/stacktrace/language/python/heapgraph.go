@@ -76,8 +76,8 @@ func newGraph(memory stacktrace.Memory, symbols map[string]uint64, l limits) *gr
 		return nil
 	}
 	return &graph{
-		objects: objects{reader: r, pages: cache, minor: r.minorVersion(symbols), classes: map[uint64]*class{}},
-		nodes:   make([]node, 1, l.nodes), found: map[uint64]int32{}, codeNames: map[uint64]bool{},
+		reader: r, pages: cache, minor: r.minorVersion(symbols), classes: map[uint64]*class{},
+		nodes: make([]node, 1, l.nodes), found: map[uint64]int32{}, codeNames: map[uint64]bool{},
 	}
 }
 

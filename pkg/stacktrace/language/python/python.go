@@ -46,7 +46,7 @@ var Language = language.Language{
 }
 
 func newReader(p *stacktrace.Process, symbols map[string]uint64) (*reader, error) {
-	r := &reader{Reader: stacktrace.Reader{Memory: p.Memory, Budget: maxRead}, process: p, texts: map[uint64]string{}}
+	r := &reader{Memory: p.Memory, Budget: maxRead, process: p, texts: map[uint64]string{}}
 	runtime := symbols["_PyRuntime"]
 	var err error
 	r.layout, err = r.layoutOf(runtime, r.minorVersion(symbols))

@@ -44,7 +44,7 @@ extern "C" __attribute__((section(".text.start"))) void _start() { shop::Cart c;
 		damaged := &elf.File{}
 		for i, b := range [][]byte{info, abbrev, line, aranges, ranges, rnglists, addr, str, lineStr, strOffsets} {
 			damaged.Sections = append(damaged.Sections, &elf.Section{
-				SectionHeader: elf.SectionHeader{Name: names[i], FileSize: uint64(len(b))}, ReaderAt: bytes.NewReader(b),
+				Name: names[i], FileSize: uint64(len(b)), ReaderAt: bytes.NewReader(b),
 			})
 		}
 		for _, s := range damaged.Sections {

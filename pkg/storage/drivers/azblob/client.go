@@ -23,12 +23,11 @@ const keyEnv = "AZURE_STORAGE_KEY"
 // newClient returns a client that sends its requests with transport.
 func newClient(opts Options, transport stall.Doer) (*service.Client, error) {
 	url := cmp.Or(opts.Endpoint, "https://"+opts.Account+".blob.core.windows.net")
-	options := &service.ClientOptions{ClientOptions: policy.ClientOptions{
+	options := &service.ClientOptions{
 		Transport: storeClient{transport},
 		Retry: policy.RetryOptions{MaxRetries: retries(opts.Attempts), RetryDelay: opts.FirstPause,
 			MaxRetryDelay: httpstore.MaxPause},
-		PerCallPolicies: []policy.Policy{startFrom{}},
-	}}
+		PerCallPolicies: []policy.Policy{startFrom{}}}
 	if key := os.Getenv(keyEnv); key != "" {
 		credential, err := service.NewSharedKeyCredential(opts.Account, key)
 		if err != nil {

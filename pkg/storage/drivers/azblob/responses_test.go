@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/drivers/httpstore"
 	"example.io/coredump/pkg/storage/storagetest"
 )
 
@@ -24,7 +23,7 @@ func responding(t *testing.T, handler http.HandlerFunc) *Bucket {
 	t.Cleanup(server.Close)
 	t.Setenv(keyEnv, "a2V5")
 	return open(t, Options{Account: "account", Container: "container", Endpoint: server.URL + "/account",
-		Transfer: httpstore.Transfer{Attempts: 1}})
+		Attempts: 1})
 }
 
 func TestKindsOfErrors(t *testing.T) {

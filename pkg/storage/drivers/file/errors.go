@@ -18,8 +18,7 @@ func fail(op, key string, err error) error {
 	if err == nil {
 		return nil
 	}
-	var source storage.SourceError
-	if errors.As(err, &source) {
+	if source, ok := errors.AsType[storage.SourceError](err); ok {
 		return &storage.Error{Op: op, Key: key, Err: source.Err}
 	}
 	return &storage.Error{Op: op, Key: key, Kind: kind(err), Err: cause(err)}

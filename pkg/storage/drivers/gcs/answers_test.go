@@ -23,7 +23,7 @@ func answering(t *testing.T, handler http.HandlerFunc) *httpstore.Bucket {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	return open(t, Options{Bucket: "bucket", Endpoint: server.URL, Transfer: httpstore.Transfer{Attempts: 1}})
+	return open(t, Options{Bucket: "bucket", Endpoint: server.URL, Attempts: 1})
 }
 
 func answer(w http.ResponseWriter, status int, body string) {

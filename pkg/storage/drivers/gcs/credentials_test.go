@@ -61,7 +61,7 @@ func guarded(t *testing.T, accepted *atomic.Value) (b *httpstore.Bucket, login f
 	}
 	keyPEM := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)})
 	t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", filepath.Join(dir, "google.json"))
-	b = open(t, Options{Bucket: "bucket", Endpoint: server.URL, Transfer: httpstore.Transfer{CAFile: ca, Attempts: 2, FirstPause: time.Millisecond}})
+	b = open(t, Options{Bucket: "bucket", Endpoint: server.URL, CAFile: ca, Attempts: 2, FirstPause: time.Millisecond})
 	return b, func(account string) {
 		data, err := json.Marshal(map[string]string{"type": "service_account", "client_email": account,
 			"private_key": string(keyPEM), "token_uri": server.URL + "/token"})

@@ -85,8 +85,7 @@ func Open(ctx context.Context, opts Options) (*httpstore.Bucket, error) {
 
 // status returns the HTTP status of a response with an error, or 0 if there is no response.
 func status(err error) int {
-	var api *googleapi.Error
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[*googleapi.Error](err); ok {
 		return api.Code
 	}
 	return 0

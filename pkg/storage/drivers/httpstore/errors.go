@@ -22,15 +22,13 @@ func (b *Bucket) fail(ctx context.Context, op, key string, err error) error {
 	if kind == storage.ErrExists && !errors.Is(err, kind) {
 		kind = nil // only Put with IfAbsent returns it: nodes remove the dumps that exist in the store
 	}
-	var source storage.SourceError
-	if errors.As(err, &source) {
+	if source, ok := errors.AsType[storage.SourceError](err); ok {
 		return &storage.Error{Op: op, Key: key, Err: source.Err}
 	}
 	if ctx.Err() != nil && IsTemporary(kind) {
 		return &storage.Error{Op: op, Key: key, Err: ctx.Err()} // the context ended before the response
 	}
-	var missing *storage.MissingCredentialsError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*storage.MissingCredentialsError](err); ok {
 		return &storage.Error{Op: op, Key: key, Err: missing}
 	}
 	if kind != nil && errors.Is(err, kind) {

@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/drivers/httpstore"
 	"example.io/coredump/pkg/storage/storagetest"
 )
 
@@ -168,7 +167,7 @@ func TestMissingCredentialsAreExplained(t *testing.T) {
 		{"..data", "contains nothing"}, {"accessKey", "contains accessKey"}, {"AWS_ACCESS_KEY_ID", "contains AWS_ACCESS_KEY_ID, accessKey"},
 	} {
 		writeFile(t, filepath.Join(dir, c.file), "id")
-		b := open(t, Options{Bucket: "bucket", Endpoint: "http://127.0.0.1:1", Transfer: httpstore.Transfer{Attempts: 1}})
+		b := open(t, Options{Bucket: "bucket", Endpoint: "http://127.0.0.1:1", Attempts: 1})
 		_, err := b.Stat(t.Context(), "ns/key")
 		storagetest.IsError(t, err, storage.ErrCredentials, "ns/key")
 		for _, want := range []string{"no credentials found", "AWS_SECRET_ACCESS_KEY", dir, c.found} {

@@ -22,7 +22,6 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/drivers/httpstore"
 	"example.io/coredump/pkg/storage/storagetest"
 )
 
@@ -211,7 +210,7 @@ func TestRequestsContainOptions(t *testing.T) {
 	(&storagetest.S3{}).SetenvOf(t, "access", "secret")
 	endpoint, requests := capture(t)
 	b := open(t, Options{Bucket: "bucket", Prefix: "pre", Endpoint: endpoint, PathStyle: true,
-		Transfer: httpstore.Transfer{PartSize: MinPartSize}, SSE: "aws:kms", KMSKeyID: "the-key", StorageClass: "STANDARD_IA"})
+		PartSize: MinPartSize, SSE: "aws:kms", KMSKeyID: "the-key", StorageClass: "STANDARD_IA"})
 	storagetest.Put(t, b, "ns/small", []byte("x"))
 	if _, err := b.Put(t.Context(), "ns/large", storagetest.Stream(storagetest.Bytes(11*mib)),
 		storage.PutOptions{IfAbsent: true, ContentType: "application/x-core"}); err != nil {
