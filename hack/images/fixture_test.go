@@ -43,12 +43,12 @@ func prepare(t *testing.T, intercept fault) release.Config {
 	t.Setenv("HOME", dir) // without settings of git and Docker
 	t.Setenv("DOCKER_CONFIG", dir)
 	handler := registry.New(registry.Logger(log.New(io.Discard, "", 0)))
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if intercept == nil || !intercept(w, r) {
 			handler.ServeHTTP(w, r)
 		}
 	}))
-	t.Cleanup(server.Close)
+	server.Start()
 	config := release.Config{Version: image.Version, Registry: server.Listener.Addr().String() + "/coredump"}
 	t.Setenv("REGISTRY", config.Registry)
 	return config

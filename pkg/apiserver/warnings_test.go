@@ -23,7 +23,7 @@ import (
 func TestWarningsOfOldClustersAboutSelectorsAreNotLogged(t *testing.T) {
 	t.Parallel()
 	const other = "this API is deprecated"
-	oldCluster := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	oldCluster := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		for _, text := range []string{
 			`unknown field "spec.resourceAttributes.fieldSelector"`, `unknown field "spec.resourceAttributes.labelSelector"`, other,
 		} {
@@ -32,7 +32,7 @@ func TestWarningsOfOldClustersAboutSelectorsAreNotLogged(t *testing.T) {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprint(w, "{}")
 	}))
-	defer oldCluster.Close()
+	oldCluster.Start()
 	NewGenericConfig()
 	client, err := authorizationclient.NewForConfig(&rest.Config{Host: oldCluster.URL})
 	required.NoError(t, err)

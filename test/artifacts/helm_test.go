@@ -93,8 +93,8 @@ func TestUninstallSupportsUnusualDirectories(t *testing.T) {
 
 func TestChartCanBeInstalledFromRegistry(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
-	t.Cleanup(server.Close)
+	server := httptest.NewTestServer(t, registry.New(registry.Logger(log.New(io.Discard, "", 0))))
+	server.Start()
 	charts := "oci://" + strings.TrimPrefix(server.URL, "http://") + "/charts"
 	dir := t.TempDir()
 	for _, args := range [][]string{

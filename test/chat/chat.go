@@ -47,8 +47,8 @@ func Start(t *testing.T, example string, replacements ...string) *Chat {
 	t.Helper()
 	program := required.Alertmanager(t)
 	c := &Chat{posted: map[string][]string{}}
-	slack := httptest.NewServer(http.HandlerFunc(c.receive))
-	t.Cleanup(slack.Close)
+	slack := httptest.NewTestServer(t, http.HandlerFunc(c.receive))
+	slack.Start()
 	text, err := os.ReadFile(example)
 	required.NoError(t, err)
 	config := strings.NewReplacer(append(replacements, "https://slack.example.com", slack.URL)...).Replace(string(text))
@@ -61,7 +61,7 @@ func Start(t *testing.T, example string, replacements ...string) *Chat {
 	}}
 	// Alertmanager ends before the senders do.
 	forward.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	proxy := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
 		sender, path, _ := strings.Cut(r.URL.Path[1:], "/")
@@ -71,7 +71,7 @@ func Start(t *testing.T, example string, replacements ...string) *Chat {
 		defer c.mu.Unlock()
 		c.posted[sender] = append(c.posted[sender], string(body))
 	}))
-	t.Cleanup(proxy.Close)
+	proxy.Start()
 	c.Alertmanager = proxy.URL
 	return c
 }

@@ -78,8 +78,8 @@ func TestRelease(t *testing.T) {
 // rehearse runs "make release" in a clone, and deletes the clone.
 func (f *fixture) rehearse(t *testing.T) rehearsal {
 	t.Helper()
-	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
-	t.Cleanup(server.Close)
+	server := httptest.NewTestServer(t, registry.New(registry.Logger(log.New(io.Discard, "", 0))))
+	server.Start()
 	r := rehearsal{registry: server.Listener.Addr().String() + "/coredump", dir: t.TempDir()}
 	clone := checkout.Clone(t, f.repo)
 	t.Setenv("COSIGN_PASSWORD", "rehearsal")

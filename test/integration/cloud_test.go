@@ -46,8 +46,8 @@ type cloud []cloudUser
 // start starts the webhook, and returns its kubeconfig.
 func (c cloud) start(t *testing.T) string {
 	t.Helper()
-	server := httptest.NewTLSServer(c)
-	t.Cleanup(server.Close)
+	server := httptest.NewTestServer(t, c)
+	server.StartTLS()
 	ca := filepath.Join(t.TempDir(), "ca.pem")
 	required.NoError(t, os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600))
 	return tokenConfig(t, server.URL, ca, "kube-apiserver")

@@ -28,8 +28,8 @@ import (
 // TestPushedImagesAreReproducible builds images in two directories. It publishes those of one, and
 // compares their digests with the archives of the other.
 func TestPushedImagesAreReproducible(t *testing.T) {
-	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
-	defer server.Close()
+	server := httptest.NewTestServer(t, registry.New(registry.Logger(log.New(io.Discard, "", 0))))
+	server.Start()
 	names := strings.TrimPrefix(server.URL, "http://") + "/coredump"
 	t.Setenv("ARCH", runtime.GOARCH)
 	t.Setenv("VERSION", "v1.2.3")

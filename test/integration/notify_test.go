@@ -29,11 +29,11 @@ import (
 func (f *fixture) awaitNotify(t *testing.T, texts ...string) string {
 	t.Helper()
 	var alerts atomic.Value
-	alertmanager := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	alertmanager := httptest.NewTestServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		alerts.Store(string(body))
 	}))
-	defer alertmanager.Close()
+	alertmanager.Start()
 	port, err := ports.Reserve()
 	required.NoError(t, err)
 	address := "127.0.0.1:" + port

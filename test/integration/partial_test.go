@@ -106,7 +106,7 @@ func (f *fixture) hangingProxy(t *testing.T) string {
 	proxy.Transport, err = rest.TransportFor(config)
 	required.NoError(t, err)
 	var hangs atomic.Bool
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if hangs.Load() {
 			<-r.Context().Done()
 			return
@@ -115,6 +115,6 @@ func (f *fixture) hangingProxy(t *testing.T) string {
 		hangs.Store(fromStart && last != "0") // a single byte is the probe
 		proxy.ServeHTTP(w, r)
 	}))
-	t.Cleanup(s.Close)
+	s.Start()
 	return s.URL
 }

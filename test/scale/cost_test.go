@@ -39,8 +39,8 @@ func TestMonthOfChecksIsWhatAnIdleNodeSends(t *testing.T) {
 func TestManualHasTheCostOfAnIdleInstallation(t *testing.T) {
 	b := newBucket(&Cluster{UID: "cluster"}, currentPace, time.Now())
 	s3 := NewServer(b)
-	server := httptest.NewServer(s3)
-	defer server.Close()
+	server := httptest.NewTestServer(t, s3)
+	server.Start()
 	new(storagetest.S3).SetenvOf(t, "unchecked", "unchecked")
 	store, err := drivers.Open(t.Context(), "s3://dumps?endpoint="+server.URL)
 	required.NoError(t, err)

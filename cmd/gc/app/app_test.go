@@ -192,11 +192,11 @@ func TestCrashRecordsAreReportedSeparately(t *testing.T) {
 
 func TestMetricsAreWrittenAndPushed(t *testing.T) {
 	var pushed string
-	gateway := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	gateway := httptest.NewTestServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		pushed = r.Method + " " + r.URL.Path + " " + string(body)
 	}))
-	defer gateway.Close()
+	gateway.Start()
 	e := newEnvironment(t)
 	e.dump("a/old/main", 31*day, 10)
 	e.dump("a/young/main", day, 10)
@@ -222,12 +222,12 @@ func TestMetricsAreWrittenAndPushed(t *testing.T) {
 }
 
 func TestPasswordOfThePushgatewayIsNotPrinted(t *testing.T) {
-	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	gateway := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, password, _ := r.BasicAuth(); password == "SECRET" {
 			w.WriteHeader(http.StatusTeapot)
 		}
 	}))
-	defer gateway.Close()
+	gateway.Start()
 	host := gateway.Listener.Addr().String()
 	for url, want := range map[string]string{
 		"http://alice:SECRET@" + host:   "418 while pushing to http://xxxxx@" + host,

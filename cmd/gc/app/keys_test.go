@@ -30,7 +30,7 @@ var disabledKey = answer{http.StatusBadRequest, "KMS.DisabledException"}
 // err returns the driver's error for the answer.
 func (a answer) err(t *testing.T) error {
 	t.Helper()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("list-type") { // a denial can also mean that the object is missing
 			fmt.Fprint(w, "<ListBucketResult><Contents><Key>key</Key><Size>1</Size><ETag>1</ETag>",
 				"<LastModified>", now.Format(time.RFC3339), "</LastModified></Contents></ListBucketResult>")
@@ -39,7 +39,7 @@ func (a answer) err(t *testing.T) error {
 		w.WriteHeader(a.status)
 		fmt.Fprintf(w, "<Error><Code>%s</Code></Error>", a.code)
 	}))
-	defer server.Close()
+	server.Start()
 	(&storagetest.S3{}).SetenvOf(t, "id", "secret")
 	b, err := drivers.Open(t.Context(), "s3://bucket?attempts=1&endpoint="+server.URL)
 	required.NoError(t, err)

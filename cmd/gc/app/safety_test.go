@@ -87,11 +87,11 @@ func TestAgeRulesAreSkippedIfClocksDiffer(t *testing.T) {
 
 func TestStoppedRunDeliversMetrics(t *testing.T) {
 	var pushed []string
-	gateway := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	gateway := httptest.NewTestServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		pushed = append(pushed, string(body))
 	}))
-	defer gateway.Close()
+	gateway.Start()
 	e := newEnvironment(t)
 	e.dump("a/old/main", 31*day, 10)
 	e.want(e.run("--max-age=30d", "--timeout=1ns", "--push-gateway="+gateway.URL), exitStopped, "old")

@@ -20,7 +20,7 @@ import (
 func serveObjects(t *testing.T, objects map[string]string, reasons ...string) (kubeconfig string) {
 	t.Helper()
 	reasons = append(reasons, eventAboutMachine)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch object, found := objects[r.URL.Path]; {
 		case r.Method == http.MethodPost:
 			body, _ := io.ReadAll(r.Body)
@@ -36,7 +36,7 @@ func serveObjects(t *testing.T, objects map[string]string, reasons ...string) (k
 			fmt.Fprint(w, object)
 		}
 	}))
-	t.Cleanup(server.Close)
+	server.Start()
 	kubeconfig = filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, os.WriteFile(kubeconfig, fmt.Appendf(nil, `{"current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c"}}],
 		"clusters": [{"name": "c", "cluster": {"server": %q}}]}`, server.URL), 0o600))

@@ -27,8 +27,8 @@ func withoutNodePrefix(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestNodeIsNotReadyUntilItHasStoredSomething(t *testing.T) {
-	store := httptest.NewServer(http.HandlerFunc(withoutNodePrefix))
-	defer store.Close()
+	store := httptest.NewTestServer(t, http.HandlerFunc(withoutNodePrefix))
+	store.Start()
 	(&storagetest.S3{}).SetenvOf(t, "id", "secret")
 	port, err := ports.Reserve()
 	must(t, err)

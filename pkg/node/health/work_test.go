@@ -30,8 +30,7 @@ func TestWorkFailsAfterFiveMinutesWithOnlyErrors(t *testing.T) {
 			add := c.Track(ComponentRecords)
 			got := ""
 			for _, result := range tc.results {
-				time.Sleep(time.Minute)
-				synctest.Wait()
+				synctest.Sleep(time.Minute)
 				if result != '.' {
 					add(t.Context(), map[rune]error{'e': errors.New("full")}[result])
 				}

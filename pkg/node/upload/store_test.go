@@ -119,14 +119,14 @@ func TestDumpStaysOnNodeIfWebsiteRespondsInsteadOfStore(t *testing.T) {
 		for _, checksum := range s3.Checksums() {
 			t.Run(name+" "+checksum, func(t *testing.T) {
 				var requests atomic.Int32
-				site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				site := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					requests.Add(1)
 					if r.Method == http.MethodHead {
 						w.WriteHeader(c.head)
 					}
 					_, _ = io.WriteString(w, c.body)
 				}))
-				defer site.Close()
+				site.Start()
 				bucket, err := s3.Open(t.Context(), s3.Options{Bucket: "dumps", Endpoint: site.URL, PathStyle: true, Checksum: checksum, Attempts: 1})
 				if err != nil {
 					t.Fatal(err)

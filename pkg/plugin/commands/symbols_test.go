@@ -27,14 +27,14 @@ func TestCommandsWithStacksFindSymbols(t *testing.T) {
 	c := clustertest.New(t, Command)
 	program := stacktest.Build(t, 1)
 	group := "group/" + crashgroup.Name(c.CrashStripped("checkout", "v1", time.Hour, program, "parse"))
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/buildid/"+dumpfiles.BuildID(program)+"/debuginfo" {
 			http.ServeFile(w, r, program)
 		} else {
 			http.NotFound(w, r)
 		}
 	}))
-	defer server.Close()
+	server.Start()
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
 	for _, args := range [][]string{{"info", "checkout"}, {"info", group}, {"list"}, {"list", "--group"}, {"report", "checkout"}, {"report", group}} {
 		named := func(args ...string) bool {
@@ -62,8 +62,8 @@ func TestCommandsWithStacksFindSymbols(t *testing.T) {
 // The commands run at the same time, because each waits for the default of five seconds.
 func TestCommandsWithASymbolServerThatHangs(t *testing.T) {
 	program := stacktest.Build(t, 1)
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
-	defer server.Close()
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+	server.Start()
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
 	t.Setenv("DEBUGINFOD_URLS", server.URL)
 	t.Setenv("DEBUGINFOD_TIMEOUT", "")

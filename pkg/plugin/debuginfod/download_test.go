@@ -21,14 +21,14 @@ func TestFindSkipsSlowServers(t *testing.T) {
 	working, _ := serve(t, map[string]string{"/buildid/" + buildID + "/debuginfo": debug})
 	t.Setenv("DEBUGINFOD_TIMEOUT", "7")
 	for _, sent := range []string{"", "\x7fELF"} {
-		slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		slow := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if sent != "" {
 				_, _ = w.Write([]byte(sent))
 				_ = http.NewResponseController(w).Flush()
 			}
 			<-r.Context().Done()
 		}))
-		defer slow.Close()
+		slow.Start()
 		f := FromEnvironment(&Waits{}, io.Discard)
 		if f.Timeout != 7*time.Second {
 			t.Errorf("the timeout is %v", f.Timeout)
@@ -65,14 +65,14 @@ func TestFindUsesFileURLs(t *testing.T) {
 
 func TestFindSendsHeadersFromFile(t *testing.T) {
 	_, debug, buildID := build(t)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer a:b" || r.Header.Get("X-Team") != "shop" {
 			http.Error(w, "", http.StatusUnauthorized)
 			return
 		}
 		http.ServeFile(w, r, debug)
 	}))
-	defer server.Close()
+	server.Start()
 	headers := filepath.Join(t.TempDir(), "headers")
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
 	t.Setenv("DEBUGINFOD_URLS", server.URL)
@@ -90,7 +90,7 @@ func TestFindSendsHeadersFromFile(t *testing.T) {
 func TestErrorsDoNotContainCredentials(t *testing.T) {
 	stopped := httptest.NewServer(http.NotFoundHandler())
 	stopped.Close()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		user, password, _ := r.BasicAuth()
 		switch behavior, _, _ := strings.Cut(r.URL.Path[1:], "/"); {
 		case user != "SECRET" && password != "SECRET":
@@ -103,7 +103,7 @@ func TestErrorsDoNotContainCredentials(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	}))
-	defer server.Close()
+	server.Start()
 	host := server.Listener.Addr().String()
 	for url, want := range map[string]string{
 		"alice:SECRET@" + host + "/missing":          "404",

@@ -67,7 +67,7 @@ func find(t *testing.T, f *Finder, buildID string) {
 func serve(t *testing.T, files map[string]string) (url string, requests *[]string) {
 	t.Helper()
 	requests = &[]string{}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		*requests = append(*requests, r.URL.Path)
 		if files[r.URL.Path] == "" {
 			http.NotFound(w, r)
@@ -75,7 +75,7 @@ func serve(t *testing.T, files map[string]string) (url string, requests *[]strin
 		}
 		http.ServeFile(w, r, files[r.URL.Path])
 	}))
-	t.Cleanup(server.Close)
+	server.Start()
 	return server.URL, requests
 }
 
@@ -127,7 +127,7 @@ func TestFindDownloadsExecutableWithoutDebugInformation(t *testing.T) {
 func TestFindExplainsFailures(t *testing.T) {
 	stripped, debug, buildID := build(t)
 	other := strings.Repeat("ab", 20)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/buildid/" + buildID + "/debuginfo":
 			w.Header().Set("Content-Length", "1000000") // the connection ends earlier
@@ -138,7 +138,7 @@ func TestFindExplainsFailures(t *testing.T) {
 			http.NotFound(w, r)
 		}
 	}))
-	defer server.Close()
+	server.Start()
 	cache := t.TempDir()
 	for _, test := range []struct {
 		finder  *Finder

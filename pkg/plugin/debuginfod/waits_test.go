@@ -28,7 +28,7 @@ func (l lines) Write(p []byte) (int, error) {
 // with the paths of its other requests.
 func hangingServer(t *testing.T) (address string, hanging chan string) {
 	hanging = make(chan string, 10)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "/0404/") {
 			http.NotFound(w, r)
 			return
@@ -36,7 +36,7 @@ func hangingServer(t *testing.T) (address string, hanging chan string) {
 		hanging <- r.URL.Path
 		<-r.Context().Done()
 	}))
-	t.Cleanup(server.Close)
+	server.Start()
 	t.Setenv("DEBUGINFOD_URLS", strings.Replace(server.URL, "//", "//alice:SECRET@", 1))
 	t.Setenv("DEBUGINFOD_CACHE_PATH", t.TempDir())
 	t.Setenv("DEBUGINFOD_TIMEOUT", "")

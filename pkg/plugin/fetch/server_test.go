@@ -35,8 +35,8 @@ type server struct {
 
 func newServer(t testing.TB, object []byte) *server {
 	s := &server{object: object, etag: `"one"`}
-	s.http = httptest.NewServer(s)
-	t.Cleanup(s.http.Close)
+	s.http = httptest.NewTestServer(t, s)
+	s.http.Start()
 	return s
 }
 

@@ -158,7 +158,7 @@ func TestRolloutOfArgo(t *testing.T) {
 		sets.Items = append(sets.Items, *s)
 	}
 	var observed string // fields of the status
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		switch r.URL.Path {
 		case "/apis/argoproj.io/v1alpha1/namespaces/shop/rollouts":
@@ -173,7 +173,7 @@ func TestRolloutOfArgo(t *testing.T) {
 			fmt.Fprintf(w, `{"apiVersion": "apps/v1", "kind": %q}`, kind)
 		}
 	}))
-	defer server.Close()
+	server.Start()
 	c, err := kubernetes.NewForConfig(&rest.Config{Host: server.URL})
 	if err != nil {
 		t.Fatal(err)

@@ -167,13 +167,13 @@ func TestUsageIsEnoughToReachAnS3Store(t *testing.T) {
 	if example == "" || len(variables) != 2 {
 		t.Fatalf("the help of --store is %q, want an S3 URL with endpoint= and the two variables for keys", Usage)
 	}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if got := r.Header.Get("Authorization"); !strings.Contains(got, "Credential=from-help/") {
 			t.Errorf("the request has the authorization %q, want the key in %q", got, variables)
 		}
 		_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
 	}))
-	defer server.Close()
+	server.Start()
 	(&storagetest.S3{}).SetenvOf(t, "other", "other")
 	for _, name := range variables {
 		t.Setenv(name, "from-help")

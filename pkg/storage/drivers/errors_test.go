@@ -33,7 +33,7 @@ func (p protocol) open(t *testing.T, status int, code, message string) (_ storag
 	(&storagetest.S3{}).SetenvOf(t, "id", "secret")
 	t.Setenv("AZURE_STORAGE_KEY", "a2V5")
 	requests = &atomic.Int64{}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("Content-Type", "application/"+p.contentType)
@@ -42,7 +42,7 @@ func (p protocol) open(t *testing.T, status int, code, message string) (_ storag
 		w.WriteHeader(status)
 		fmt.Fprintf(w, p.format, code, message)
 	}))
-	t.Cleanup(server.Close)
+	server.Start()
 	b, err := Open(t.Context(), p.url+"?attempts=1&endpoint="+server.URL)
 	if err != nil {
 		t.Fatal(err)
@@ -130,12 +130,12 @@ func TestRefusalOfATokenServiceConcernsTheCredentials(t *testing.T) {
 		{useContainerCredentials, "application/json", `{"code": "AccessDenied", "message": "the reason"}`, 403,
 			storage.ErrCredentials},
 	} {
-		service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		service := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", c.contentType)
 			w.WriteHeader(c.status)
 			_, _ = io.WriteString(w, c.body)
 		}))
-		t.Cleanup(service.Close)
+		service.Start()
 		c.use(t, service.URL)
 		b, err := Open(t.Context(), "s3://bucket?attempts=1&endpoint="+service.URL)
 		if err != nil {

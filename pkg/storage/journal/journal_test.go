@@ -119,8 +119,7 @@ func TestFailureOfTheJournalOnlyDelaysRecords(t *testing.T) {
 		synctest.Wait()
 		f.expect("while the store is unavailable")
 		repair()
-		time.Sleep(writeInterval)
-		synctest.Wait()
+		synctest.Sleep(writeInterval)
 		f.expect("after the outage", first)
 
 		store, repair = f.failingJournal(storage.ErrDenied)

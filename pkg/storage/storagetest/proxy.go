@@ -43,13 +43,13 @@ func StartProxy(t testing.TB, s *Server) *Proxy {
 		ErrorLog:     log.New(io.Discard, "", 0),
 		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
 	}
-	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	front := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if fault := p.fault.Load(); fault != nil && (*fault)(w, r) {
 			return
 		}
 		forward.ServeHTTP(w, r)
 	}))
-	t.Cleanup(front.Close)
+	front.Start()
 	p.URL = front.URL
 	return p
 }

@@ -29,14 +29,14 @@ func TestRunsWithGeneratedNamesAreOneWorkload(t *testing.T) {
 		"/apis/argoproj.io/v1alpha1/namespaces/team/workflows/etl-b4n9q": `"uid": "u", "generateName": "etl-"`,
 	}
 	var requests atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		if owners[r.URL.Path] == "" {
 			w.WriteHeader(http.StatusForbidden)
 		}
 		fmt.Fprintf(w, `{"metadata": {"name": %q, %s}}`, r.URL.Path[strings.LastIndex(r.URL.Path, "/")+1:], owners[r.URL.Path])
 	}))
-	defer server.Close()
+	server.Start()
 	k := NewKubernetes(corev1client.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), "n1", KubernetesOptions{})
 	ownedBy := func(apiVersion, kind, name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Name: name + "-zzzzz", GenerateName: name + "-",

@@ -69,7 +69,7 @@ func (f fakeRuntime) Status(context.Context, string) (*runtimeapi.ContainerStatu
 func api(t *testing.T, pods ...*corev1.Pod) rest.Interface {
 	t.Helper()
 	codec := scheme.Codecs.LegacyCodec(corev1.SchemeGroupVersion)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for _, p := range pods {
 			if r.URL.Path == "/api/v1/namespaces/"+p.Namespace+"/pods/"+p.Name {
 				w.Header().Set("Content-Type", runtime.ContentTypeJSON)
@@ -79,7 +79,7 @@ func api(t *testing.T, pods ...*corev1.Pod) rest.Interface {
 		}
 		w.WriteHeader(http.StatusNotFound)
 	}))
-	t.Cleanup(server.Close)
+	server.Start()
 	client, err := corev1client.NewForConfig(&rest.Config{Host: server.URL})
 	must(t, err)
 	return client.RESTClient()

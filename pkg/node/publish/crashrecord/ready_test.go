@@ -54,8 +54,7 @@ func TestOnlyDenialsAndAFullStoreMakeTheNodeUnready(t *testing.T) {
 				time.Sleep(time.Minute)
 			}
 			f.store.failWith(nil)
-			time.Sleep(time.Minute)
-			synctest.Wait()
+			synctest.Sleep(time.Minute)
 			if err := components.Err(); err != nil || f.store.crashes() != 1 {
 				t.Errorf("%s: a minute after the repair, %d crashes are stored with %v, want 1 and no error", name, f.store.crashes(), err)
 			}

@@ -26,8 +26,8 @@ import (
 )
 
 func serve(t *testing.T, f http.HandlerFunc) string {
-	server := httptest.NewServer(f)
-	t.Cleanup(server.Close)
+	server := httptest.NewTestServer(t, f)
+	server.Start()
 	return server.URL
 }
 

@@ -28,7 +28,7 @@ import (
 // are for the audience. Without one, it responds with an error.
 func provideIdentity(t *testing.T, audience string) {
 	t.Helper()
-	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	service := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if audience == "" {
 			w.WriteHeader(http.StatusBadRequest)
@@ -43,7 +43,7 @@ func provideIdentity(t *testing.T, audience string) {
 		_ = json.NewEncoder(w).Encode(map[string]string{"access_token": token, "token_type": "Bearer",
 			"expires_on": fmt.Sprint(expiry), "resource": r.URL.Query().Get("resource")})
 	}))
-	t.Cleanup(service.Close)
+	service.Start()
 	for name, value := range map[string]string{keyEnv: "", "AZURE_TENANT_ID": "",
 		"AZURE_CLIENT_ID":   "client for " + audience, // the SDK caches the tokens of a client
 		"IDENTITY_ENDPOINT": service.URL, "IDENTITY_HEADER": "secret"} {

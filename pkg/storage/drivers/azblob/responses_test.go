@@ -19,8 +19,8 @@ import (
 // responding returns a bucket that sends its requests to the handler.
 func responding(t *testing.T, handler http.HandlerFunc) *Bucket {
 	t.Helper()
-	server := httptest.NewServer(handler)
-	t.Cleanup(server.Close)
+	server := httptest.NewTestServer(t, handler)
+	server.Start()
 	t.Setenv(keyEnv, "a2V5")
 	return open(t, Options{Account: "account", Container: "container", Endpoint: server.URL + "/account",
 		Attempts: 1})

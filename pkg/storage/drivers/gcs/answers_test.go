@@ -21,8 +21,8 @@ import (
 // answering returns a bucket that sends its requests to the handler.
 func answering(t *testing.T, handler http.HandlerFunc) *httpstore.Bucket {
 	t.Helper()
-	server := httptest.NewServer(handler)
-	t.Cleanup(server.Close)
+	server := httptest.NewTestServer(t, handler)
+	server.Start()
 	return open(t, Options{Bucket: "bucket", Endpoint: server.URL, Attempts: 1})
 }
 

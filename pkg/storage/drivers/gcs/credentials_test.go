@@ -29,7 +29,7 @@ import (
 // returned function writes the credential file of an account.
 func guarded(t *testing.T, accepted *atomic.Value) (b *httpstore.Bucket, login func(account string)) {
 	t.Helper()
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch want := accepted.Load().(string); {
 		case r.URL.Path == "/token":
 			_, claims, _ := strings.Cut(r.FormValue("assertion"), ".")
@@ -45,7 +45,7 @@ func guarded(t *testing.T, accepted *atomic.Value) (b *httpstore.Bucket, login f
 			answer(w, 200, `{"kind": "storage#objects"}`)
 		}
 	}))
-	t.Cleanup(server.Close)
+	server.StartTLS()
 	dir := t.TempDir()
 	write := func(name string, data []byte) string {
 		name = filepath.Join(dir, name)

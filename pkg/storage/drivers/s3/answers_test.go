@@ -25,8 +25,8 @@ import (
 // answering returns a bucket that sends its requests to the handler.
 func answering(t *testing.T, handler http.HandlerFunc) *Bucket {
 	t.Helper()
-	server := httptest.NewServer(handler)
-	t.Cleanup(server.Close)
+	server := httptest.NewTestServer(t, handler)
+	server.Start()
 	(&storagetest.S3{}).SetenvOf(t, "id", "secret")
 	opts := Options{Bucket: "bucket", Endpoint: server.URL, PathStyle: true, Transfer: storagetest.Transfer()}
 	opts.Attempts = 1
@@ -64,14 +64,14 @@ func TestArchivedObjectReturnsErrArchived(t *testing.T) {
 }
 
 func TestRefusalOfEgressProxyIsReported(t *testing.T) {
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	proxy := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodConnect {
 			t.Errorf("the proxy got %s %s", r.Method, r.URL)
 		}
 		w.Header().Set("Via", "1.1 egress.example.com (squid)")
 		w.WriteHeader(http.StatusForbidden)
 	}))
-	defer proxy.Close()
+	proxy.Start()
 	through, err := url.Parse(proxy.URL)
 	if err != nil {
 		t.Fatal(err)

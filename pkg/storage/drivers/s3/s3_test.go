@@ -154,7 +154,7 @@ func TestEveryChecksum(t *testing.T) {
 func capture(t *testing.T) (endpoint string, requests func() []*http.Request) {
 	var mu sync.Mutex
 	var seen []*http.Request
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		mu.Lock()
 		seen = append(seen, r)
@@ -173,7 +173,7 @@ func capture(t *testing.T) (endpoint string, requests func() []*http.Request) {
 				`<CompleteMultipartUploadResult><ETag>"x"</ETag><ChecksumCRC64NVME>%s</ChecksumCRC64NVME></CompleteMultipartUploadResult>`, r.Header.Get("X-Amz-Checksum-Crc64nvme"))
 		}
 	}))
-	t.Cleanup(server.Close)
+	server.Start()
 	return server.URL, func() []*http.Request { mu.Lock(); defer mu.Unlock(); return seen }
 }
 

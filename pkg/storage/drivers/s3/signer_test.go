@@ -26,10 +26,10 @@ func TestNewSecretForTheSameKeyID(t *testing.T) {
 		servers[i].URL("bucket")
 	}
 	var current atomic.Pointer[url.URL]
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	proxy := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		httputil.NewSingleHostReverseProxy(current.Load()).ServeHTTP(w, r)
 	}))
-	defer proxy.Close()
+	proxy.Start()
 	dir := t.TempDir()
 	use := func(s *storagetest.S3) {
 		writeFile(t, filepath.Join(dir, "AWS_ACCESS_KEY_ID"), s.AccessKey)
