@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
@@ -53,7 +53,7 @@ func dropInvalidMemory(p *v1alpha1.Process) {
 func cleanLabels(labels map[string]string) map[string]string {
 	var clean map[string]string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		if len(validation.IsQualifiedName(name)) > 0 || len(validation.IsValidLabelValue(labels[name])) > 0 {
+		if len(content.IsLabelKey(name)) > 0 || len(content.IsLabelValue(labels[name])) > 0 {
 			continue
 		}
 		if clean == nil {

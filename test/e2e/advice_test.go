@@ -100,7 +100,7 @@ func TestAdviceLeadsToADump(t *testing.T) {
 		"tomcat": {
 			image: adviceImage, command: java("-Xmx32m", "Cart"),
 			change: func(_ *corev1.PodSpec, c *corev1.Container) {
-				port := intstr.FromInt(8080)
+				port := intstr.FromInt32(8080)
 				c.StartupProbe = &corev1.Probe{TCPSocket: &corev1.TCPSocketAction{Port: port}, PeriodSeconds: 1, FailureThreshold: 120}
 				c.LivenessProbe = &corev1.Probe{HTTPGet: &corev1.HTTPGetAction{Path: "/cart", Port: port}, PeriodSeconds: 1, TimeoutSeconds: 30}
 			},

@@ -98,24 +98,23 @@ func (f *fixture) restart(t *testing.T, changes ...func(*testOptions)) {
 		offer:      func(d upload.Dump) bool { f.offered = append(f.offered, d); return true },
 	}
 	o := testOptions{fakes: f.fakes,
-		Options: Options{
-			Spool: f.spool, Node: identity.Node{NodeName: "n1", ClusterName: "c"}, Resolver: identity.NewResolver(f.identity.lookup, started),
-			Admitter: f.admitter, Reporter: f, Recorder: f, Trace: f.tracer.Trace, Interval: time.Minute,
-			Cluster: f.fakes, Logs: f.fakes, Kernel: f.fakes, Pool: f.fakes, CutSize: 64 << 20,
-			Copier: podcopy.New(podcopy.Limits{MaxSize: 1 << 30, FreePercent: 0, Preparing: 2, Writing: 2}),
-			Gather: func(ctx context.Context, _ cgroup.ID, w identity.Container) ([]contextarchive.File, error) {
-				if f.gathered != nil {
-					f.gathered(ctx)
-				}
-				return []contextarchive.File{{Name: "pod.json", Data: []byte(w.Pod)}}, errors.New("no log")
-			},
-			StoreModules: func(files []modules.File) {
-				for _, m := range files {
-					f.stored = append(f.stored, m.Module)
-					m.File.Close()
-				}
-			},
-		}}
+		Spool: f.spool, Node: identity.Node{NodeName: "n1", ClusterName: "c"}, Resolver: identity.NewResolver(f.identity.lookup, started),
+		Admitter: f.admitter, Reporter: f, Recorder: f, Trace: f.tracer.Trace, Interval: time.Minute,
+		Cluster: f.fakes, Logs: f.fakes, Kernel: f.fakes, Pool: f.fakes, CutSize: 64 << 20,
+		Copier: podcopy.New(podcopy.Limits{MaxSize: 1 << 30, FreePercent: 0, Preparing: 2, Writing: 2}),
+		Gather: func(ctx context.Context, _ cgroup.ID, w identity.Container) ([]contextarchive.File, error) {
+			if f.gathered != nil {
+				f.gathered(ctx)
+			}
+			return []contextarchive.File{{Name: "pod.json", Data: []byte(w.Pod)}}, errors.New("no log")
+		},
+		StoreModules: func(files []modules.File) {
+			for _, m := range files {
+				f.stored = append(f.stored, m.Module)
+				m.File.Close()
+			}
+		},
+	}
 	for _, change := range changes {
 		change(&o)
 	}

@@ -59,8 +59,12 @@ func (c *Cluster) RollOut(pods int32) *appsv1.Deployment {
 	d.Spec.Template.Spec.Containers = []corev1.Container{{Image: "v2"}}
 	var sets []appsv1.ReplicaSet
 	for hash, age := range map[string]time.Duration{"v1": 41 * 24 * time.Hour, "v2": 10 * time.Minute} {
-		s := appsv1.ReplicaSet{Namespace: "shop", Name: "checkout-" + hash, Labels: labels(hash), CreationTimestamp: metav1.NewTime(Now.Add(-age))}
-		s.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: "checkout", UID: "uid", Controller: new(true)}}
+		s := appsv1.ReplicaSet{
+			Namespace: "shop", Name: "checkout-" + hash, Labels: labels(hash), CreationTimestamp: metav1.NewTime(Now.Add(-age)),
+			OwnerReferences: []metav1.OwnerReference{
+				{APIVersion: "apps/v1", Kind: "Deployment", Name: "checkout", UID: "uid", Controller: new(true)},
+			},
+		}
 		s.Spec.Template.Labels = labels(hash)
 		s.Spec.Template.Spec.Containers = []corev1.Container{{Image: hash}}
 		s.Status.Replicas = pods

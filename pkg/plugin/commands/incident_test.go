@@ -65,8 +65,8 @@ func (c *incident) apply(version string, age time.Duration) {
 	c.deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentProgressing, LastUpdateTime: began}}
 	name := "checkout-" + hashOf(version)
 	if !slices.ContainsFunc(c.sets, func(s appsv1.ReplicaSet) bool { return s.Name == name }) {
-		s := appsv1.ReplicaSet{Namespace: "shop", Name: name, CreationTimestamp: began}
-		s.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(c.deployment, appsv1.SchemeGroupVersion.WithKind("Deployment"))}
+		owner := metav1.NewControllerRef(c.deployment, appsv1.SchemeGroupVersion.WithKind("Deployment"))
+		s := appsv1.ReplicaSet{Namespace: "shop", Name: name, CreationTimestamp: began, OwnerReferences: []metav1.OwnerReference{*owner}}
 		s.Spec.Template = *c.deployment.Spec.Template.DeepCopy()
 		s.Spec.Template.Labels[appsv1.DefaultDeploymentUniqueLabelKey] = hashOf(version)
 		s.Labels = s.Spec.Template.Labels

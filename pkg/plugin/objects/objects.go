@@ -24,7 +24,7 @@ type Memo struct{ results sync.Map }
 
 // Once returns the result of the first read with a key, including its error. If m is nil, it always
 // calls read.
-func Once[T any](m *Memo, key string, read func() (T, error)) (T, error) {
+func (m *Memo) Once[T any](key string, read func() (T, error)) (T, error) {
 	if m == nil {
 		return read()
 	}
@@ -115,7 +115,7 @@ func (l Lists) Nodes(ctx context.Context) ([]*corev1.Node, error) {
 func list[T metav1.Object, L runtime.Object](
 	ctx context.Context, l Lists, page func(context.Context, metav1.ListOptions) (L, error), size int64, selector string,
 ) ([]T, error) {
-	return Once(l.Memo, fmt.Sprintf("%T %s %s", page, l.Namespace, selector), func() (all []T, err error) {
+	return l.Memo.Once(fmt.Sprintf("%T %s %s", page, l.Namespace, selector), func() (all []T, err error) {
 		p := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return page(ctx, o) })
 		p.PageSize = size
 		p.PageBufferSize = 1

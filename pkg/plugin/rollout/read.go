@@ -76,7 +76,7 @@ func readerOf[C metav1.Object, T any, P object[T]](
 // argoRollouts returns the function that lists the Rollouts of Argo, like a method of l.
 func argoRollouts(l objects.Lists) func(context.Context) ([]*argoRollout, error) {
 	return func(ctx context.Context) ([]*argoRollout, error) {
-		return objects.Once(l.Memo, "rollouts "+l.Namespace, func() ([]*argoRollout, error) {
+		return l.Memo.Once("rollouts "+l.Namespace, func() ([]*argoRollout, error) {
 			return readArgo(ctx, l.Client, l.Namespace)
 		})
 	}

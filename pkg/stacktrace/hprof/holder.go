@@ -60,7 +60,7 @@ func (f *forest) findHolders(roots []int32) {
 		kind         rootKind
 		class, field uint64
 	}
-	for _, s := range groups(f, roots, func(i int32) name {
+	for _, s := range f.groups(roots, func(i int32) name {
 		r := f.graph.nodes[i].root
 		if r.class == nil {
 			return name{kind: r.kind}
@@ -90,7 +90,7 @@ func (h holder) isWithin(other holder) bool {
 
 // groups joins the nodes with the same key and the same name of their class. It returns the groups
 // that are large enough for a holder.
-func groups[K comparable](f *forest, nodes []int32, key func(int32) K) []step {
+func (f *forest) groups[K comparable](nodes []int32, key func(int32) K) []step {
 	type fullKey struct {
 		key   K
 		class string
@@ -123,7 +123,7 @@ func (f *forest) descend(r *root, path []step) {
 		field   uint64
 		element int32
 	}
-	large := groups(f, children, func(i int32) name {
+	large := f.groups(children, func(i int32) name {
 		if field := f.branches[i].field.name; field != 0 {
 			return name{field: field}
 		}

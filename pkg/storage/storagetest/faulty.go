@@ -127,20 +127,20 @@ func (f *Faulty) Stat(ctx context.Context, key string) (storage.Object, error) {
 
 // List implements storage.Bucket.
 func (f *Faulty) List(ctx context.Context, prefix, after string) iter.Seq2[storage.Object, error] {
-	return faultySeq(f, OpList, prefix, f.Bucket.List(ctx, prefix, after))
+	return f.sequence(OpList, prefix, f.Bucket.List(ctx, prefix, after))
 }
 
 // ListDirs implements storage.Bucket.
 func (f *Faulty) ListDirs(ctx context.Context, prefix, after string) iter.Seq2[string, error] {
-	return faultySeq(f, OpListDirs, prefix, f.Bucket.ListDirs(ctx, prefix, after))
+	return f.sequence(OpListDirs, prefix, f.Bucket.ListDirs(ctx, prefix, after))
 }
 
 // Uploads implements storage.Bucket.
 func (f *Faulty) Uploads(ctx context.Context) iter.Seq2[storage.Upload, error] {
-	return faultySeq(f, OpUploads, "", f.Bucket.Uploads(ctx))
+	return f.sequence(OpUploads, "", f.Bucket.Uploads(ctx))
 }
 
-func faultySeq[T any](f *Faulty, op Op, key string, seq iter.Seq2[T, error]) iter.Seq2[T, error] {
+func (f *Faulty) sequence[T any](op Op, key string, seq iter.Seq2[T, error]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		if err := f.before(op, key); err != nil {
 			var none T

@@ -47,9 +47,7 @@ type ID struct {
 // them.
 func Parse(text string) (ID, error) {
 	// Ignore the text after the last newline, because it may be truncated.
-	if i := strings.LastIndexByte(text, '\n'); i >= 0 {
-		text = text[:i]
-	}
+	text, _, _ = strings.CutLast(text, "\n")
 	if text == "" {
 		return ID{}, unclear("/proc/<pid>/cgroup is empty")
 	}

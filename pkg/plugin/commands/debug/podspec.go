@@ -12,7 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	"example.io/coredump/pkg/apis/coredump"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -121,7 +121,7 @@ func emptyDir(name string, limit int64) corev1.Volume {
 // preferNode returns a preference for the node of the crash, which has the image. It ignores
 // invalid names, because the API server would reject the pod.
 func preferNode(node string) *corev1.Affinity {
-	if node == "" || len(validation.IsValidLabelValue(node)) > 0 {
+	if node == "" || len(content.IsLabelValue(node)) > 0 {
 		return nil
 	}
 	term := corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{{

@@ -44,7 +44,7 @@ func (l *lister) print(ctx context.Context, records []cluster.Record) error {
 	}
 	switch {
 	case l.output.Objects() && l.output.Facts:
-		return printFacts(l, records, facts.OfCrash)
+		return l.printFacts(records, facts.OfCrash)
 	case l.output.Objects():
 		return l.output.Print(l.App.Out, objects)
 	}
@@ -57,7 +57,7 @@ func (l *lister) printGroups(ctx context.Context, groups []v1alpha1.CrashGroup) 
 	case l.streamsGroups():
 		return l.streamGroups(groups)
 	case l.output.Objects() && l.output.Facts:
-		return printFacts(l, groups, func(g v1alpha1.CrashGroup) facts.Group { return facts.OfGroup(&g, l.Now()) })
+		return l.printFacts(groups, func(g v1alpha1.CrashGroup) facts.Group { return facts.OfGroup(&g, l.Now()) })
 	case l.output.Objects():
 		return l.marshal(&v1alpha1.CrashGroupList{Items: append([]v1alpha1.CrashGroup{}, groups...)}, "CrashGroupList")
 	case len(groups) == 0 && !l.watch:
@@ -100,7 +100,7 @@ func (l *lister) marshal(list runtime.Object, kind string) error {
 }
 
 // printFacts prints the facts of all objects.
-func printFacts[T, F any](l *lister, objects []T, of func(T) F) error {
+func (l *lister) printFacts[T, F any](objects []T, of func(T) F) error {
 	list := facts.List[F]{Items: []F{}}
 	for _, obj := range objects {
 		list.Items = append(list.Items, of(obj))

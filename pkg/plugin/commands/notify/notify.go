@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
@@ -98,7 +98,7 @@ func (o *options) validate(*cobra.Command, []string) error {
 	}
 	used := slices.Clone(ownLabels)
 	for _, key := range o.labels {
-		if validation.IsQualifiedName(key) != nil || slices.Contains(used, labelName(key)) {
+		if content.IsLabelKey(key) != nil || slices.Contains(used, labelName(key)) {
 			return cli.Usagef("--label=%s must be the key of a label, and none of %v", key, used)
 		}
 		used = append(used, labelName(key))
