@@ -33,7 +33,8 @@ func main() {
 	}
 }
 
-// incompatibleChanges returns a sorted message for each change that can break a program.
+// incompatibleChanges returns a sorted message for each change that can break a program. It omits
+// the changes of Kubernetes' own types, which a program gets with each new version of client-go.
 func incompatibleChanges(oldDir, newDir string) (messages []string, err error) {
 	before, err := load(oldDir)
 	if err != nil {
@@ -44,7 +45,7 @@ func incompatibleChanges(oldDir, newDir string) (messages []string, err error) {
 		return nil, err
 	}
 	for _, change := range apidiff.ModuleChanges(before, after).Changes {
-		if !change.Compatible {
+		if !change.Compatible && !strings.HasPrefix(change.Message, "k8s.io/") {
 			messages = append(messages, change.Message)
 		}
 	}
