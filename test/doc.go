@@ -87,7 +87,7 @@
 //   - linux-5.10 supports all these tests.
 //   - selinux has Debian 13, Linux 6.12, containerd 1.7, and SELinux enforcing for all but
 //     containerd. It supports all, except for AppArmor and a process in its own user namespace.
-//   - arm64 has Linux 6.1 and kubelet 1.37. It supports crashes, pod identity, snapshots and
+//   - arm64 has Linux 6.1 and kubelet 1.38. It supports crashes, pod identity, snapshots and
 //     crashes of the host. The others are not tested on it.
 //
 // "make soak" checks that no crash is lost or counted twice, that dumps have the right bytes, and
