@@ -6,12 +6,14 @@ package azblob
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
 )
 
 const mib = 1 << 20
@@ -46,6 +48,7 @@ func TestWithAzurite(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *storagetest.Azurite){
 		"Bucket":                          bucket,
 		"Faults":                          faults,
+		"ListNamesARewrittenBlobOnce":     listNamesARewrittenBlobOnce,
 		"Presign":                         presign,
 		"ManagedIdentityIsUsedWithoutKey": managedIdentityIsUsedWithoutKey,
 		"UploadVerifiesReturnedChecksum":  uploadVerifiesReturnedChecksum,
@@ -58,6 +61,27 @@ func TestWithAzurite(t *testing.T) {
 
 func bucket(t *testing.T, a *storagetest.Azurite) {
 	storagetest.Run(t, func(t *testing.T) storage.Bucket { return open(t, options(t, a)) })
+}
+
+func listNamesARewrittenBlobOnce(t *testing.T, a *storagetest.Azurite) {
+	opts := options(t, a)
+	opts.PageSize = new(int32(1))
+	b := open(t, opts)
+	want := []string{"ns/a", "ns/b"}
+	for _, key := range want {
+		storagetest.Put(t, b, key, []byte("old"))
+	}
+	var got []string
+	for o, err := range b.List(t.Context(), "ns/", "") {
+		required.NoError(t, err)
+		got = append(got, o.Key)
+		_, err = b.Delete(t.Context(), o.Key)
+		required.NoError(t, err)
+		storagetest.Put(t, b, o.Key, []byte("new"))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("List returns %q, want %q", got, want)
+	}
 }
 
 func TestProxyResponses(t *testing.T) {

@@ -27,7 +27,7 @@ func newClient(opts Options, transport stall.Doer) (*service.Client, error) {
 		Transport: storeClient{transport},
 		Retry: policy.RetryOptions{MaxRetries: retries(opts.Attempts), RetryDelay: opts.FirstPause,
 			MaxRetryDelay: httpstore.MaxPause},
-		PerCallPolicies: []policy.Policy{startFrom{}}}
+	}
 	if key := os.Getenv(keyEnv); key != "" {
 		credential, err := service.NewSharedKeyCredential(opts.Account, key)
 		if err != nil {

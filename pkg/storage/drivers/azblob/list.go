@@ -6,11 +6,8 @@ package azblob
 import (
 	"context"
 	"iter"
-	"net/http"
-	"strings"
 	"time"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/bloberror"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
@@ -29,15 +26,18 @@ func (s *store) List(ctx context.Context, prefix, start string, dirs bool) iter.
 	case dirs:
 		return s.dirs(ctx, prefix)
 	case start != "":
-		ctx = context.WithValue(ctx, startFrom{}, start)
+		return s.blobs(ctx, container.ListBlobsFlatOptions{Prefix: &prefix, StartFrom: &start})
 	}
-	return s.blobs(ctx, prefix, container.ListBlobsInclude{})
+	return s.blobs(ctx, container.ListBlobsFlatOptions{Prefix: &prefix})
 }
 
-func (s *store) blobs(ctx context.Context, prefix string, include container.ListBlobsInclude) iter.Seq2[storage.Object, error] {
+// blobs lists each blob once. A page can begin with the last blob of the previous one, if that was
+// deleted and written again in between.
+func (s *store) blobs(ctx context.Context, list container.ListBlobsFlatOptions) iter.Seq2[storage.Object, error] {
+	list.MaxResults = s.opts.PageSize
 	return func(yield func(storage.Object, error) bool) {
-		pager := s.container.NewListBlobsFlatPager(&container.ListBlobsFlatOptions{Prefix: &prefix, Include: include, MaxResults: s.opts.PageSize})
-		for page, err := range pages(ctx, pager) {
+		var last string
+		for page, err := range pages(ctx, s.container.NewListBlobsFlatPager(&list)) {
 			if err == nil && page.Segment == nil {
 				err = httpstore.Missing("list of blobs")
 			}
@@ -45,11 +45,15 @@ func (s *store) blobs(ctx context.Context, prefix string, include container.List
 				yield(storage.Object{}, err)
 				return
 			}
-			for _, item := range page.Segment.BlobItems {
+			for i, item := range page.Segment.BlobItems {
 				p := deref(item.Properties)
 				obj := storage.Object{Key: deref(item.Name), Size: deref(p.ContentLength), ETag: unquote(p.ETag),
 					LastModified: deref(p.LastModified).UTC()}
-				if !include.UncommittedBlobs || obj.Key == "" { // an uncommitted blob can lack its properties
+				if i == 0 && last != "" && obj.Key == last {
+					continue
+				}
+				last = obj.Key
+				if !list.Include.UncommittedBlobs || obj.Key == "" { // an uncommitted blob can lack its properties
 					err = httpstore.CheckObject(obj, p.ContentLength != nil)
 				}
 				if !yield(obj, err) || err != nil {
@@ -90,19 +94,6 @@ func pages[T any](ctx context.Context, pager *runtime.Pager[T]) iter.Seq2[T, err
 			}
 		}
 	}
-}
-
-// startFrom is a policy that adds the parameter startFrom to a list. Its value in the context is
-// the name of the first blob. The pagers of the SDK ignore their option StartFrom.
-type startFrom struct{}
-
-func (startFrom) Do(req *policy.Request) (*http.Response, error) {
-	if name, ok := req.Raw().Context().Value(startFrom{}).(string); ok {
-		query := req.Raw().URL.Query()
-		query.Set("startFrom", name)
-		req.Raw().URL.RawQuery = strings.ReplaceAll(query.Encode(), "+", "%20")
-	}
-	return req.Next()
 }
 
 // Time implements httpstore.Client.

@@ -5,6 +5,7 @@ package azblob
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -156,5 +157,20 @@ func uploadsNeedThePermissionToWrite(t *testing.T, a *storagetest.Azurite) {
 	})
 	if got := uploads(); len(got) != 0 {
 		t.Errorf("without the permission to write: got the uploads %q, want none", got)
+	}
+}
+
+func TestServiceSkipsTheBlobsBeforeTheStartOfAList(t *testing.T) {
+	starts := make(chan string, 1)
+	b := responding(t, func(w http.ResponseWriter, r *http.Request) {
+		starts <- r.URL.Query().Get("startFrom")
+		w.Header().Set("x-ms-request-id", "1")
+		fmt.Fprint(w, "<EnumerationResults><Blobs></Blobs></EnumerationResults>")
+	})
+	for o, err := range b.List(t.Context(), "ns/", "ns/m") {
+		t.Errorf("List returns %+v, %v; want an empty list", o, err)
+	}
+	if got := <-starts; got != "ns/m" {
+		t.Errorf("the request has startFrom=%q, want ns/m", got)
 	}
 }

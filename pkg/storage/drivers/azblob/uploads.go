@@ -21,7 +21,8 @@ func (s *store) Uploads(ctx context.Context, prefix string) iter.Seq2[storage.Up
 		if s.writesDenied(ctx, prefix) {
 			return
 		}
-		for obj, err := range s.blobs(ctx, prefix, container.ListBlobsInclude{UncommittedBlobs: true}) {
+		all := container.ListBlobsFlatOptions{Prefix: &prefix, Include: container.ListBlobsInclude{UncommittedBlobs: true}}
+		for obj, err := range s.blobs(ctx, all) {
 			committed := obj.Size > 0
 			if err == nil && !committed {
 				committed, err = s.committed(ctx, obj.Key)
@@ -46,7 +47,7 @@ func (s *store) writesDenied(ctx context.Context, prefix string) bool {
 
 // committed reports whether a list without uncommitted blobs contains the name.
 func (s *store) committed(ctx context.Context, name string) (bool, error) {
-	for obj, err := range s.blobs(ctx, name, container.ListBlobsInclude{}) {
+	for obj, err := range s.blobs(ctx, container.ListBlobsFlatOptions{Prefix: &name}) {
 		return obj.Key == name, err // the list is sorted
 	}
 	return false, nil
