@@ -467,8 +467,8 @@ func TestLimitsAndUnsafeSpoolsOfReleaseApply(t *testing.T) {
 	}
 }
 
-// servePodsOfUnsafeSpool serves the pods whose dumps release 61837dab has left, and returns the
-// path of a kubeconfig.
+// servePodsOfUnsafeSpool serves the pods of the dumps that release 61837dab has left, and returns
+// the path of a kubeconfig.
 func servePodsOfUnsafeSpool(t *testing.T) (kubeconfig string) {
 	t.Helper()
 	var pods []string

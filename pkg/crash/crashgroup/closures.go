@@ -22,7 +22,7 @@ import (
 // only a number, and the body of a loop over a function has "-range".
 var closureNumbers = regexp.MustCompile(`(\.(func|gowrap|deferwrap)?\d+(-range\d+)*)+$`)
 
-// closure is a group whose bug is in a closure of Go.
+// closure is a group with a bug in a closure of Go.
 type closure struct {
 	*v1alpha1.CrashGroup
 	index int

@@ -43,7 +43,7 @@ type program struct {
 
 type section struct{ start, end uint64 }
 
-// VersionError is the error for a program whose version of Go has no known layout.
+// VersionError is the error for a version of Go that has no known layout.
 type VersionError struct {
 	// minor is the result of minorVersion.
 	minor int
