@@ -5,8 +5,8 @@
 #   hack/install-deps.sh [test] [verify] [bench] [node] [nested] [soak] [vm] [arm64] [ceph]
 #
 # If it cannot install a package, for example without root, it prints the missing programs and
-# succeeds. Tests that need them are skipped, and checks fail. Debian's Node.js is too old, so
-# hack/test-env.sh installs that.
+# succeeds. Tests that need them are skipped, and checks fail. hack/test-env.sh installs Node.js
+# from conda-forge, because Debian's is too old.
 set -euo pipefail
 
 # program, package, purpose, reason

@@ -42,6 +42,27 @@ func Programs(ctx context.Context, names ...string) (map[string]string, error) {
 	return files, nil
 }
 
+// NodeJS returns the files of an image with the node in the PATH as /usr/bin/node. The libraries of
+// its own installation move with it, because it finds them by a relative path.
+func NodeJS(ctx context.Context) (map[string]string, error) {
+	node, err := exec.LookPath("node")
+	if err == nil {
+		node, err = filepath.EvalSymlinks(node)
+	}
+	if err != nil {
+		return nil, err
+	}
+	installed, err := Programs(ctx, node)
+	files := map[string]string{}
+	for name, path := range installed {
+		if rest, own := strings.CutPrefix(filepath.Clean(path), filepath.Dir(filepath.Dir(node))+"/"); own {
+			name = "usr/" + rest
+		}
+		files[name] = path
+	}
+	return files, err
+}
+
 // Debugger returns the files of an image with gdb and the programs that a debug pod of kubectl
 // coredump needs. If gdb has Python, they include the modules that it loads at the start.
 func Debugger(ctx context.Context) (map[string]string, error) {

@@ -180,9 +180,10 @@ func buildRuntimes(t *testing.T) image.Image {
 }
 
 func buildCart(t *testing.T) image.Image {
-	i := imageWith(t, "/usr/bin/node")
-	i.Files["app/server.js"] = imageFiles + "server.js"
-	return i
+	files, err := cluster.NodeJS(t.Context())
+	required.NoError(t, err)
+	files["app/server.js"] = imageFiles + "server.js"
+	return image.Image{Files: files}
 }
 
 func buildCatalog(t *testing.T) image.Image {

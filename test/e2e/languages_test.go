@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -78,15 +79,12 @@ func (f *fixture) languages(t *testing.T) map[string]string {
 	java, err2 := f.java(t)
 	modules, err3 := cluster.PythonModules(t.Context(), "/usr/bin/python3", "-S", "-c", "import ctypes, socket, threading; ")
 	libraries := slices.DeleteFunc(slices.Concat(modules, java), func(path string) bool { return filepath.Ext(path) != ".so" })
-	files, err4 := cluster.Programs(t.Context(), slices.Concat(names, libraries, []string{"/usr/bin/python3", "node"})...)
-	if err := errors.Join(err, err2, err3, err4); err != nil {
+	files, err4 := cluster.Programs(t.Context(), slices.Concat(names, libraries, []string{"/usr/bin/python3"})...)
+	node, err5 := cluster.NodeJS(t.Context())
+	if err := errors.Join(err, err2, err3, err4, err5); err != nil {
 		t.Fatal(err)
 	}
-	// The nodejs of Debian reads a few modules from these files.
-	for _, pattern := range []string{"/usr/share/nodejs/*/*.js", "/usr/share/nodejs/*/dist/*.js"} {
-		found, _ := filepath.Glob(pattern)
-		modules = append(modules, found...)
-	}
+	maps.Copy(files, node)
 	for _, path := range slices.Concat(modules, java) {
 		files[strings.TrimPrefix(path, "/")] = path
 	}

@@ -25,7 +25,7 @@ func Programs(t testing.TB, names ...string) {
 	for _, name := range names {
 		NotQuick(t, "needs "+name)
 		if _, err := exec.LookPath(name); err != nil {
-			Missing(t, name+" is not installed: hack/install-deps.sh")
+			Missing(t, name+" is not installed: hack/install-deps.sh or hack/test-env.sh")
 		}
 	}
 }

@@ -6,7 +6,7 @@
 // To support another language with functions that are not in the symbols of files:
 //
 //   - Write a package with a Language, like pkg/stacktrace/language/python, and test it with
-//     package languagetest. hack/install-deps.sh installs the runtimes for the tests.
+//     package languagetest. hack/external/runtimes pins the runtimes for the tests.
 //   - Add it to the list in pkg/stacktrace/tracer/tracer.go.
 //   - Add its name to Language in pkg/stacktrace/report.go.
 //   - Add it to language.go and the tables in pkg/crash/frames. They determine the groups of
