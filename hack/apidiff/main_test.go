@@ -22,7 +22,7 @@ func writeModule(t *testing.T, apis, generated string) string {
 	t.Helper()
 	dir := t.TempDir()
 	required.NoError(t, os.CopyFS(dir, fstest.MapFS{
-		"go.mod":                  {Data: []byte("module example.com/m\ngo 1.26\n")},
+		"go.mod":                  {Data: []byte("module example.com/m\ngo 1.27\n")},
 		"pkg/apis/v1/types.go":    {Data: []byte("package v1\n" + apis)},
 		"pkg/generated/client.go": {Data: []byte("package generated\n" + generated)},
 	}))
@@ -42,6 +42,22 @@ func TestOnlyChangesThatBreakProgramsAreReported(t *testing.T) {
 		if err != nil || strings.Join(got, "\n") != test.want {
 			t.Errorf("%s: the incompatible changes are %q (%v), want %q", name, got, err, test.want)
 		}
+	}
+}
+
+func TestChangesOfKubernetesAreNotReported(t *testing.T) {
+	withLibrary := func(methods, apis string) string {
+		dir := writeModule(t, apis, `import "k8s.io/cache"; func Informer() cache.Informer { return nil }`)
+		required.NoError(t, os.CopyFS(dir, fstest.MapFS{
+			"go.work":        {Data: []byte("go 1.27\nuse (\n.\n./cache\n)\n")},
+			"cache/go.mod":   {Data: []byte("module k8s.io/cache\ngo 1.27\n")},
+			"cache/cache.go": {Data: []byte("package cache\ntype Informer interface{ " + methods + " }")},
+		}))
+		return dir
+	}
+	got, err := incompatibleChanges(withLibrary("Run()", change), withLibrary("Run(); Shard()", "type Change struct{}"))
+	if want := "./pkg/apis/v1.Change.Version: removed"; err != nil || strings.Join(got, "\n") != want {
+		t.Errorf("the incompatible changes are %q (%v), want only %q", got, err, want)
 	}
 }
 

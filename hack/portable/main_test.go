@@ -19,7 +19,7 @@ func TestCodeForLinuxIsLeftOutOrReported(t *testing.T) {
 	const node = "\nimport _ \"" + module + "pkg/node/spool\""
 	files := fstest.MapFS{}
 	for name, text := range map[string]string{
-		"go.mod":                  "module example.io/coredump\ngo 1.26",
+		"go.mod":                  "module example.io/coredump\ngo 1.27",
 		"pkg/node/spool/spool.go": "package spool" + linux,
 		"pkg/nodes/a.go":          "package nodes",
 		"user/a.go":               "package user" + node,

@@ -14,7 +14,8 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// The node handler is down during the crash. The last release follows it, as after a rollback.
+// The node handler is down during the crash. The next one is the current one or, as after a
+// rollback, that of the last release.
 func TestHardLimitOfZeroAppliesToAWaitingCore(t *testing.T) {
 	allowCores(t)
 	const want = "Missing ulimit"

@@ -19,20 +19,21 @@ import (
 // function. So main.main.newWorker.func7 becomes main.newWorker.func1 with Go 1.27.
 
 // closureNumbers matches the end of the name of a closure in Go. A closure within another one has
-// only a number, and the body of a loop over a function has "-range".
+// only a number, and the body of a range-over-func loop has "-range". Frame.SplitName does not fit
+// here: it cuts at the first closure, which can be a caller, and omits the callers of methods.
 var closureNumbers = regexp.MustCompile(`(\.(func|gowrap|deferwrap)?\d+(-range\d+)*)+$`)
 
 // closure is a group with a bug in a closure of Go.
 type closure struct {
 	*v1alpha1.CrashGroup
 	index int
-	// function contains the closure. It lacks the package, and begins with a dot.
+	// function is the name of the enclosing function, with a leading dot and no package.
 	function string
 }
 
-// formerClosures returns the groups that have the closure of a group under its former name, by the
-// index of that group. The number of a closure changes too, so several groups can match a former
-// name. Only the one that crashed first gets it, and never a group of stops.
+// formerClosures maps the index of a group to the groups that have its closure under the name from
+// before Go 1.27. The number of a closure changes too, so several groups can match such a name.
+// Only the group that crashed first inherits from it. Groups of crashes during a stop never do.
 func formerClosures(groups []*v1alpha1.CrashGroup) map[int][]int {
 	var closures []closure
 	for i, g := range groups {
@@ -57,7 +58,8 @@ func formerClosures(groups []*v1alpha1.CrashGroup) map[int][]int {
 	return former
 }
 
-// canBecome reports whether another group has the same error in the same function, without callers.
+// canBecome reports whether other can be c after the rename: it has the same error and file, and
+// the name of c without the callers.
 func (c closure) canBecome(other closure) bool {
 	callers, found := strings.CutSuffix(c.function, other.function)
 	isReceiver := strings.HasSuffix(callers, ")")

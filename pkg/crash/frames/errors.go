@@ -71,7 +71,7 @@ var errorsByFunctions = []struct {
 	{"runtime.gopanic,runtime.goPanicIndex", ErrorGoBounds},
 	{"runtime.gopanic,runtime.nilinterhash", ErrorGoPanic}, // the type of a key has no hash
 	{"runtime.gopanic,runtime.interhash", ErrorGoPanic},
-	{"runtime.gopanic,runtime.mapassign", ErrorGoNilMap}, // the compiler selects one by the type of the key
+	{"runtime.gopanic,runtime.mapassign", ErrorGoNilMap}, // each type of key has its variant
 	{"runtime.gopanic,runtime.mapassign_fast32", ErrorGoNilMap},
 	{"runtime.gopanic,runtime.mapassign_fast64", ErrorGoNilMap},
 	{"runtime.gopanic,runtime.mapassign_fast64ptr", ErrorGoNilMap},

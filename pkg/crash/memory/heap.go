@@ -138,7 +138,7 @@ func (e *Explanation) describeHeap(h heap, when string) {
 	e.Holders = h.holders()
 	switch p := h.Python; {
 	case h.UnsupportedRuntime != "":
-		e.add("The functions that hold the memory are unknown, because the node does not support %s.", h.UnsupportedRuntime)
+		e.add("The node does not support %s, so it cannot show what holds the memory.", h.UnsupportedRuntime)
 	case h.Disabled:
 		e.add(noProfile)
 	case h.language == stacktrace.Go:

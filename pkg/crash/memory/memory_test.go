@@ -72,7 +72,7 @@ func TestKillIsExplained(t *testing.T) {
 		{"untouched heap", withHeap(v1alpha1.HeapProfile{}, 4096), 512, "510 of 512 MiB after steady growth", "garbage alone"},
 		{"old profile", withHeap(v1alpha1.HeapProfile{MillisecondsBeforeExit: 3600_000}, 431), 512, "510 of 512 MiB after steady growth", "garbage alone"},
 		{"unsupported Go", withHeap(v1alpha1.HeapProfile{Language: v1alpha1.OtherLanguage, UnsupportedRuntime: "Go 1.99"}, 0), 512,
-			"510 of 512 MiB after steady growth", "are unknown, because the node does not support Go 1.99."},
+			"510 of 512 MiB after steady growth", "The node does not support Go 1.99, so"},
 		{"no profile", withHeap(v1alpha1.HeapProfile{Disabled: true}, 0), 512, "510 of 512 MiB after steady growth", noProfile},
 	} {
 		c := exit(137, "OOMKilled", test.limit, test.usage)

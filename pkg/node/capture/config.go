@@ -67,9 +67,11 @@ const ShortAnswerTimeout = Duration(500 * time.Millisecond)
 // size of the disk, and for corepipe also AnswerTimeout and AnswerSlots.
 func DefaultConfig() Config {
 	return Config{
-		MaxSize:  512 << 30,
-		CutSize:  64 << 20,
-		MaxBytes: 64 << 30, MaxEntries: 4096, MinFreeInodes: 10_000,
+		MaxSize:       512 << 30,
+		CutSize:       64 << 20,
+		MaxBytes:      64 << 30, // of the whole spool
+		MaxEntries:    4096,
+		MinFreeInodes: 10_000,
 		Deadline:      Duration(10 * time.Minute),
 		StallTimeout:  Duration(time.Minute),
 		AnswerTimeout: ShortAnswerTimeout,

@@ -23,7 +23,7 @@ import (
 // record returns the record of a file according to its path. The process that created the file
 // controls all of it.
 func (r *Rules) record(name string, values corename.Values, c PathIdentity, s state) *v1alpha1.CoreDump {
-	return &v1alpha1.CoreDump{Spec: v1alpha1.CoreDumpSpec{
+	return &v1alpha1.CoreDump{Namespace: c.Namespace, Spec: v1alpha1.CoreDumpSpec{
 		PodName:       c.Pod,
 		ContainerName: c.Container,
 		Process:       process(values, crashTime(values, s)),
@@ -33,7 +33,7 @@ func (r *Rules) record(name string, values corename.Values, c PathIdentity, s st
 			File:     printable(name),
 			Handler:  r.Version,
 		},
-	}, Namespace: c.Namespace}
+	}}
 }
 
 // id returns the ID of the dump, which stays the same until the file changes.

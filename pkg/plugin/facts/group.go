@@ -36,9 +36,9 @@ func OfGroup(g *v1alpha1.CrashGroup, now time.Time) Group {
 	g.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("CrashGroup"))
 	a := crashgroup.Assess(g, now)
 	f := groupFacts{
-		Error: cmp.Or(g.Status.Reason, g.Spec.SignalName), CrashedIn: crash.GroupCrashedIn(g), State: a.Activity(), History: a.Label,
-
-		Title: explain.GroupTitle(g)}
+		Title: explain.GroupTitle(g), Error: cmp.Or(g.Status.Reason, g.Spec.SignalName),
+		CrashedIn: crash.GroupCrashedIn(g), State: a.Activity(), History: a.Label,
+	}
 	f.Beginning, f.Now = crashgroup.Describe(g, now)
 	return Group{g, f}
 }

@@ -75,7 +75,8 @@ func (c *computed) size() int64 {
 // skipped returns what replaces the groups of a namespace that cannot be counted. Lists and watches
 // report it.
 func skipped(ns namespaceID, err error) *computed {
-	return &computed{namespaceID: ns, objects: []storage.Object{newObject(keyOf(ns, ""), []byte(err.Error()))}, err: err}
+	report := newObject(keyOf(ns, ""), []byte(err.Error()))
+	return &computed{namespaceID: ns, objects: []storage.Object{report}, err: err}
 }
 
 // decode returns new groups, and reserves their memory. The caller owns them.

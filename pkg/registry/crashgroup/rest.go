@@ -37,7 +37,8 @@ type REST struct {
 func NewREST(store generic.Store[v1alpha1.CrashGroup], reader *Reader) *REST {
 	store.Resource = v1alpha1.Resource("crashgroups")
 	store.KeysHaveUID = true
-	return &REST{reader: reader,
+	return &REST{
+		reader:    reader,
 		Store:     store,
 		Singular:  "crashgroup",
 		ShortName: "cgrp",
@@ -59,7 +60,8 @@ func NewREST(store generic.Store[v1alpha1.CrashGroup], reader *Reader) *REST {
 				}
 			}
 			return q
-		}}
+		},
+	}
 }
 
 // Get implements rest.Getter. If no group has the name, it returns the group that has replaced it.

@@ -58,9 +58,12 @@ func readableLines(file io.Reader) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		lines := bufio.NewScanner(file)
 		lines.Buffer(nil, maxLine)
-		for lines.Scan() && yield(lines.Text()) {
+		for lines.Scan() {
+			if !yield(lines.Text()) {
+				return
+			}
 		}
-		_ = lines.Err() // a missing mount or mapping only keeps a file closed, and the trace says so
+		_ = lines.Err() // if a line is missing, its file is not opened, and the stack trace reports that
 	}
 }
 

@@ -55,7 +55,8 @@ func (m *Memory) Open() (held heldcore.Process, err error) {
 		return held, err
 	}
 	return heldcore.Process{
-		Memory: m.memory, Pages: m.pages,
+		Memory:        m.memory,
+		Pages:         m.pages,
 		Mappings:      heldMappings(described),
 		OpenShared:    func(m *heldcore.Mapping) *os.File { return p.OpenMapping(m.Start, m.End) },
 		ReadExclusive: p.ReadExclusive,

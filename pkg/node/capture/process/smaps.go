@@ -20,8 +20,8 @@ const maxMappings = 1 << 17
 type fileKinds map[string]heldcore.Kind
 
 // parseSmaps returns the mappings in /proc/<pid>/smaps; see proc_pid_smaps(5). Each has a line as
-// in maps, then lines with sizes and the protection key, and its flags last. After an error, it
-// also returns the mappings before it.
+// in maps, then lines with sizes and the protection key, and its flags last. It stops at a line in
+// another format. If it cannot read a line, it returns the error with the mappings before it.
 func parseSmaps(smaps io.Reader, kinds fileKinds) (all []Mapping, _ error) {
 	var described mapping
 	var m Mapping

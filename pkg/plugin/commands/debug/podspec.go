@@ -104,8 +104,8 @@ func newPod(d *v1alpha1.CoreDump, image string, o *options) *corev1.Pod {
 		pod.Spec.Containers = append(pod.Spec.Containers, target)
 		return pod
 	}
-	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "image",
-		Image: &corev1.ImageVolumeSource{Reference: image, PullPolicy: corev1.PullIfNotPresent}})
+	source := &corev1.ImageVolumeSource{Reference: image, PullPolicy: corev1.PullIfNotPresent}
+	pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: "image", Image: source})
 	debugger := &pod.Spec.Containers[0]
 	mount := corev1.VolumeMount{Name: "image", MountPath: targetDir, ReadOnly: true}
 	debugger.VolumeMounts = append(debugger.VolumeMounts, mount)

@@ -49,6 +49,7 @@ type VersionError struct {
 	minor int
 }
 
+// Error returns a text that records contain, and that cause.Unsupported recognizes.
 func (e VersionError) Error() string {
 	if e.minor == 0 {
 		return "this build of Go is not supported: its version is unknown, or older than 1.18"

@@ -21,8 +21,8 @@ func (s *store) Uploads(ctx context.Context, prefix string) iter.Seq2[storage.Up
 		if s.writesDenied(ctx, prefix) {
 			return
 		}
-		all := container.ListBlobsFlatOptions{Prefix: &prefix, Include: container.ListBlobsInclude{UncommittedBlobs: true}}
-		for obj, err := range s.blobs(ctx, all) {
+		include := container.ListBlobsInclude{UncommittedBlobs: true}
+		for obj, err := range s.blobs(ctx, container.ListBlobsFlatOptions{Prefix: &prefix, Include: include}) {
 			committed := obj.Size > 0
 			if err == nil && !committed {
 				committed, err = s.committed(ctx, obj.Key)
