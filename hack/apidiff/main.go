@@ -19,6 +19,10 @@ import (
 
 var publicPackages = []string{"./pkg/apis/...", "./pkg/generated/..."}
 
+// ofLibraries contains the changes that a program gets with a newer library than the last release
+// has. The changelog names that version. Empty the list after a release.
+var ofLibraries = []string{"k8s.io/client-go/tools/cache.SharedInformer.SetShardSelector: added"}
+
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) != 3 {
@@ -33,8 +37,7 @@ func main() {
 	}
 }
 
-// incompatibleChanges returns a sorted message for each change that can break a program. It omits
-// the changes of Kubernetes' own types, which a program gets with each new version of client-go.
+// incompatibleChanges returns a sorted message for each change that can break a program.
 func incompatibleChanges(oldDir, newDir string) (messages []string, err error) {
 	before, err := load(oldDir)
 	if err != nil {
@@ -45,7 +48,7 @@ func incompatibleChanges(oldDir, newDir string) (messages []string, err error) {
 		return nil, err
 	}
 	for _, change := range apidiff.ModuleChanges(before, after).Changes {
-		if !change.Compatible && !strings.HasPrefix(change.Message, "k8s.io/") {
+		if !change.Compatible && !slices.Contains(ofLibraries, change.Message) {
 			messages = append(messages, change.Message)
 		}
 	}

@@ -45,9 +45,11 @@ func TestOnlyChangesThatBreakProgramsAreReported(t *testing.T) {
 	}
 }
 
-func TestChangesOfKubernetesAreNotReported(t *testing.T) {
-	withLibrary := func(methods, apis string) string {
-		dir := writeModule(t, apis, `import "k8s.io/cache"; func Informer() cache.Informer { return nil }`)
+func TestOnlyListedChangesOfLibrariesAreAccepted(t *testing.T) {
+	defer func(list []string) { ofLibraries = list }(ofLibraries)
+	ofLibraries = []string{"k8s.io/cache.Informer.Shard: added"}
+	withLibrary := func(methods string) string {
+		dir := writeModule(t, change, `import "k8s.io/cache"; type Informer interface{ cache.Informer }`)
 		required.NoError(t, os.CopyFS(dir, fstest.MapFS{
 			"go.work":        {Data: []byte("go 1.27\nuse (\n.\n./cache\n)\n")},
 			"cache/go.mod":   {Data: []byte("module k8s.io/cache\ngo 1.27\n")},
@@ -55,8 +57,8 @@ func TestChangesOfKubernetesAreNotReported(t *testing.T) {
 		}))
 		return dir
 	}
-	got, err := incompatibleChanges(withLibrary("Run()", change), withLibrary("Run(); Shard()", "type Change struct{}"))
-	if want := "./pkg/apis/v1.Change.Version: removed"; err != nil || strings.Join(got, "\n") != want {
+	got, err := incompatibleChanges(withLibrary("Run()"), withLibrary("Run(); Shard(); Stop()"))
+	if want := "k8s.io/cache.Informer.Stop: added"; err != nil || strings.Join(got, "\n") != want {
 		t.Errorf("the incompatible changes are %q (%v), want only %q", got, err, want)
 	}
 }
