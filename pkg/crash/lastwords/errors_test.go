@@ -40,6 +40,16 @@ func TestErrorsHasOneLineForEachMessageOfTheWholeRun(t *testing.T) {
 	}
 }
 
+func TestFailedLazyImportIsNotAnErrorOfItsOwn(t *testing.T) {
+	const traceback = "Traceback (most recent call last):\n  File \"/app/main.py\", line 1, in <module>\n"
+	log := eachMinute(traceback + "ImportError: lazy import of 'rates' raised an exception during resolution\n\n" +
+		"The above exception was the direct cause of the following exception:\n\n" + traceback + "KeyError: 'RATE'")
+	want := []Error{{startOfRun, "KeyError: 'RATE'", true}}
+	if got := Errors(log, startOfRun.Add(time.Hour)); !slices.Equal(got, want) {
+		t.Errorf("Errors = %v, want %v", got, want)
+	}
+}
+
 func FuzzErrorsAreInTheirOrder(f *testing.F) {
 	f.Add("ERROR no redis", "panic: no queue\n\ngoroutine 1 [running]:\nmain.stop()\n\t/src/main.go:17 +0x1d")
 	f.Fuzz(func(t *testing.T, first, second string) {

@@ -68,6 +68,7 @@ var roles = [...]struct {
 }{
 	Frame: {pattern: regexp.MustCompile(`^(\s+(at |from |File "|raise |throw |\.\.\. \d+ |\S+:\d+( \+0x.*)?$)|#\d+ |\++ |│` +
 		`|Traceback |[Ss]tack (back)?trace:|goroutine \d+|created by |During handling|The above exception|Node\.js v` +
+		`|ImportError: lazy import of ` +
 		`|\s*--- End of .*stack trace|\w{2,6} +0x[\da-f]+$|([\w./*()\[\]-]+\.[\w*()]+|panic)\(.*\)$)`)},
 	Request: {pattern: regexp.MustCompile(`(GET|POST|PUT|DELETE|HEAD|PATCH) +"?/\S*( HTTP/[\d.]+)?"? \d{3}\b`)},
 	Routine: {pattern: regexp.MustCompile(`\b(GET|POST|HEAD) /|\b(Info|Debug):| OK$`)},
