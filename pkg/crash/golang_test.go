@@ -5,6 +5,7 @@ package crash_test
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,15 +73,27 @@ func TestLogExplainsOnlyStrippedCoreOfUnsupportedGo(t *testing.T) {
 	withSymbols := stacktest.AsFutureGo(t, stacktest.BuildGo(t, "testdata/golang"))
 	_, log := crashGo(t, stripped, "order")
 	for name, test := range map[string]struct{ program, log, place, note string }{
-		"stripped":         {future, log, "main.loadOrder (main.go:25)", note},
+		"stripped":         {future, log, "main.loadOrder (main.go:28)", note},
 		"other language":   {future, keyError, "program+0x", note},
-		"with symbols":     {withSymbols, log, "main.loadTenant (main.go:22)", note},
-		"supported and -s": {stripped, log, "main.loadTenant (main.go:22)", ""},
+		"with symbols":     {withSymbols, log, "main.loadTenant (main.go:25)", note},
+		"supported and -s": {stripped, log, "main.loadTenant (main.go:25)", ""},
 	} {
 		r, _ := crashGo(t, test.program, "tenant") // the log is that of another crash
 		s := finished(r, test.log).Status.Summary
 		if place, note := text.CrashedIn(s), crash.FormatUnsupported(s); !strings.HasPrefix(place, test.place) || note != test.note {
 			t.Errorf("%s: the crash is in %q with the note %q, want %q and %q", name, place, note, test.place, test.note)
+		}
+	}
+}
+
+func TestLogDoesNotReplaceASignalOfUnsupportedGo(t *testing.T) {
+	program := stacktest.AsFutureGo(t, stacktest.BuildGo(t, "testdata/golang", "-ldflags=-s -w"))
+	_, ofChild := crashGo(t, program, "order")
+	for _, bug := range []string{"silent", "kill"} {
+		r, log := crashGo(t, program, bug)
+		got, want := finished(r, ofChild+log).Status.Summary, finished(r, "").Status.Summary
+		if got.Text != want.Text || !slices.Equal(got.Trace, want.Trace) {
+			t.Errorf("%s: the crash is %q with the stack %q, want %q and %q", bug, got.Text, got.Trace, want.Text, want.Trace)
 		}
 	}
 }

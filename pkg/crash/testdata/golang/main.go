@@ -7,6 +7,9 @@ package main
 import (
 	"fmt"
 	"os"
+	"syscall"
+	"time"
+	"unsafe"
 	"uuid"
 )
 
@@ -31,11 +34,20 @@ type names []string
 
 func (names) String() string { return "" }
 
+// faultSilently faults as a thread of C does, for which Go prints nothing.
+func faultSilently(p *int) {
+	var byDefault [4]uint64 // a struct sigaction
+	syscall.RawSyscall6(syscall.SYS_RT_SIGACTION, uintptr(syscall.SIGSEGV), uintptr(unsafe.Pointer(&byDefault)), 0, 8, 0, 0)
+	*p = 1
+}
+
 var bugs = map[string]func(){
 	"map":    func() { new(List[int]).Map(func(int) string { return "" }) },
 	"fold":   func() { new(List[int]).Fold("") },
 	"tenant": func() { loadTenant("x") },
 	"order":  func() { loadOrder("y") },
+	"silent": func() { faultSilently(nil) },
+	"kill":   func() { syscall.Kill(os.Getpid(), syscall.SIGABRT); time.Sleep(time.Hour) },
 
 	"int":     func() { count(nil, 1) },
 	"int32":   func() { count(nil, int32(1)) },
