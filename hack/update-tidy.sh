@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 go mod tidy
 mapfile -t project < <(awk '$2 ~ /^v[0-9]/ {print "-require=" $1 "@" $2}' go.mod)
-for mod in kubernetes s3server gcsserver; do
+for mod in kubernetes s3server quickstart gcsserver; do
   go -C "hack/external/$mod" mod edit "${project[@]}"
 done
 # The replace lines for the libraries of Kubernetes would override these versions.

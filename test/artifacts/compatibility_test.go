@@ -6,9 +6,12 @@ package artifacts
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"example.io/coredump/test/required"
 )
 
 func TestCompatibilityNamesTheTestedVersions(t *testing.T) {
@@ -32,5 +35,17 @@ func TestCompatibilityNamesTheTestedVersions(t *testing.T) {
 		if version == nil || !strings.Contains(document, fmt.Sprintf(c.text, version[1])) {
 			t.Errorf("docs/compatibility.md lacks %q with the version in %s: %q", c.text, c.file, version)
 		}
+	}
+}
+
+// The tests on a node replace the image of the store by a program that they compile.
+func TestQuickStartRunsTheTestedServer(t *testing.T) {
+	module, err := os.ReadFile("../hack/external/quickstart/go.mod")
+	required.NoError(t, err)
+	values, err := os.ReadFile(filepath.Join(chart, "values.yaml"))
+	required.NoError(t, err)
+	want := "image: docker.io/versity/versitygw:" + regexp.MustCompile(`versity/versitygw (\S+)`).FindStringSubmatch(string(module))[1]
+	if !strings.Contains(string(values), want+"\n") {
+		t.Errorf("values.yaml lacks %q, want the version in hack/external/quickstart", want)
 	}
 }

@@ -6,6 +6,7 @@ package cluster
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -136,9 +137,13 @@ func Busybox(ctx context.Context, commands ...string) (image.Image, error) {
 // QuickStartImage is the image of the store in the Helm chart.
 const QuickStartImage = "docker.io/versity/versitygw:v1.8.0"
 
-// QuickStart returns a replacement for QuickStartImage with the program s3server. It has busybox,
-// like Alpine, the base of the real image.
-func QuickStart(ctx context.Context, s3server string) (image.Image, error) {
+// QuickStart returns a replacement for QuickStartImage with the server in COREDUMP_QUICKSTART. It
+// has busybox, like Alpine, the base of the real image.
+func QuickStart(ctx context.Context) (image.Image, error) {
+	s3server := os.Getenv("COREDUMP_QUICKSTART")
+	if s3server == "" {
+		return image.Image{}, errors.New("COREDUMP_QUICKSTART is not set: hack/test-env.sh quickstart")
+	}
 	i, err := Busybox(ctx, "sh", "rm", "mkdir")
 	if err != nil {
 		return i, err

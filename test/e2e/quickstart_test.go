@@ -36,6 +36,7 @@ func TestQuickStartStoresWhatFitsItsVolume(t *testing.T) {
 	volume := filepath.Join(dir, "ext4")
 	f.quickStartVolume(t, volume, "ext4")
 	mountExt4(t, volume)
+	t.Setenv("COREDUMP_S3SERVER", os.Getenv("COREDUMP_QUICKSTART"))
 	released := storagetest.StartS3(t) // uses extended attributes
 	released.SetenvOf(t, released.AccessKey, released.SecretKey)
 	earlier := storeAsReleased(t, released, volume)
@@ -180,7 +181,7 @@ func (f *fixture) startQuickStart(t *testing.T, class, accessKey, secretKey stri
 // loadQuickStart loads the image of the store.
 func (f *fixture) loadQuickStart(t *testing.T) {
 	t.Helper()
-	server, err := cluster.QuickStart(t.Context(), os.Getenv("COREDUMP_S3SERVER"))
+	server, err := cluster.QuickStart(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -255,7 +255,7 @@ func writeImages(t *testing.T, dir string) (archives []string) {
 	}
 	images := map[string]image.Image{
 		cluster.PauseImage:       must(cluster.Pause(t.Context(), dir, runtime.GOARCH)),
-		cluster.QuickStartImage:  must(cluster.QuickStart(t.Context(), os.Getenv("COREDUMP_S3SERVER"))),
+		cluster.QuickStartImage:  must(cluster.QuickStart(t.Context())),
 		"test.invalid/busybox:1": must(cluster.Busybox(t.Context(), "sh", "sleep", "awk")),
 	}
 	for _, p := range image.Programs {

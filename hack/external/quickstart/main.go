@@ -1,0 +1,1 @@
+../s3server/main.go
