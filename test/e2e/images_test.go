@@ -53,6 +53,7 @@ var images = map[string]func(*testing.T) image.Image{
 	"registry.example.com/user/cart:3.0.0":     buildCart,
 	"registry.example.com/user/catalog:2.0.0":  buildCatalog,
 	"registry.example.com/user/checkout:1.0.0": buildCheckout,
+	"registry.example.com/newer-go:1":          buildNewerGo,
 }
 
 // load builds and loads one of the images, once for all tests.
@@ -202,4 +203,12 @@ func buildCheckout(t *testing.T) image.Image {
 	copyFile(t, imageFiles+"checkout.go.txt", source)
 	stacktest.Run(t, "go", "build", "-trimpath", "-ldflags=-X main.version=1.0.0", "-o", source+".bin", source)
 	return image.Image{Files: map[string]string{"app/checkout": source + ".bin"}}
+}
+
+// buildNewerGo returns an image with /checkout, stripped and with an unsupported version of Go.
+func buildNewerGo(t *testing.T) image.Image {
+	source := filepath.Join(t.TempDir(), "main.go")
+	copyFile(t, imageFiles+"checkout.go.txt", source)
+	program := stacktest.AsFutureGo(t, stacktest.BuildGo(t, source, "-ldflags=-s -w"))
+	return image.Image{Files: map[string]string{"checkout": program}}
 }
