@@ -137,7 +137,7 @@ func TestTotalLimitKeepsFreshCores(t *testing.T) {
 		return func(s *story) {
 			s.series("small", 56, 60, oldest, newest, teams)
 			s.threeDays()
-			s.series("storm", 18, 900, .9, .1, rollout)
+			s.series("storm", 18, 900, .9, .1, rollout, ownGroup)
 		}
 	}
 	runStories(t, []storyTest{

@@ -419,7 +419,7 @@ func TestTotalLimitSparesTheOldDumpsOfAHold(t *testing.T) {
 		return func(s *story) {
 			month(s, policy)
 			s.threeDays()
-			s.series("storm", n, size, .9, .1, container)
+			s.series("storm", n, size, .9, .1, container, ownGroup)
 		}
 	}
 	runStories(t, []storyTest{
