@@ -27,6 +27,16 @@ func dumpsOfGroups(letters string) (dumps []*Dump) {
 	return dumps
 }
 
+// keptOf returns the letters of dumpsOfGroups, with "." for each dump that the limits remove.
+func keptOf(limits Limits, letters string) string {
+	inv := &Inventory{Dumps: dumpsOfGroups(letters)}
+	kept := []byte(letters)
+	for _, a := range (Policy{Limits: limits}).Plan(inv, nil, now).Actions {
+		kept[slices.Index(inv.Dumps, a.Dump)] = '.'
+	}
+	return string(kept)
+}
+
 func TestNewestDumpOfEachGroupStays(t *testing.T) {
 	for name, c := range map[string]struct {
 		limits      Limits
@@ -48,12 +58,7 @@ func TestNewestDumpOfEachGroupStays(t *testing.T) {
 		"not at a size limit":                {Limits{MaxPerContainer: 9, MaxBytes: 3}, "AAAB", "AAA."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inv := &Inventory{Dumps: dumpsOfGroups(c.dumps)}
-			got := []byte(c.dumps)
-			for _, a := range (Policy{Limits: c.limits}).Plan(inv, nil, now).Actions {
-				got[slices.Index(inv.Dumps, a.Dump)] = '.'
-			}
-			if string(got) != c.want {
+			if got := keptOf(c.limits, c.dumps); got != c.want {
 				t.Errorf("of the dumps %s, the plan keeps %s, want %s", c.dumps, got, c.want)
 			}
 		})
@@ -86,9 +91,17 @@ func TestGroupsKeepTheNumberAndTheNewestHalf(t *testing.T) {
 	}
 }
 
-func TestOnlyCrashesHaveAGroup(t *testing.T) {
+func TestOnlyCrashesAndHeapDumpsHaveAGroup(t *testing.T) {
 	if groupOf(&v1alpha1.CoreDump{}) == noGroup {
 		t.Error("a core without stacks has no group, want one")
+	}
+	heap := func(format v1alpha1.DumpFormat) uint64 {
+		var d v1alpha1.CoreDump
+		d.Spec.Capture.Format, d.Spec.Process.Snapshot = format, true
+		return groupOf(&d)
+	}
+	if java, node := heap(v1alpha1.FormatHPROF), heap(v1alpha1.FormatHeapSnapshot); java == noGroup || node == noGroup || java == node {
+		t.Errorf("the heap dumps of two formats have the groups %x and %x, want two different ones", java, node)
 	}
 	for name, change := range map[string]func(*v1alpha1.CoreDumpSpec){
 		"collected file": func(s *v1alpha1.CoreDumpSpec) { s.Capture.Format = "file" },

@@ -6,7 +6,12 @@ package retention
 import (
 	"hash/maphash"
 	"strings"
+
+	"example.io/coredump/pkg/storage"
 )
+
+// workloadShare divides a size limit into the part in which a workload keeps its repeats.
+const workloadShare = 3
 
 // workload identifies the dumps of one container in all pods of a controller. Collected files count
 // separately, as they do in a pod.
@@ -15,33 +20,39 @@ type workload struct {
 	file                       bool
 }
 
-// workloadOf returns the workload of a dump by its key, so that no record must be read. It omits
-// the last part of the pod's name, and the numbers before that part: the index in an Indexed Job,
-// or the time of a CronJob's run. d must not be a module.
+// workloadOf returns the workload of a dump by its key, so that no record must be read. d must not
+// be a module.
 func workloadOf(d *Dump) workload {
-	pods, container, _ := strings.Cut(d.Dir[len(d.Namespace)+1:], "/")
-	if last := strings.LastIndexByte(pods, '-'); last > 0 {
-		pods = strings.TrimRight(pods[:last], "-0123456789")
-	}
-	return workload{d.Namespace, pods, container, d.file}
+	pod, container, _ := strings.Cut(d.Dir[len(d.Namespace)+1:], "/")
+	return workload{d.Namespace, storage.PodStem(pod), container, d.file}
 }
 
-// removeSurplus is like remove, but passes only the surplus of the workloads to selected. The
-// surplus of a workload is all its dumps except the first and the newest Limits.MaxPerContainer. An
-// echo is never the first. The dumps must be sorted oldest first.
-func (p *planner) removeSurplus(rule Rule, dumps []*Dump, selected func(*Dump) bool) (kept []*Dump) {
+// removeSurplus is like remove, but passes only the surplus of the workloads to selected. The dumps
+// must be sorted oldest first. A dump is surplus in two cases:
+//
+//   - It is neither the first dump of its workload, nor among the newest Limits.MaxPerContainer. An
+//     echo is never the first.
+//   - It is a repeat, and the newer dumps of its workload take more than share bytes.
+//
+// If the second case can apply to a workload's newest dumps, it adds them to Plan.needGroups.
+func (p *planner) removeSurplus(rule Rule, dumps []*Dump, share int64, selected func(*Dump) bool) (kept []*Dump) {
 	// Hashes save memory, because each of a million dumps can have its own workload.
 	seed := maphash.MakeSeed()
 	hash := func(d *Dump) uint64 { return maphash.Comparable(seed, workloadOf(d)) }
+	// progress counts the dumps of a workload that are newer than the current one.
 	type progress struct {
-		left        int32
-		passedFirst bool
+		bytes                   int64
+		dumps                   int32
+		passedFirst, needGroups bool
 	}
 	workloads := map[uint64]progress{}
+	repeats := repeats{}
 	for _, d := range dumps {
 		if !d.Module {
 			w := hash(d)
-			workloads[w] = progress{left: workloads[w].left + 1}
+			all := workloads[w]
+			workloads[w] = progress{bytes: all.bytes + d.Bytes, dumps: all.dumps + 1}
+			repeats.add(w, d)
 		}
 	}
 	before := len(p.plan.Actions)
@@ -51,10 +62,18 @@ func (p *planner) removeSurplus(rule Rule, dumps []*Dump, selected func(*Dump) b
 			return false
 		}
 		w := hash(d)
-		at := workloads[w]
-		isFirst := !at.passedFirst && !d.echo
-		workloads[w] = progress{left: at.left - 1, passedFirst: at.passedFirst || isFirst}
-		return !isFirst && int(at.left) > newest && selected(d)
+		newer := workloads[w]
+		newer.bytes -= d.Bytes
+		newer.dumps--
+		isFirst := !newer.passedFirst && !d.echo
+		tooMany, tooLarge := int(newer.dumps) >= newest, newer.bytes > share
+		newer.passedFirst = newer.passedFirst || isFirst
+		newer.needGroups = newer.needGroups || tooLarge && !tooMany
+		workloads[w] = newer
+		if newer.needGroups {
+			p.plan.needGroups[d.Dir] = true
+		}
+		return !isFirst && (tooMany || tooLarge && repeats.contains(w, d)) && selected(d)
 	})
 	for i := before; i < len(p.plan.Actions); i++ {
 		p.plan.Actions[i].surplus = true

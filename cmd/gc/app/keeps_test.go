@@ -33,6 +33,8 @@ func segfault(_ int, d *v1alpha1.CoreDump)   { d.Spec.Process.SignalName = "SIGS
 func asEcho(_ int, d *v1alpha1.CoreDump)     { d.Spec.Process.Echo = true }
 func asSnapshot(_ int, d *v1alpha1.CoreDump) { d.Spec.Process.Snapshot = true }
 func asFile(_ int, d *v1alpha1.CoreDump)     { d.Spec.Capture.Format = "file" }
+func truncated(_ int, d *v1alpha1.CoreDump)  { d.Status.Truncated = true }
+func asHeapDump(_ int, d *v1alpha1.CoreDump) { d.Spec.Capture.Format = v1alpha1.FormatHPROF }
 func damaged(_ int, d *v1alpha1.CoreDump)    { *d = v1alpha1.CoreDump{} }
 func ownGroup(i int, d *v1alpha1.CoreDump)   { inGroup(100+i)(i, d) }
 
@@ -201,6 +203,56 @@ func TestTotalLimitKeepsFreshCores(t *testing.T) {
 	})
 }
 
+func TestLoopOfLargeDumpsLosesItsOwnRepeats(t *testing.T) {
+	old := func(s *story, n int) { s.series("old", n, 200, 690, 200, teams) }
+	// loop stores old dumps of other teams, and then n dumps of one workload within eight hours.
+	loop := func(others, n, size int, container string, traits ...trait) func(*story) {
+		return func(s *story) {
+			old(s, others)
+			s.series("loop", n, size, 8, .1, container, traits...)
+		}
+	}
+	asNodeHeap := func(_ int, d *v1alpha1.CoreDump) { d.Spec.Capture.Format = v1alpha1.FormatHeapSnapshot }
+	runStories(t, []storyTest{
+		{name: "a pod has 24 cores of 800 MiB", kept: kept{"old": 14, "near": 3, "loop": 17}, steps: func(s *story) {
+			s.series("old", 14, 100, 690, 200, teams)
+			s.series("near", 3, 100, 70, 20, inShop)
+			s.series("loop", 24, 800, 8, .1, database)
+		}},
+		{name: "a rollout of 20 pods with 1 GiB each", kept: kept{"old": 14, "loop": 12}, steps: loop(14, 20, 1024, rollout)},
+		{name: "20 heap dumps of a JVM", kept: kept{"old": 14, "loop": 15}, steps: loop(14, 20, 800, database, asHeapDump, ownGroup)},
+		{name: "20 heap dumps of Node.js", kept: kept{"old": 14, "loop": 15}, steps: loop(14, 20, 800, database, asNodeHeap, asSnapshot)},
+		{name: "at the limit of a namespace", flags: "--max-bytes-per-namespace=6Mi", kept: kept{"near": 3, "loop": 7}, steps: func(s *story) {
+			s.series("near", 3, 100, 70, 20, inShop)
+			s.series("loop", 9, 800, 8, .1, database)
+		}},
+		{name: "the newest third stays", kept: kept{"old": 41, "loop": 7}, steps: loop(50, 12, 1000, database)},
+		{name: "two cores of 6 GiB", flags: "--force", kept: kept{"loop": 2}, steps: loop(40, 2, 6000, database)},
+		{name: "8 different bugs", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database, ownGroup)},
+		{name: "8 snapshots", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database, asSnapshot)},
+		{name: "8 collected files", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database, asFile)},
+		{name: "8 damaged descriptions", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database, damaged)},
+		{name: "without maxPerContainer", flags: "--max-per-container=0", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database)},
+		{name: "the same group in other workloads", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, inShop)},
+		{name: "the first crash of a loop, after an earlier bug", kept: kept{"earlier": 1, "first": 1, "loop": 6}, steps: func(s *story) {
+			s.one("earlier", 100, 150, database, inGroup(2))
+			s.one("first", 1000, 9, database)
+			loop(40, 9, 1000, database)(s)
+		}},
+		{name: "the only whole core, between truncated ones", kept: kept{"whole": 1}, steps: func(s *story) {
+			s.one("before", 64, 40, database, inGroup(2), truncated)
+			s.one("whole", 1500, 30, database, inGroup(2))
+			s.one("after", 64, 20, database, inGroup(2), truncated)
+			loop(40, 7, 1000, database)(s)
+		}},
+		{name: "the only whole heap dump, between truncated ones", kept: kept{"whole": 1}, steps: func(s *story) {
+			s.one("before", 64, 40, database, asHeapDump, truncated)
+			s.one("whole", 1500, 30, database, asHeapDump)
+			loop(40, 7, 1000, database, asHeapDump, truncated)(s)
+		}},
+	})
+}
+
 func TestCrashLoopKeepsTheOnlyCoreOfABug(t *testing.T) {
 	afterSegfault := func(aborts int) func(*story) {
 		return func(s *story) {
@@ -230,6 +282,11 @@ func TestCrashLoopKeepsTheOnlyCoreOfABug(t *testing.T) {
 			s.fresh()
 			s.aborts(20, inGroup(3))
 			s.series("echoes", 20, 1, 6.99, .99, database, asEcho, inGroup(4))
+		}},
+		{name: "after 8 heap dumps", kept: kept{"old": 1, "loop": 19}, steps: after(8, asHeapDump)},
+		{name: "a whole core before 20 truncated ones", kept: kept{"whole": 1, "loop": 19}, steps: func(s *story) {
+			s.one("whole", 1, 8, database)
+			s.aborts(20, truncated)
 		}},
 		{name: "after 19 snapshots", kept: kept{"old": 0, "loop": 20}, steps: after(19, asSnapshot)},
 		{name: "after 8 damaged descriptions", kept: kept{"old": 0, "loop": 20}, steps: after(8, damaged)},
