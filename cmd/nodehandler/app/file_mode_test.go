@@ -25,6 +25,7 @@ import (
 	"example.io/coredump/pkg/node/publish/reporting"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/ports"
 	"example.io/coredump/test/required"
 )
 
@@ -114,15 +115,22 @@ func TestNodeSetupMakesTheDumpDirectoryWritableAtEachStart(t *testing.T) {
 	}
 }
 
-// fullFileSystem returns the directory of a file system without a free byte.
-func fullFileSystem(t *testing.T) (dir string) {
+// smallFileSystem returns the directory of an empty file system with a size such as 2m.
+func smallFileSystem(t *testing.T, size string) (dir string) {
 	t.Helper()
 	required.Root(t, "needs root to mount a file system")
 	dir = t.TempDir()
-	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=2m"); err != nil {
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
 		required.Missing(t, "mounting is not allowed here: "+err.Error())
 	}
 	t.Cleanup(func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) })
+	return dir
+}
+
+// fullFileSystem returns the directory of a file system without a free byte.
+func fullFileSystem(t *testing.T) (dir string) {
+	t.Helper()
+	dir = smallFileSystem(t, "2m")
 	if err := os.WriteFile(filepath.Join(dir, "filler"), make([]byte, 4<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
 		t.Fatalf("the write of the filler returns %v, want ENOSPC", err)
 	}
@@ -135,6 +143,47 @@ func TestDiskThatWasFullBeforeTheStartIsReported(t *testing.T) {
 	h.eventually(t, "the node handler runs, and reports CoreDumpDiskFull", func() bool {
 		return readCheck(check) == "alive" && strings.Contains(h.output(), "CoreDumpDiskFull")
 	})
+}
+
+func TestLoopThatFillsTheDiskLosesOnlyItsNewCores(t *testing.T) {
+	t.Parallel()
+	dir, store := smallFileSystem(t, "32m"), t.TempDir()
+	must(t, os.WriteFile(filepath.Join(store, "shop"), nil, 0o600)) // each upload of the namespace fails
+	const pod = `{"apiVersion": "v1", "kind": "Pod", "spec": {"nodeName": "n1"}, "metadata": {"namespace": "shop", "name": "web-0", "uid": "u"}}`
+	kubeconfig := serveObjects(t, map[string]string{
+		"/api/v1/namespaces/shop":            `{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop", "uid": "shop"}}`,
+		"/api/v1/namespaces/shop/pods/web-0": pod,
+		"/api/v1/pods":                       `{"apiVersion": "v1", "kind": "PodList", "metadata": {"resourceVersion": "1"}, "items": [` + pod + `]}`,
+	}, string(reporting.Suppressed), string(reporting.Captured), string(reporting.StoreUnavailable))
+	port, err := ports.Reserve()
+	must(t, err)
+	h := startProcess(t, nil, "--store=file://"+store, "--min-free=50%", "--kubernetes=required", "--kubeconfig="+kubeconfig,
+		"--listen-address=127.0.0.1:"+port, dir)
+
+	// Three large cores fill the disk. Then the pod crashes each time that all its cores wait.
+	container := filepath.Join(dir, "shop/web-0/app")
+	must(t, os.MkdirAll(container, 0o700))
+	var files []string
+	crash := func(size int) {
+		files = append(files, filepath.Join(container, fmt.Sprint("core.", len(files)+1)))
+		must(t, os.WriteFile(files[len(files)-1], corefiletest.Core(size, 1), 0o600))
+	}
+	for range 3 {
+		crash(7 << 20)
+	}
+	const counted = `suppressed_total{namespace="shop",reason="no-space"} 1` + "\n"
+	h.eventually(t, "the node counts a removed core", func() bool {
+		metrics := get(port, "/metrics")
+		if strings.Contains(metrics, fmt.Sprintf("queue_length %d\n", len(files))) {
+			crash(5000)
+		}
+		return strings.Contains(metrics, counted)
+	})
+	for i, name := range files {
+		if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) != (i == len(files)-1) {
+			t.Errorf("Stat of core %d of %d returns %v, want that only the last one is gone", i+1, len(files), err)
+		}
+	}
 }
 
 func TestCoreFileIsUploadedBelowMinFreeWithoutAWarning(t *testing.T) {

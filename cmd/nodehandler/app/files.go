@@ -16,16 +16,23 @@ import (
 )
 
 // newFiles returns the source of the files in the dump directory.
-func (o *options) newFiles(root *dumpdir.Root, p *pods, reporter *reporting.Reporter) *dumpdir.Source {
+func (o *options) newFiles(root *dumpdir.Root, p *pods, reporter *reporting.Reporter) (*dumpdir.Source, error) {
+	minFree, err := o.minFreeBytes(o.dir)
+	if err != nil {
+		return nil, err
+	}
 	owners := &fileOwners{Sources: &p.Sources, settings: admission.New(o.admission), reporter: reporter}
 	opts := o.files
 	opts.Rules.NodeName = p.Node.NodeName
+	if minFree > 1 { // 1 turns --min-free off, even if root fills the reserved blocks
+		opts.MinFree = minFree
+	}
 	opts.Pods = owners
 	opts.Reporter = reporter
 	if p.Kubernetes != nil {
 		opts.Cluster = owners
 	}
-	return dumpdir.New(root, opts)
+	return dumpdir.New(root, opts), nil
 }
 
 // fileOwners finds the owners of the files in the dump directory. It implements dumpdir.Pods and
@@ -44,6 +51,14 @@ func (f *fileOwners) Identify(ctx context.Context, d *v1alpha1.CoreDump) (dumpdi
 func (f *fileOwners) KnownOwner(name dumpdir.PathIdentity, at time.Time) (dumpdir.Owner, bool) {
 	c, ok := f.KnownContainer(name.Namespace, name.Pod, name.Container, at)
 	return fileOwner{f, c}, ok
+}
+
+func (f *fileOwners) ReportNoSpace(ctx context.Context, name dumpdir.PathIdentity, file string, written time.Time) {
+	var c identity.Container
+	if f.Kubernetes != nil {
+		c, _ = f.KnownContainer(name.Namespace, name.Pod, name.Container, written)
+	}
+	f.reporter.CoreRemoved(ctx, c, file)
 }
 
 func (f *fileOwners) StrayOwners(ctx context.Context, t time.Time) (owners []dumpdir.Owner, _ error) {

@@ -143,7 +143,7 @@ func TestFreeSpaceExceedsEvictionThresholdsOfKubelet(t *testing.T) {
 	s, err := o.openSpool()
 	must(t, err)
 	defer s.Close()
-	all, err := diskPercent(o.dir, 100)
+	all, err := (&options{minFreePercent: 100}).minFreeBytes(o.dir)
 	must(t, err)
 	if free := o.capture.MinFreeBytes; free <= all/100*threshold || free >= all/100*afterGC {
 		t.Errorf("dumps leave %d bytes of %d free", free, all)

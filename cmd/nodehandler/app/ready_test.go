@@ -26,6 +26,17 @@ func withoutNodePrefix(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("ETag", `"1"`)
 }
 
+// get returns the answer of the node handler on a port, or the error.
+func get(port, path string) string {
+	resp, err := http.Get("http://127.0.0.1:" + port + path)
+	if err != nil {
+		return err.Error()
+	}
+	defer resp.Body.Close()
+	body, _ := io.ReadAll(resp.Body)
+	return string(body)
+}
+
 func TestNodeIsNotReadyUntilItHasStoredSomething(t *testing.T) {
 	store := httptest.NewTestServer(t, http.HandlerFunc(withoutNodePrefix))
 	store.Start()
@@ -34,15 +45,7 @@ func TestNodeIsNotReadyUntilItHasStoredSomething(t *testing.T) {
 	must(t, err)
 	d := &dumps{dir: t.TempDir()}
 	h := startProcess(t, nil, "--store=s3://dumps?endpoint="+store.URL, "--listen-address=127.0.0.1:"+port, d.dir)
-	readyz := func() string {
-		resp, err := http.Get("http://127.0.0.1:" + port + "/readyz")
-		if err != nil {
-			return err.Error()
-		}
-		defer resp.Body.Close()
-		body, _ := io.ReadAll(resp.Body)
-		return string(body)
-	}
+	readyz := func() string { return get(port, "/readyz") }
 	h.eventually(t, "/readyz has the reason of the store, and names _node/", func() bool {
 		text := readyz()
 		return strings.Contains(text, "no policy allows it") && strings.Contains(text, "objects below _node/")

@@ -32,10 +32,8 @@ func (o *options) openSpool() (*spool.Spool, error) {
 	if o.capture.Spool, err = filepath.Abs(s.Path()); err != nil {
 		return nil, err
 	}
-	if o.minFreePercent > 0 {
-		if o.capture.MinFreeBytes, err = diskPercent(s.Path(), o.minFreePercent); err != nil {
-			return nil, err
-		}
+	if o.capture.MinFreeBytes, err = o.minFreeBytes(s.Path()); err != nil {
+		return nil, err
 	}
 	return s, o.capture.Validate()
 }
@@ -82,13 +80,16 @@ func (o *options) recorderOptions(components *health.Components) crashrecord.Opt
 	return opts
 }
 
-// diskPercent returns a percentage of the size of the file system that contains dir, in bytes.
-func diskPercent(dir string, percent int) (int64, error) {
+// minFreeBytes returns --min-free for the file system that contains dir.
+func (o *options) minFreeBytes(dir string) (int64, error) {
+	if o.minFreePercent == 0 {
+		return o.capture.MinFreeBytes, nil
+	}
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, fmt.Errorf("read the size of the file system of %q: %w", dir, err)
 	}
-	return int64(st.Blocks) * st.Bsize / 100 * int64(percent), nil
+	return int64(st.Blocks) * st.Bsize / 100 * int64(o.minFreePercent), nil
 }
 
 // copyLimits returns the limits of copies into pods.

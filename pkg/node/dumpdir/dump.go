@@ -41,7 +41,8 @@ const maxSearched = 1024
 
 // HoldLast returns the last n finished and wanted core files in the directory of a container,
 // oldest first. The dumps are held; see Dump.Hold. With an error, a later call can find further
-// ones. HoldLast can be called while Run runs.
+// ones. HoldLast can be called while Run runs. Like a scan, it removes a new core of a loop that
+// fills the disk.
 func (s *Source) HoldLast(ctx context.Context, c PathIdentity, n int, wanted func(*Dump) bool) (last []*Dump, undecided error) {
 	for name := range s.root.firstFiles(ctx, path.Join(c.Namespace, c.Pod, c.Container), maxSearched, func(string) {}) {
 		f, i, err := s.open(name)
@@ -55,6 +56,10 @@ func (s *Source) HoldLast(ctx context.Context, c PathIdentity, n int, wanted fun
 		d.held = f
 		isCore := i.unusable == nil && i.format.Kind() == v1alpha1.KindCore
 		if !isCore || !wanted(d) || f.hasWriter() == writerOpen {
+			d.Release()
+			continue
+		}
+		if admitted, _ := s.admit(ctx, f, i); !admitted { // the scans report errors
 			d.Release()
 			continue
 		}

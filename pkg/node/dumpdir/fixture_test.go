@@ -97,6 +97,10 @@ func (*fakePods) Identify(context.Context, *v1alpha1.CoreDump) (Owner, error) {
 
 func (p *fakePods) Annotations(_, _, _ string) ([]string, bool) { return p.patterns, !p.unlisted }
 
+func (p *fakePods) ReportNoSpace(_ context.Context, _ PathIdentity, file string, _ time.Time) {
+	*p.losses = append(*p.losses, "no space "+file)
+}
+
 // newFixture returns a source for files such as core.1. An incomplete file counts as finished after
 // an hour.
 func newFixture(t *testing.T) *fixture {

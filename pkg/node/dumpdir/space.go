@@ -5,6 +5,7 @@ package dumpdir
 
 import (
 	"context"
+	"math"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -30,6 +31,16 @@ func WatchSpace(ctx context.Context, dir string, full func(ctx context.Context, 
 			full(ctx, "the file system of "+dir+" has "+lack)
 		}
 	}, spaceInterval)
+}
+
+// freeSpace returns the bytes that users without root can write. known is false after an error, and
+// for a file system without a limit.
+func (r *Root) freeSpace() (bytes int64, known bool) {
+	var st unix.Statfs_t
+	if unix.Fstatfs(int(r.dir.Fd()), &st) != nil || st.Blocks == 0 {
+		return 0, false
+	}
+	return int64(min(st.Bavail*uint64(st.Bsize), math.MaxInt64)), true
 }
 
 // lackOfSpace says what a file system lacks for users without root, or returns "". File systems

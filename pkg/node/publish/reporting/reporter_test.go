@@ -310,6 +310,25 @@ func TestEmptyCoreIsReportedToThePodInItsPath(t *testing.T) {
 	}
 }
 
+func TestCoreOfALoopIsCountedAndReportedToAKnownPod(t *testing.T) {
+	for namespace, c := range map[string]identity.Container{
+		"shop":  {Namespace: "shop", Pod: "web-0", PodUID: "u1", Container: "app"},
+		unknown: {},
+	} {
+		r, events := newReporter()
+		metric := `suppressed_total{namespace="` + namespace + `",reason="no-space"}`
+		before := value(t, metric)
+		r.CoreRemoved(t.Context(), c, "shop/web-0/app/core.7")
+		if got := value(t, metric) - before; got != 1 {
+			t.Errorf("%s has increased by %v, want 1", metric, got)
+		}
+		got := events.take()
+		if known := c.Pod != ""; known != (len(got) == 1) || known && (got[0].reason != string(Suppressed) || got[0].on.UID != "u1") {
+			t.Errorf("the core of %+v creates the Events %+v, want one %s only for a known pod", c, got, Suppressed)
+		}
+	}
+}
+
 func TestRemovedFileIsCountedAndCausesOnlyTheEventOfAnInvalidSetting(t *testing.T) {
 	r, events := newReporter()
 	claimed := identity.Container{Namespace: "shop", Pod: "web-0", Container: "app"}

@@ -1,0 +1,144 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package dumpdir
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"sync"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/storage"
+)
+
+const (
+	// loopFiles is the number of cores of a series that can always wait.
+	loopFiles = 3
+	// loopWait is the time after which a core no longer just waits for its turn in a burst.
+	loopWait = 30 * time.Second
+)
+
+// series identifies the cores of one program in all pods of a controller, by their paths.
+type series struct{ namespace, pods, container, program string }
+
+func seriesOf(i inspection) series {
+	c := i.identity
+	return series{c.Namespace, storage.PodStem(c.Pod), c.Container, i.values['E'] + i.values['f'] + i.values['e']}
+}
+
+// waitingCore is a core in a backlog.
+type waitingCore struct {
+	series series
+	state  state
+	// used is the size of the file's blocks in bytes, because cores have holes.
+	used int64
+	// since is the time at which the core was first admitted in this state.
+	since time.Time
+}
+
+// backlog contains the cores that wait for their upload, and keeps a crash loop from filling the
+// disk with further ones. No hourly limit applies to the files that pods write. It is safe for
+// concurrent use.
+//
+// A core that waits is never removed, because a record can promise it. Unlike the observations of a
+// scan, the backlog therefore forgets a core only when its file is gone.
+type backlog struct {
+	root *Root
+	// free returns the free space of the file system in bytes, or false if that is unknown.
+	free func() (int64, bool)
+
+	mu      sync.Mutex
+	waiting map[string]waitingCore
+	// knownSince is the time since which waiting has received all admitted cores. An older core may
+	// have been admitted by an earlier node handler, or while waiting was full.
+	knownSince time.Time
+}
+
+func newBacklog(root *Root) *backlog {
+	return &backlog{root: root, free: root.freeSpace, waiting: map[string]waitingCore{}, knownSince: time.Now()}
+}
+
+// admit adds a finished core. If the core is new, and its series fills the disk while less than
+// minFree bytes are free, admit removes the file instead. It then returns false, with the error of
+// File.Remove.
+func (b *backlog) admit(f *File, of series, minFree int64) (bool, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	core := waitingCore{series: of, state: stateOf(&f.stat), used: f.stat.Blocks * 512, since: time.Now()}
+	switch known, waits := b.waiting[f.path]; {
+	case waits && known.state == core.state:
+	case !waits && core.state.changed().After(b.knownSince) && b.fillsDisk(of, minFree):
+		return false, f.Remove()
+	case !waits && len(b.waiting) >= maxFiles:
+		b.knownSince = core.since
+	default:
+		b.waiting[f.path] = core
+	}
+	return true, nil
+}
+
+// fillsDisk reports whether less than minFree bytes are free, and at least loopFiles unchanged
+// cores of a series have waited for loopWait, and take more space than is free.
+func (b *backlog) fillsDisk(of series, minFree int64) bool {
+	free, known := b.free()
+	if !known || free >= minFree {
+		return false
+	}
+	fills := func(counts func(name string, c waitingCore) bool) bool {
+		var files, used int64
+		for name, c := range b.waiting {
+			if c.series == of && time.Since(c.since) >= loopWait && counts(name, c) {
+				files++
+				used += c.used
+			}
+			if files >= loopFiles && used > free {
+				return true
+			}
+		}
+		return false
+	}
+	// The first call opens no files, because a tenant can create thousands of small ones.
+	return fills(func(string, waitingCore) bool { return true }) && fills(b.isUnchanged)
+}
+
+// isUnchanged reports whether a core has been neither changed nor uploaded.
+func (b *backlog) isUnchanged(name string, c waitingCore) bool {
+	f, err := b.root.open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return stateOf(&f.stat) == c.state
+}
+
+// forgetGone forgets the cores that no longer exist. found contains the files of the last scan.
+func (b *backlog) forgetGone(found map[string]*observation) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for name := range b.waiting {
+		if found[name] != nil {
+			continue
+		}
+		if f, err := b.root.open(name); err == nil {
+			f.Close()
+		} else if errors.Is(err, fs.ErrNotExist) {
+			delete(b.waiting, name)
+		}
+	}
+}
+
+// admit reports whether a finished file can wait for its upload. In mode file, it passes cores to
+// the backlog, and reports those that were removed.
+func (s *Source) admit(ctx context.Context, f *File, i inspection) (bool, error) {
+	if !s.opts.ModeFile || i.format.Kind() != v1alpha1.KindCore {
+		return true, nil
+	}
+	admitted, err := s.backlog.admit(f, seriesOf(i), s.opts.MinFree)
+	if !admitted && err == nil {
+		s.opts.Pods.ReportNoSpace(ctx, i.identity, printable(f.path), stateOf(&f.stat).changed())
+	}
+	return admitted, err
+}
