@@ -4,14 +4,18 @@
 package s3
 
 import (
+	"bytes"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
@@ -61,5 +65,61 @@ func TestNewSecretForTheSameKeyID(t *testing.T) {
 				t.Errorf("%s with the secret %q returns %v, want no error", c.name, s.SecretKey, err)
 			}
 		}
+	}
+}
+
+func TestHeadersThatTheAWSCLIDoesNotSignAreOnlySent(t *testing.T) {
+	s, _ := imitate(t, quirks{})
+	signedHeaders := regexp.MustCompile(`SignedHeaders=([^,]+)`)
+	b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+		signed := strings.Split(signedHeaders.FindStringSubmatch(r.Header.Get("Authorization"))[1], ";")
+		for _, name := range []string{"accept-encoding", "amz-sdk-invocation-id", "amz-sdk-request", "content-length"} {
+			if sent := r.Header.Get(name); sent == "" || slices.Contains(signed, name) {
+				t.Errorf("%s sends %s: %q and signs %q, want that it is only sent", operation(r), name, sent, signed)
+			}
+		}
+		if got := r.Header.Get("Accept-Encoding"); got != "identity" {
+			t.Errorf("%s accepts the encoding %q, want identity", operation(r), got)
+		}
+		if r.Header.Get(crcHeader) != "" && !slices.Contains(signed, strings.ToLower(crcHeader)) {
+			t.Errorf("%s signs %q, want also its checksum", operation(r), signed)
+		}
+		s.ServeHTTP(w, r)
+	})
+	for _, size := range []int{100, 6 * mib} {
+		wantStored(t, s, b, storagetest.Bytes(size), "crc64nvme")
+	}
+}
+
+func TestPresignedURLSignsOnlyItsHost(t *testing.T) {
+	_, b := imitate(t, quirks{})
+	presigned, err := b.Presign(t.Context(), "key", time.Minute)
+	required.NoError(t, err)
+	u, err := url.Parse(presigned)
+	required.NoError(t, err)
+	if got := u.Query().Get("X-Amz-SignedHeaders"); got != "host" {
+		t.Errorf("Presign signs the headers %q, want host", got)
+	}
+}
+
+// The store behind the proxy is real, and verifies each signature.
+func TestProxyCanChangeHeadersThatAreNotSigned(t *testing.T) {
+	f := openFaulty(t, nil)
+	f.FailOn(func(_ http.ResponseWriter, r *http.Request) bool {
+		r.Header.Set("Accept-Encoding", "gzip, br")
+		r.Header.Del("Amz-Sdk-Invocation-Id")
+		r.Header.Del("Amz-Sdk-Request")
+		return false
+	})
+	ctx := t.Context()
+	required.NoError(t, f.Ping(ctx))
+	for _, size := range []int{100, 6 * mib} {
+		data := storagetest.Bytes(size)
+		required.NoError(t, second(f.Put(ctx, "ns/key", bytes.NewReader(data), storage.PutOptions{})))
+		required.NoError(t, second(f.Stat(ctx, "ns/key")))
+		if !bytes.Equal(storagetest.Read(t, f.Bucket, "ns/key"), data) {
+			t.Errorf("the store returns other data than the %d bytes that were sent", size)
+		}
+		required.NoError(t, second(f.Delete(ctx, "ns/key")))
 	}
 }
