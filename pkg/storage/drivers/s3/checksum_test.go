@@ -125,6 +125,35 @@ func TestRepeatedCompletionNeedsNoChecksum(t *testing.T) {
 	}
 }
 
+// With md5, checkCompleted could never succeed on a store that compares Content-MD5 before
+// If-None-Match.
+func TestRepeatedCompletionWithMD5IsNotChecked(t *testing.T) {
+	s, _ := imitate(t, quirks{})
+	var completions atomic.Int32
+	first := httptest.NewRecorder()
+	b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+		switch op := operation(r); {
+		case op == "put":
+			fail(w, http.StatusBadRequest, "BadDigest")
+		case op != "complete":
+			s.ServeHTTP(w, r)
+		case completions.Add(1) == 1:
+			s.ServeHTTP(first, r)
+			panic(http.ErrAbortHandler) // the answer is lost
+		default:
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			_, _ = first.Body.WriteTo(w)
+		}
+	})
+	opts := b.store.opts
+	opts.Checksum = "md5"
+	wantStored(t, s, open(t, opts), storagetest.Bytes(11*mib), "md5")
+	if n := completions.Load(); n != 2 {
+		t.Errorf("Put sends %d completions, want 2", n)
+	}
+}
+
 // A store that was killed during the first request can confirm the second one without an object.
 func TestRepeatedCompletionWithoutAnObjectFails(t *testing.T) {
 	s, _ := imitate(t, quirks{})
