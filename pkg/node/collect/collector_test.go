@@ -558,6 +558,28 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 	}
 }
 
+func TestFileStaysInItsVolumeIfItsCopyWasRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.write(t, "a.hprof", hprof)
+		v := &dumpdir.Volume{Path: n.dir}
+		_, err := v.Scan(dumpdir.Selection{})
+		must(t, err)
+		file := v.Finished(notEnded)[0]
+		request := new(n.request())
+		dump := n.describe(request, request.Pod, file, false)
+		must(t, n.admit(t.Context(), &watch{history: &history{}}, &pastDump{}, dump, file))
+		v.Close() // the node handler is killed before it removes the file
+		must(t, os.Remove(filepath.Join(n.Spool.ReadyPath(), dump.Entry, spool.CoreFile)))
+
+		n.runFor(t, time.Second)
+		n.expectFiles(t, 1)
+		must(t, n.Spool.Remove(dump.Entry))
+		n.runFor(t, time.Second)
+		n.expect(t, hprof, "a.hprof hprof crash=false")
+	})
+}
+
 func TestFinishedPodIsScannedUntilItsVolumeIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
