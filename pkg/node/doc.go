@@ -82,6 +82,7 @@
 //	which exits are OOM kills                 pod/memoryusage/kills.go
 //	what waits for kube-apiserver             pipeline/confirm.go, pipeline/provisional.go
 //	a core for which the disk has no space    capture/direct.go, pipeline/direct.go
+//	files that were removed from the spool    pipeline/lost.go
 //	how tenants share captures and snapshots  pod/admission/admitter.go, spool/share.go
 //	a counter of crashes                      CaptureEnded in publish/reporting
 package node

@@ -126,6 +126,9 @@ func (f *Item) Open() (*upload.Opened, error) {
 		o.Context = f.crashContext
 		o.Summarize = publish.FileSummarizer(f.joined.LogTrace)
 	}
+	if file := o.File; o.Lost != nil && (f.joined != nil || f.duplicate) {
+		o.Lost = func(context.Context) error { return file.Remove() } // the exit records the crash
+	}
 	o.File = &openFile{File: o.File, item: f, core: o.Core}
 	return o, nil
 }

@@ -67,14 +67,12 @@ func (d *dump) Path() string { return "spool/" + d.name }
 // Release does nothing, because only an upload opens the entry.
 func (*dump) Release() {}
 
-// Open opens the entry. Only this program can change it.
+// Open opens the entry. Only this program changes it, but an administrator can remove its files;
+// see lost.go.
 func (d *dump) Open() (opened *upload.Opened, err error) {
 	e, err := d.opts.Spool.Entry(d.name)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, upload.ErrGone
-	}
 	if err != nil {
-		return nil, err
+		return nil, asGone(err)
 	}
 	defer func() {
 		if opened == nil {
@@ -85,13 +83,16 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 	if r.err != nil {
 		return nil, fmt.Errorf("%w: %w", upload.ErrIdentity, r.err)
 	}
-	c, err := publish.Load(e)
+	c, err := d.opts.loadFinished(context.Background(), e, publish.Load)
 	if err != nil {
-		return nil, err
+		return nil, asGone(err)
 	}
 	c.Identify(r.container)
 	c.ClusterUID = r.clusterUID
 	core, err := e.OpenCore()
+	if errors.Is(err, fs.ErrNotExist) {
+		return (&file{opts: d.opts, entry: e, crash: c}).openLost()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -113,6 +114,14 @@ func (d *dump) Open() (opened *upload.Opened, err error) {
 	return opened, nil
 }
 
+// asGone returns upload.ErrGone for the error of an entry that no longer exists, and otherwise err.
+func asGone(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return upload.ErrGone
+	}
+	return err
+}
+
 // describe describes the uncompressed core of a crash, which has size bytes.
 func describe(c *publish.Crash, size int64) upload.Core {
 	return upload.Core{Record: c.CoreDump(), ID: c.ID(), Codec: storage.CodecNone, Size: size, Summarize: c.Summarize}
@@ -121,7 +130,7 @@ func describe(c *publish.Crash, size int64) upload.Core {
 // file is the core of an entry, which does not change. It implements upload.File.
 type file struct {
 	io.Reader
-	core  *os.File
+	core  *os.File // nil if the core is lost
 	opts  *Options
 	entry *spool.Entry
 	crash *publish.Crash
@@ -130,7 +139,12 @@ type file struct {
 	laterLog laterLog
 }
 
-func (f *file) Close() error { return errors.Join(f.core.Close(), f.entry.Close()) }
+func (f *file) Close() (err error) {
+	if f.core != nil {
+		err = f.core.Close()
+	}
+	return errors.Join(err, f.entry.Close())
+}
 
 // Remove records that the core is stored, and removes the entry. It is the last chance to record
 // the crash. An error of the records is only logged, because the disk may be full, and the removal

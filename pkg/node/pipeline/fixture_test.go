@@ -8,6 +8,7 @@ import (
 	"errors"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -49,6 +50,7 @@ type fixture struct {
 	truncated spool.Reason
 	gathered  func(ctx context.Context)
 	pid       int64 // of the last entry
+	lostCores atomic.Int32
 
 	mu       sync.Mutex
 	stored   []storage.Module
@@ -144,6 +146,9 @@ func (f *fixture) InvalidSettings(_ context.Context, _ identity.Container, setti
 	defer f.mu.Unlock()
 	f.invalid = append(f.invalid, settings...)
 }
+
+// CoreLost implements Reporter.
+func (f *fixture) CoreLost(context.Context, *publish.Crash) { f.lostCores.Add(1) }
 
 // CaptureFailed implements Reporter.
 func (f *fixture) CaptureFailed(context.Context, string, error) { f.lost++ }

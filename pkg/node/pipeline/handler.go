@@ -57,6 +57,9 @@ type Reporter interface {
 	// identified. It is called again if the program was killed meanwhile. counts are the counts of
 	// the workload.
 	CaptureEnded(ctx context.Context, c *publish.Crash, counts admission.Counts)
+	// CoreLost is called at most once for a dump that was removed from its entry before its upload.
+	// It follows CaptureEnded, except for a crash from an emptyDir.
+	CoreLost(ctx context.Context, c *publish.Crash)
 	// CaptureFailed is called for a crash that is lost.
 	CaptureFailed(ctx context.Context, mode string, err error)
 	// Exited is called once for each container that has failed without a core.

@@ -183,7 +183,8 @@ func (n *fileNode) expect(t *testing.T, want ...string) {
 		line := fmt.Sprint("core ", c.Status.Core.State)
 		if c.Spec.Process.Exit != nil {
 			line = "exit"
-		} else if c.Spec.Capture.Volume == "" && c.Spec.Capture.Identity != v1alpha1.IdentityClaimed {
+		} else if f := c.Spec.Capture; f.Mode == v1alpha1.CaptureFile && f.Volume == "" &&
+			f.Identity != v1alpha1.IdentityClaimed {
 			t.Errorf("the identity of a core file is %q, want claimed", c.Spec.Capture.Identity)
 		}
 		if strings.Contains(text.Sentence("", c.Status.Summary), "Go panic in render") {

@@ -6,6 +6,8 @@ package pipeline
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"io/fs"
 
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/pod/admission"
@@ -84,7 +86,10 @@ func (h *Handler) applyLimits(_ context.Context, j *job) error {
 	case applied.exceeds(limits):
 		return j.entry.Suppress(j.Outcome, spool.ReasonRateLimit)
 	case limits.MaxSize < applied.MaxSize:
-		return capture.TruncateCore(j.entry, j.Outcome, limits.MaxSize, h.opts.CutSize)
+		err := capture.TruncateCore(j.entry, j.Outcome, limits.MaxSize, h.opts.CutSize)
+		if !errors.Is(err, fs.ErrNotExist) { // the upload records a lost core
+			return err
+		}
 	}
 	return nil
 }

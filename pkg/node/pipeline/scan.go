@@ -104,10 +104,8 @@ func (h *Handler) inspect(ctx context.Context, name string, b *backlog) error {
 		return nil
 	}
 	return h.withEntry(name, func(e *spool.Entry) error {
-		c, err := publish.LoadOutline(e)
-		if errors.Is(err, spool.ErrRecord) {
-			return h.opts.Spool.Quarantine(name, err.Error())
-		} else if err != nil || c.Outcome == nil {
+		c, err := h.opts.loadFinished(ctx, e, publish.LoadOutline)
+		if err != nil {
 			return err
 		}
 		if c.Meta.IsCrashFromVolume() {

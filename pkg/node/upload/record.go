@@ -50,8 +50,11 @@ func completeRecord(c *Core, b *body, obj storage.Object) (*v1alpha1.CoreDump, e
 const maxPreview = 1 << 30
 
 // Preview completes the record before the upload, except for the fields about the stored object.
-// It needs ReaderAt.
+// It needs ReaderAt, and returns ErrGone if the dump is lost.
 func (o *Opened) Preview() error {
+	if o.Lost != nil {
+		return ErrGone
+	}
 	if o.Codec == storage.CodecNone {
 		info, err := corefile.ReadCrashInfo(o.ReaderAt, o.Size)
 		o.Record.Status.Size = o.Size

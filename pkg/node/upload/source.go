@@ -77,6 +77,10 @@ type Opened struct {
 	File File
 	// ReaderAt reads File at any offset. It is nil for a pipe, which only Pool.Stream accepts.
 	ReaderAt io.ReaderAt
+	// Lost is nil unless the dump's data no longer exists, so that nothing can be read. If an
+	// earlier attempt has stored the dump, the pool calls File.Remove as usual. Otherwise it calls
+	// Lost, which records the loss and removes the rest of the dump. Errors are retried.
+	Lost func(ctx context.Context) error
 	// Identify completes the record of a core file with data from Kubernetes. It returns an error
 	// if the data is temporarily unavailable, and ErrGone if it has removed a dump that must not be
 	// stored. It is nil if the record is complete.

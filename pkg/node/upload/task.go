@@ -4,6 +4,7 @@
 package upload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,9 +112,12 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 		o.findHeap = func() *v1alpha1.CrashSummary { return t.findHeap(ctx, o) }
 	}
 	var err error
-	if file := (reader{o.File, t.progress}); o.ReaderAt == nil {
+	switch file := (reader{o.File, t.progress}); {
+	case o.Lost != nil:
+		err = t.giveUp(ctx, o)
+	case o.ReaderAt == nil:
 		err = Store(ctx, t.pool.dumps, &o.Core, file, stored, t.pool.opts)
-	} else {
+	default:
 		err = storeFile(ctx, t.pool.dumps, &o.Core, fileReader{file, o.ReaderAt}, stored, t.pool.opts)
 	}
 	result := "uploaded"
@@ -144,6 +148,18 @@ func (t *task) store(ctx context.Context, o *Opened) error {
 		"bytes", st.Size, "storedBytes", st.StoredSize, "contextBytes", len(stored.Context.Data),
 		"truncated", st.Truncated, "duration", duration.Round(time.Millisecond))
 	return nil
+}
+
+// giveUp calls Lost of a dump, and then returns ErrGone. It returns storage.ErrExists instead if
+// the store has the dump, as after a lost response.
+func (t *task) giveUp(ctx context.Context, o *Opened) error {
+	switch exists, err := t.pool.dumps.Exists(ctx, o.Key()); {
+	case err != nil:
+		return err
+	case exists:
+		return storage.ErrExists
+	}
+	return cmp.Or(o.Lost(ctx), ErrGone)
 }
 
 // findHeap calls FindHeap of a dump, after it has started a worker that replaces the current one.

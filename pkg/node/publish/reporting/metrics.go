@@ -66,6 +66,7 @@ var (
 			"rate-limit (hourly limit of the workload or namespace), "+
 			"repeated (hourly limit for crashes with the same stack trace, and for heap dumps of a crash loop), "+
 			"concurrency (too many captures at the same time), not-a-core, forbidden (a process disabled its dumps during a snapshot), "+
+			"file-changed (the dump was removed from the spool before its upload), "+
 			"empty (no data from the kernel), damaged (a compressed file in a volume), no-space, too-large, write-error, other.",
 		metrics.Label("namespace", sharedNamespaces...), metrics.Label("reason", suppressedReasons...))
 	holdSeconds = metrics.Histograms("hold_seconds", "Time for which crashed processes were held until their dump was captured, by mode.",
@@ -128,7 +129,7 @@ var (
 	}
 	suppressedReasons = []spool.Reason{
 		spool.ReasonOptedOut, spool.ReasonUlimit, spool.ReasonRateLimit, spool.ReasonRepeated, spool.ReasonConcurrency,
-		spool.ReasonNotCore, spool.ReasonEmpty, spool.ReasonForbidden, spool.ReasonDamaged,
+		spool.ReasonNotCore, spool.ReasonEmpty, spool.ReasonForbidden, spool.ReasonDamaged, spool.ReasonFileChanged,
 		spool.ReasonNoSpace, spool.ReasonTooLarge, spool.ReasonWriteError, otherReason,
 	}
 )
