@@ -5,9 +5,14 @@
 # build cache.
 
 # The linker discards debug information, so dependencies are compiled without it. The last matching
-# -gcflags wins: the empty ones keep it for the standard library, this module and the packages on
-# the command line, which tests debug. client-go waits for the network, so it is not inlined.
-GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false -gcflags=std= -gcflags=work= -gcflags="
+# -gcflags wins: the empty ones keep it for this module and the packages on the command line, which
+# tests debug. client-go waits for the network, so it is not inlined.
+#
+# The patterns select import paths, such as ....com/... for github.com. In Go 1.27, std and work do
+# not match a package that only tests import, so all dependencies would be compiled a second time.
+GOFLAGS=$(go env GOFLAGS)
+for domain in com dev in io org; do GOFLAGS+=" -gcflags=....$domain/...=-dwarf=false"; done
+GOFLAGS+=" -gcflags=example.io/coredump/...= -gcflags=work= -gcflags="
 GOFLAGS+=" '-gcflags=k8s.io/client-go/...=-l -dwarf=false'"
 
 # The compiler, the linker and vet trade memory for CPU time. Tests do not: some measure memory.
@@ -26,5 +31,5 @@ unchecked='-race=false -d=ssa/intrinsics/off -dwarf=false'
 COREDUMP_RACE_FLAGS="-gcflags='all=$unchecked -N -l' -gcflags=std=-dwarf=false -gcflags=work=-dwarf=false"
 COREDUMP_RACE_FLAGS+=" -gcflags='github.com/klauspost/...=$unchecked'"
 
-unset runtime unchecked
+unset domain runtime unchecked
 export GOFLAGS COREDUMP_RACE_FLAGS
