@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/node/capture/ipc"
 	"example.io/coredump/pkg/node/pod/identity"
 	"example.io/coredump/pkg/node/podrequest"
+	"example.io/coredump/pkg/node/publish"
 	"example.io/coredump/pkg/node/spool"
 )
 
@@ -64,10 +65,15 @@ func (h *Handler) Decide(ctx context.Context, crash *ipc.Request) capture.Decisi
 	return s.decision.Decision
 }
 
-// crashedContainer returns admission.Pod.Container for the process of a dump.
+// crashedContainer returns admission.Pod.Container for the process of a dump. Incidental processes,
+// such as probes, count as another container, so that the container's program keeps its first core.
+// The result does not depend on the stack trace, so it is the same during the whole capture.
 func crashedContainer(m *spool.Meta, c identity.Container) string {
-	if m.Snapshot || !c.Verified {
+	switch {
+	case m.Snapshot, !c.Verified:
 		return ""
+	case (&publish.Crash{Meta: m}).IsIncidental(c.Exec):
+		return c.Container + "/incidental" // the name of a container has no slash
 	}
 	return c.Container
 }

@@ -4,6 +4,7 @@
 package admission
 
 import (
+	"maps"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -113,6 +114,23 @@ func TestCountersOfReleaseWithAnUnansweredDumpAreLoaded(t *testing.T) {
 			if own.Kept != want.kept || own.Unanswered != want.unanswered || namespace.Kept != 4 {
 				t.Errorf("%s has the counters %+v and its namespace %+v, want %+v and 4 kept dumps", pod, own, namespace, want)
 			}
+		}
+	})
+}
+
+// Release 0.12.0 has counted the cores of probes under the name of their container.
+func TestCoresOfContainersOfReleaseAreLoaded(t *testing.T) {
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "61837dab", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2027, 1, 8, 11, 0, 0, 0, time.UTC))) // sets the fake clock
+		dumps := New(config)
+		must(t, dumps.Load(s.State(spool.DumpCounts)))
+		const checkout = "checkout/89ad4348-f2d2-420f-9ce9-44f193f51046"
+		own, namespace := dumps.windows(Workload{Namespace: "shop", Kind: "Pod", Name: checkout})
+		if want := map[string]int{"app": 1, "shipper": 1}; !maps.Equal(own.Containers, want) || namespace.Kept != 2 {
+			t.Errorf("checkout has %v and its namespace %d, want %v and 2", own.Containers, namespace.Kept, want)
 		}
 	})
 }
