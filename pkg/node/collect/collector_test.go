@@ -23,6 +23,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/unix"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/capture/podcopy"
@@ -57,6 +58,7 @@ type node struct {
 
 	mu          sync.Mutex
 	annotations map[string]string
+	owner       *v1alpha1.OwnerReference
 	events      []string
 	// runs are the known runs of the container, oldest first.
 	runs          []identity.RunStart
@@ -98,6 +100,7 @@ func (n *node) request() identity.VolumeRequest {
 		Volume: "dumps",
 		Dir:    n.subDir}
 	r.Files, r.Invalid = admission.FilePatterns(n.annotations)
+	r.Pod.Owner = n.owner
 	r.Shared = n.shared
 	r.Finished = n.finished.Load()
 	return r

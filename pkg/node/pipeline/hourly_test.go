@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
@@ -103,5 +104,59 @@ func TestEnteredProcessesHaveNoLowerLimit(t *testing.T) {
 	}
 	if got := f.coresOf(t, podNamed("second"), asEntered, "test"); got != 1 {
 		t.Errorf("after 12 of the namespace's 16 cores, the first crash of another agent gets %d cores, want 1", got)
+	}
+}
+
+// podOf returns the pod of a run. kind is "" for a pod without an owner.
+func podOf(kind, run string) identity.Container {
+	c := podNamed(run + "-x7k2p")
+	if kind != "" {
+		c.Owner = &v1alpha1.OwnerReference{Kind: kind, Name: run}
+	}
+	return c
+}
+
+func TestCronJobWithOneBugLeavesCoresForOthers(t *testing.T) {
+	f := newLimitedFixture(t, 100)
+	cores := 0
+	for minute := range 34 {
+		cores += f.coresOf(t, podOf("Job", fmt.Sprint("sync-", 29384756+minute)), asServer, "sync", "sync", "sync")
+	}
+	if cores != 3 {
+		t.Errorf("34 runs with 3 crashes each get %d cores, want 3", cores)
+	}
+	others := []identity.Container{podNamed("web"), podOf("Job", "sync-repaired"), podOf("Job", "report-29384756")}
+	for _, c := range others {
+		if got := f.coresOf(t, c, asServer, "sync"); got != 1 {
+			t.Errorf("then the same crash in %s gets %d cores, want 1", c.Pod, got)
+		}
+	}
+}
+
+func TestRunsShareTheirLimitsOnlyIfTheyRunTheSameCode(t *testing.T) {
+	for name, test := range map[string]struct {
+		kind, prefix, workloadName string
+		want                       int
+	}{
+		"CronJob":                 {"Job", "sync-293847", "", 3},
+		"task of Airflow":         {"", "etl-load-", "etl.load", 3},
+		"pod with generateName":   {"", "run-", "run", 3},
+		"Job with generateName":   {"Job", "nightly-", "nightly", 3},
+		"Jobs with other numbers": {"Job", "build-", "", 12},
+		"CI runner":               {"EphemeralRunner", "arm-runner-", "", 12},
+		"ReplicaSets":             {"ReplicaSet", "web-567894", "", 12}, // a hash can have eight digits
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newLimitedFixture(t, 100)
+			cores := 0
+			for i := range 12 {
+				c := podOf(test.kind, fmt.Sprint(test.prefix, 10+i))
+				c.WorkloadName = test.workloadName
+				cores += f.coresOf(t, c, asServer, "load")
+			}
+			if cores != test.want {
+				t.Errorf("12 runs with the same crash get %d cores, want %d", cores, test.want)
+			}
+		})
 	}
 }

@@ -36,8 +36,20 @@ func (s *CoreDumpSpec) workload(labels map[string]string) string {
 	if s.WorkloadName != "" {
 		return strings.ToLower(owner.Kind) + "/" + s.WorkloadName
 	}
-	if name := scheduled.ReplaceAllString(owner.Name, ""); owner.Kind == "Job" && name != owner.Name {
+	if name, ok := s.CronJob(); ok {
 		return "cronjob/" + name
 	}
 	return strings.ToLower(owner.Kind) + "/" + owner.Name
+}
+
+// CronJob returns the name of the CronJob that has scheduled the pod's Job, and whether there is
+// one. It derives both from the Job's name, so a manual run with another name has no CronJob.
+func (s *CoreDumpSpec) CronJob() (name string, ok bool) {
+	if s.Owner == nil || s.Owner.Kind != "Job" || s.WorkloadName != "" {
+		return "", false
+	}
+	if suffix := scheduled.FindString(s.Owner.Name); suffix != "" {
+		return strings.CutSuffix(s.Owner.Name, suffix)
+	}
+	return "", false
 }

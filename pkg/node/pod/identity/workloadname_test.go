@@ -23,6 +23,7 @@ func TestRunsWithGeneratedNamesAreOneWorkload(t *testing.T) {
 	const jobs = "/apis/batch/v1/namespaces/team/jobs/"
 	owners := map[string]string{
 		jobs + "nightly-x7k2p": `"uid": "u", "generateName": "nightly-"`,
+		jobs + "sync-29384756": `"uid": "u"`,
 		jobs + "sync-pgsql":    `"uid": "u"`,
 		jobs + "again-x7k2p":   `"uid": "of another Job", "generateName": "again-"`,
 		jobs + "own-name":      `"uid": "u", "generateName": "ignored-"`,
@@ -44,6 +45,7 @@ func TestRunsWithGeneratedNamesAreOneWorkload(t *testing.T) {
 	}
 	for want, meta := range map[string]metav1.ObjectMeta{
 		"job/nightly":      ownedBy("batch/v1", "Job", "nightly-x7k2p"),
+		"cronjob/sync":     ownedBy("batch/v1", "Job", "sync-29384756"),
 		"job/sync-pgsql":   ownedBy("batch/v1", "Job", "sync-pgsql"),
 		"job/again-x7k2p":  ownedBy("batch/v1", "Job", "again-x7k2p"),
 		"job/own-name":     ownedBy("batch/v1", "Job", "own-name"),
@@ -68,7 +70,7 @@ func TestRunsWithGeneratedNamesAreOneWorkload(t *testing.T) {
 			t.Errorf("the workload is %s, and %s for the limits; want %s", d.Workload(), limit, want)
 		}
 	}
-	if n := requests.Load(); n != 7 {
-		t.Errorf("%d requests, want one for each of 5 owners, and two for the one that was denied", n)
+	if n := requests.Load(); n != 8 {
+		t.Errorf("%d requests, want one for each of 6 owners, and two for the one that was denied", n)
 	}
 }
