@@ -50,8 +50,12 @@ type twoFailures struct {
 	advice string
 }
 
-func entered(c *v1alpha1.PodCrash) { c.Spec.Process.Entered = true }
-func quit(c *v1alpha1.PodCrash)    { c.Spec.Process.Signal = 3 }
+func entered(c *v1alpha1.PodCrash) {
+	c.Spec.Process.Entered = true
+	c.Spec.Process.Executable = "/usr/bin/client"
+}
+
+func quit(c *v1alpha1.PodCrash) { c.Spec.Process.Signal = 3 }
 
 func cut(c *v1alpha1.PodCrash) {
 	c.Spec.Process.DumpMilliseconds = 110_000
@@ -64,7 +68,7 @@ var rows = map[string]twoFailures{
 	"1 OOM kill": {coreAt: 119, code: 137, oom: true, title: "out of memory", other: childTitle},
 	"1 wrong: a crash reporter fills the memory": {coreAt: 112, code: 137, oom: true, title: "out of memory", other: childTitle},
 
-	"2 probe":                             {coreAt: 118, edit: entered, code: 1, log: scriptError, title: "exit code 1", other: "A probe, hook or exec also crashed"},
+	"2 probe":                             {coreAt: 118, edit: entered, code: 1, log: scriptError, title: "exit code 1", other: "A probe, hook or exec also crashed (client)"},
 	"2 SIGQUIT":                           {coreAt: 120, edit: quit, code: 1, log: scriptError, title: "exit code 1", other: "A child process also crashed"},
 	"2 the liveness command crashes":      {coreAt: 119, edit: entered, code: 143, killed: true, title: probeTitle, other: childTitle},
 	"2 a hook crashes after the stop":     {coreAt: 120, edit: entered, code: 143, killed: true, title: probeTitle, other: childTitle, advice: hangAdvice},

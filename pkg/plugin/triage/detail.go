@@ -43,7 +43,9 @@ const (
 // investigate explains the workloads that fail, and their causes. If starting is true, it also
 // explains those that do not fail yet.
 func (r *reader) investigate(ctx context.Context, all []*workload, starting bool) {
-	suspects := filter(all, func(w *workload) bool { return w.Status != Failing && !w.completed && r.busyGroup(w) != nil })
+	suspects := filter(all, func(w *workload) bool {
+		return w.Status != Failing && !w.completed && len(r.busyGroups(w)) > 0
+	})
 	for _, w := range suspects {
 		w.unchecked = true
 	}
@@ -120,6 +122,7 @@ func (r *reader) readDetails(ctx context.Context, w *workload) {
 		r.explainCrash(ctx, w)
 	case f.run != nil && f.run.Running != nil:
 		r.explainWait(ctx, w)
+		r.noteProbe(ctx, w)
 	case f.pod != nil && f.pod.Spec.NodeName == "":
 		r.quoteClaim(ctx, w)
 	}

@@ -75,7 +75,7 @@ func otherFailure(child cluster.ChildCrash, title string, run *podstate.Run) str
 	}
 	switch {
 	case !child.Explains():
-		return explain.AlsoCrashed(child.Record) + when + ": " + cli.Line(explain.Title(child.Record))
+		return cli.Line(explain.AlsoCrashed(child.Record)) + when + ": " + cli.Line(explain.Title(child.Record))
 	case child.Killed:
 		return "The kubelet killed the container" + how + ": " + cli.Line(title)
 	}

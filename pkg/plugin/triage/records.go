@@ -26,12 +26,8 @@ import (
 	"example.io/coredump/pkg/plugin/podstate"
 )
 
-const (
-	// minWorkerCrashes is the number of recent crashes from which workers keep crashing.
-	minWorkerCrashes = 3
-	// jobDelay is the longest time between the failure of a Job and the crash that explains it.
-	jobDelay = 2 * time.Minute
-)
+// jobDelay is the longest time between the failure of a Job and the crash that explains it.
+const jobDelay = 2 * time.Minute
 
 // GroupsTimeout limits the wait for the API server, which can be a part of the outage.
 const GroupsTimeout = 10 * time.Second
@@ -85,49 +81,6 @@ func (r *reader) lastDay() *LastDay {
 // isRecent reports whether crashes have happened recently, or further ones can wait on their node.
 func (r *reader) isRecent(last time.Time, status *v1alpha1.CrashGroupStatus) bool {
 	return r.now.Sub(last) < podstate.StableTime || crashgroup.RepeatsWait(status.RepeatsDueTime, r.now)
-}
-
-// busyGroup returns the group of a workload that keeps crashing and has crashed last, or nil.
-func (r *reader) busyGroup(w *workload) *v1alpha1.CrashGroup {
-	busy := filter(r.groupsOf(w), func(g *v1alpha1.CrashGroup) bool {
-		return g.Status.Count >= minWorkerCrashes && r.isRecent(g.Status.LastTime.Time, &g.Status)
-	})
-	if len(busy) == 0 {
-		return nil
-	}
-	return slices.MinFunc(busy, crashgroup.NewestFirst)
-}
-
-// checkWorkers lets a workload fail if the crashes of its busyGroup happen in containers that still
-// run, or if the kubelet has dropped their last end. The status of their pods does not show them.
-func (r *reader) checkWorkers(ctx context.Context, w *workload) {
-	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
-	defer cancel()
-	g := r.busyGroup(w)
-	crashes, err := r.GroupCrashes(ctx, g)
-	w.unchecked = r.Failed(cluster.PartRecords, err)
-	if i := slices.IndexFunc(crashes, func(c v1alpha1.PodCrash) bool { return w.lacksEndOf(&c) }); i >= 0 {
-		record := cmp.Or(r.Pair(ctx, &crashes[i]).Lead().DeepCopy(), &crashes[i])
-		w.Since = nil
-		w.set(finding{status: Failing, since: g.Status.FirstTime.Time, pod: w.finding.pod, run: w.finding.run, record: record})
-		return
-	}
-	var f finding
-	var count int64
-	for i := range crashes {
-		c := &crashes[i]
-		p := runningPod(w.pods, c)
-		if p == nil || !r.isRecent(c.LastTime(), &g.Status) {
-			continue
-		}
-		count += c.Count()
-		if f.record == nil {
-			f = finding{status: Failing, reason: "its workers keep crashing", since: g.Status.FirstTime.Time, pod: p, record: c}
-		}
-	}
-	if count >= minWorkerCrashes {
-		w.set(f)
-	}
 }
 
 // recallJob lets the record of the crash with which a Job has failed stand for its deleted pod.
