@@ -62,6 +62,8 @@ type script struct {
 //	crashes [PATTERN...]
 //		waits until the namespace has one crash for each pattern, and checks that it has no other.
 //		A pattern must match all of "WORKLOAD: SUMMARY". A repeat in a record counts as a crash.
+//	cronjobs
+//		lets the CronJobs of the namespace start their Jobs until the script ends.
 //
 // The conditions [cgroup2] and [kubernetes:VERSION] are true on a node with only cgroup v2, and
 // with at least that version. $NAMESPACE is the namespace.
@@ -75,6 +77,7 @@ func (s *script) commands() map[string]func(*testscript.TestScript, bool, []stri
 		"steady":   waiting(3, s.steady),
 		"record":   waiting(1, s.record),
 		"crashes":  waiting(0, s.crashes),
+		"cronjobs": waiting(0, s.cronJobs),
 	}
 }
 
@@ -245,6 +248,14 @@ func (s *script) paste(ts *testscript.TestScript, args []string) error {
 	cmd.Stdout = ts.Stdout()
 	cmd.Stderr = ts.Stderr()
 	return cmd.Run()
+}
+
+func (s *script) cronJobs(ts *testscript.TestScript, _ []string) error {
+	controller, err := s.f.cluster.StartCronJobs(s.t.Context(), s.namespace)
+	if err == nil {
+		ts.Defer(controller.Kill)
+	}
+	return err
 }
 
 func (s *script) steady(ts *testscript.TestScript, args []string) error {
