@@ -49,10 +49,14 @@ func (r *reader) checkWorkers(ctx context.Context, w *workload) {
 	}
 	f := r.assessGroup(w, g, crashes)
 	other := slices.IndexFunc(groups, func(o *v1alpha1.CrashGroup) bool { return o.Spec.Program != g.Spec.Program })
-	if f.entered() && other >= 0 {
-		if workers := r.readGroup(ctx, w, groups[other]); workers.record != nil && !workers.entered() {
-			workers.note = f.enteredNote()
+	if f.record != nil && other >= 0 {
+		workers, probe := f, r.readGroup(ctx, w, groups[other])
+		if workers.entered() {
+			workers, probe = probe, workers
+		}
+		if workers.record != nil && !workers.entered() && probe.entered() {
 			f = workers
+			f.note = probe.probeNote()
 		}
 	}
 	if f.record != nil {
@@ -67,7 +71,7 @@ func (r *reader) noteProbe(ctx context.Context, w *workload) {
 	defer cancel()
 	if groups := r.busyGroups(w); len(groups) > 0 {
 		if f := r.readGroup(ctx, w, groups[0]); f.entered() {
-			w.Notes = append(w.Notes, f.enteredNote())
+			w.Notes = append(w.Notes, f.probeNote())
 		}
 	}
 }
@@ -122,8 +126,8 @@ func (t *tally) add(c *v1alpha1.PodCrash) {
 // entered reports whether the record of a finding is a crash of a probe, hook or exec.
 func (f *finding) entered() bool { return f.record != nil && f.record.Spec.Process.Entered }
 
-// enteredNote returns the note about such a result of assessGroup, if it is not the reason.
-func (f *finding) enteredNote() string {
+// probeNote returns the note about a crashing probe, hook or exec. f.entered must be true.
+func (f *finding) probeNote() string {
 	return "A " + keepsCrashing(f.record) + ": " + cli.Line(explain.Title(f.record))
 }
 

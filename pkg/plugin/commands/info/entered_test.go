@@ -52,7 +52,7 @@ func TestOverviewNamesAProbeThatKeepsCrashing(t *testing.T) {
 		"ppww":   {"^statefulset/cache: its processes keep crashing: SIGSEGV in parse", noProbe},
 		"pppss":  {probeReason, "!workers"},
 		"pppsss": {workers + "serve", probeDetail},
-		"sssppp": {workers + "serve"},
+		"sssppp": {workers + "serve", probeDetail},
 	} {
 		t.Run(letters, func(t *testing.T) {
 			s := newScene(t)
