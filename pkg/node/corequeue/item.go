@@ -13,6 +13,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/node/publish"
+	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/pkg/stacktrace/logtrace"
 	"example.io/coredump/pkg/storage/contextarchive"
@@ -127,10 +128,22 @@ func (f *Item) Open() (*upload.Opened, error) {
 		o.Summarize = publish.FileSummarizer(f.joined.LogTrace)
 	}
 	if file := o.File; o.Lost != nil && (f.joined != nil || f.duplicate) {
-		o.Lost = func(context.Context) error { return file.Remove() } // the exit records the crash
+		o.Lost = func(ctx context.Context) error { return f.reportLoss(ctx, file) }
 	}
 	o.File = &openFile{File: o.File, item: f, core: o.Core}
 	return o, nil
+}
+
+// reportLoss is upload.Opened.Lost for a file whose exit records the crash. It removes the rest of
+// the dump.
+func (f *Item) reportLoss(ctx context.Context, rest upload.File) error {
+	if err := rest.Remove(); err != nil || f.joined == nil {
+		return err
+	}
+	lost := *f.joined
+	lost.Outcome = &spool.Outcome{Suppressed: spool.ReasonFileChanged}
+	f.queue.opts.Reporter.CoreLost(ctx, &lost)
+	return nil
 }
 
 func (f *Item) crashContext(context.Context) ([]contextarchive.File, error) {

@@ -13,6 +13,7 @@
 package corequeue
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -57,6 +58,8 @@ type Pool interface {
 type Reporter interface {
 	// FileFound is called once for the crash of each core file. It must not block.
 	FileFound(*publish.Crash)
+	// CoreLost is called at most once for a joined file that was removed from the spool.
+	CoreLost(context.Context, *publish.Crash)
 }
 
 // Recorder records crashes. It is implemented by crashrecord.Recorder.

@@ -161,7 +161,10 @@ func TestRemovedCoreOfAJoinedExitIsRecordedByThatExit(t *testing.T) {
 		for range 2 {
 			n.runFor(t, time.Minute)
 			n.expect(t, "core Missing", "exit, log")
-			n.expectEnd(t, 2, 0)
+			n.expectEnd(t, 2, 1)
+		}
+		if got := n.coreReasons(t); !slices.Contains(got, "file-changed") {
+			t.Errorf("the stored reasons are %q, want file-changed", got)
 		}
 	})
 }
