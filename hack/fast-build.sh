@@ -8,8 +8,9 @@
 # -gcflags wins: the empty ones keep it for this module and the packages on the command line, which
 # tests debug. client-go waits for the network, so it is not inlined.
 #
-# The patterns select import paths, such as ....com/... for github.com. In Go 1.27, std and work do
-# not match a package that only tests import, so all dependencies would be compiled a second time.
+# The patterns select import paths: "....com/..." is the wildcard "..." followed by ".com/...". In
+# Go 1.27, the patterns std and work do not match a package that only tests import. With them, all
+# dependencies would be compiled a second time.
 GOFLAGS=$(go env GOFLAGS)
 for domain in com dev in io org; do GOFLAGS+=" -gcflags=....$domain/...=-dwarf=false"; done
 GOFLAGS+=" -gcflags=example.io/coredump/...= -gcflags=work= -gcflags="

@@ -10,7 +10,7 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// workloadShare divides a size limit into the part in which a workload keeps its repeats.
+// workloadShare is the divisor of a size limit. A workload keeps its repeats within that share.
 const workloadShare = 3
 
 // workload identifies the dumps of one container in all pods of a controller. Collected files count

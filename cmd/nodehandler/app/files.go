@@ -17,22 +17,30 @@ import (
 
 // newFiles returns the source of the files in the dump directory.
 func (o *options) newFiles(root *dumpdir.Root, p *pods, reporter *reporting.Reporter) (*dumpdir.Source, error) {
-	minFree, err := o.minFreeBytes(o.dir)
+	minFree, err := o.minFreeForFiles()
 	if err != nil {
 		return nil, err
 	}
 	owners := &fileOwners{Sources: &p.Sources, settings: admission.New(o.admission), reporter: reporter}
 	opts := o.files
 	opts.Rules.NodeName = p.Node.NodeName
-	if minFree > 1 { // 1 turns --min-free off, even if root fills the reserved blocks
-		opts.MinFree = minFree
-	}
+	opts.MinFree = minFree
 	opts.Pods = owners
 	opts.Reporter = reporter
 	if p.Kubernetes != nil {
 		opts.Cluster = owners
 	}
 	return dumpdir.New(root, opts), nil
+}
+
+// minFreeForFiles returns dumpdir.Options.MinFree. --min-free=1 turns that rule off, even if no
+// byte is free, because root can still write to the reserved blocks.
+func (o *options) minFreeForFiles() (int64, error) {
+	bytes, err := o.minFreeBytes(o.dir)
+	if bytes == 1 {
+		return 0, err
+	}
+	return bytes, err
 }
 
 // fileOwners finds the owners of the files in the dump directory. It implements dumpdir.Pods and
@@ -53,12 +61,12 @@ func (f *fileOwners) KnownOwner(name dumpdir.PathIdentity, at time.Time) (dumpdi
 	return fileOwner{f, c}, ok
 }
 
-func (f *fileOwners) ReportNoSpace(ctx context.Context, name dumpdir.PathIdentity, file string, written time.Time) {
+func (f *fileOwners) LoopCoreRemoved(ctx context.Context, name dumpdir.PathIdentity, file string, written time.Time) {
 	var c identity.Container
 	if f.Kubernetes != nil {
 		c, _ = f.KnownContainer(name.Namespace, name.Pod, name.Container, written)
 	}
-	f.reporter.CoreRemoved(ctx, c, file)
+	f.reporter.LoopCoreRemoved(ctx, c, file)
 }
 
 func (f *fileOwners) StrayOwners(ctx context.Context, t time.Time) (owners []dumpdir.Owner, _ error) {

@@ -22,3 +22,13 @@ func TestOwnerOfAFileOptsOutOnlyByItsOwnSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestMinFreeOfOneByteRemovesNoFile(t *testing.T) {
+	for value, want := range map[string]int64{"1": 0, "0%": 0, "2Gi": 2 << 30} {
+		o, err := parse(t, "--store=file:///x", "--min-free="+value, t.TempDir())
+		must(t, err)
+		if got, err := o.minFreeForFiles(); got != want || err != nil {
+			t.Errorf("with --min-free=%s, minFreeForFiles() = %d, %v, want %d", value, got, err, want)
+		}
+	}
+}

@@ -97,7 +97,7 @@ func (*fakePods) Identify(context.Context, *v1alpha1.CoreDump) (Owner, error) {
 
 func (p *fakePods) Annotations(_, _, _ string) ([]string, bool) { return p.patterns, !p.unlisted }
 
-func (p *fakePods) ReportNoSpace(_ context.Context, _ PathIdentity, file string, _ time.Time) {
+func (p *fakePods) LoopCoreRemoved(_ context.Context, _ PathIdentity, file string, _ time.Time) {
 	*p.losses = append(*p.losses, "no space "+file)
 }
 

@@ -19,9 +19,9 @@ type Pods interface {
 	// Annotations returns the values of an annotation in the present and recent pods with a name.
 	// known is false while it is unknown whether there is such a pod.
 	Annotations(namespace, pod, key string) (values []string, known bool)
-	// ReportNoSpace is called for each new core that was removed because its loop fills the disk,
+	// LoopCoreRemoved is called for each new core that was removed because its loop fills the disk,
 	// with its path and its time. It must not block.
-	ReportNoSpace(ctx context.Context, c PathIdentity, file string, written time.Time)
+	LoopCoreRemoved(ctx context.Context, c PathIdentity, file string, written time.Time)
 }
 
 // Cluster describes the pods of this node. Only StrayOwners sends requests. A result known is false

@@ -4,7 +4,7 @@
 // Package dumpdir finds the dumps that other programs write to a directory. A Source watches the
 // dump directory of the node, and a Volume an emptyDir of a pod. recognize.go has the formats for
 // both. inspect.go selects the files of a Source, and volumefile.go those of a Volume. pods.go
-// removes the files of pods that have opted out, and backlog.go the new cores of a loop that fills
+// removes the files of pods that have opted out, and waiting.go the new cores of a loop that fills
 // the disk. stray.go handles pods that mount the whole dump directory.
 //
 // Pods can write to the directory, so its contents are untrusted: names, links, special files, and

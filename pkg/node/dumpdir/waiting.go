@@ -17,19 +17,20 @@ import (
 const (
 	// loopFiles is the number of cores of a series that can always wait.
 	loopFiles = 3
-	// loopWait is the time after which a core no longer just waits for its turn in a burst.
+	// loopWait is how long a core must wait before it counts. A shorter wait is normal in a burst.
 	loopWait = 30 * time.Second
 )
 
 // series identifies the cores of one program in all pods of a controller, by their paths.
 type series struct{ namespace, pods, container, program string }
 
+// seriesOf returns the series of a core. The program is %E, %f or %e in the file's name.
 func seriesOf(i inspection) series {
 	c := i.identity
 	return series{c.Namespace, storage.PodStem(c.Pod), c.Container, i.values['E'] + i.values['f'] + i.values['e']}
 }
 
-// waitingCore is a core in a backlog.
+// waitingCore is an element of waitingCores.
 type waitingCore struct {
 	series series
 	state  state
@@ -39,57 +40,57 @@ type waitingCore struct {
 	since time.Time
 }
 
-// backlog contains the cores that wait for their upload, and keeps a crash loop from filling the
-// disk with further ones. No hourly limit applies to the files that pods write. It is safe for
+// waitingCores contains the cores that wait for their upload. It keeps a crash loop from filling
+// the disk with further ones. No hourly limit applies to the files that pods write. It is safe for
 // concurrent use.
 //
 // A core that waits is never removed, because a record can promise it. Unlike the observations of a
-// scan, the backlog therefore forgets a core only when its file is gone.
-type backlog struct {
+// scan, this type therefore forgets a core only when its file is gone.
+type waitingCores struct {
 	root *Root
 	// free returns the free space of the file system in bytes, or false if that is unknown.
 	free func() (int64, bool)
 
-	mu      sync.Mutex
-	waiting map[string]waitingCore
-	// knownSince is the time since which waiting has received all admitted cores. An older core may
-	// have been admitted by an earlier node handler, or while waiting was full.
+	mu    sync.Mutex
+	cores map[string]waitingCore
+	// knownSince is the time since which cores has received all admitted cores. An older core may
+	// have been admitted by an earlier node handler, or while the map was full.
 	knownSince time.Time
 }
 
-func newBacklog(root *Root) *backlog {
-	return &backlog{root: root, free: root.freeSpace, waiting: map[string]waitingCore{}, knownSince: time.Now()}
+func newWaitingCores(root *Root) *waitingCores {
+	return &waitingCores{root: root, free: root.freeSpace, cores: map[string]waitingCore{}, knownSince: time.Now()}
 }
 
 // admit adds a finished core. If the core is new, and its series fills the disk while less than
 // minFree bytes are free, admit removes the file instead. It then returns false, with the error of
 // File.Remove.
-func (b *backlog) admit(f *File, of series, minFree int64) (bool, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (w *waitingCores) admit(f *File, of series, minFree int64) (bool, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	core := waitingCore{series: of, state: stateOf(&f.stat), used: f.stat.Blocks * 512, since: time.Now()}
-	switch known, waits := b.waiting[f.path]; {
-	case waits && known.state == core.state:
-	case !waits && core.state.changed().After(b.knownSince) && b.fillsDisk(of, minFree):
+	switch known, waits := w.cores[f.path]; {
+	case waits && known.state == core.state: // it keeps its waiting time
+	case !waits && core.state.changed().After(w.knownSince) && w.fillsDisk(of, minFree):
 		return false, f.Remove()
-	case !waits && len(b.waiting) >= maxFiles:
-		b.knownSince = core.since
+	case !waits && len(w.cores) >= maxFiles:
+		w.knownSince = core.since
 	default:
-		b.waiting[f.path] = core
+		w.cores[f.path] = core
 	}
 	return true, nil
 }
 
 // fillsDisk reports whether less than minFree bytes are free, and at least loopFiles unchanged
 // cores of a series have waited for loopWait, and take more space than is free.
-func (b *backlog) fillsDisk(of series, minFree int64) bool {
-	free, known := b.free()
+func (w *waitingCores) fillsDisk(of series, minFree int64) bool {
+	free, known := w.free()
 	if !known || free >= minFree {
 		return false
 	}
 	fills := func(counts func(name string, c waitingCore) bool) bool {
 		var files, used int64
-		for name, c := range b.waiting {
+		for name, c := range w.cores {
 			if c.series == of && time.Since(c.since) >= loopWait && counts(name, c) {
 				files++
 				used += c.used
@@ -100,13 +101,13 @@ func (b *backlog) fillsDisk(of series, minFree int64) bool {
 		}
 		return false
 	}
-	// The first call opens no files, because a tenant can create thousands of small ones.
-	return fills(func(string, waitingCore) bool { return true }) && fills(b.isUnchanged)
+	// Check the remembered sizes first, so that no file is opened for thousands of small cores.
+	return fills(func(string, waitingCore) bool { return true }) && fills(w.isUnchanged)
 }
 
 // isUnchanged reports whether a core has been neither changed nor uploaded.
-func (b *backlog) isUnchanged(name string, c waitingCore) bool {
-	f, err := b.root.open(name)
+func (w *waitingCores) isUnchanged(name string, c waitingCore) bool {
+	f, err := w.root.open(name)
 	if err != nil {
 		return false
 	}
@@ -115,30 +116,30 @@ func (b *backlog) isUnchanged(name string, c waitingCore) bool {
 }
 
 // forgetGone forgets the cores that no longer exist. found contains the files of the last scan.
-func (b *backlog) forgetGone(found map[string]*observation) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for name := range b.waiting {
+func (w *waitingCores) forgetGone(found map[string]*observation) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for name := range w.cores {
 		if found[name] != nil {
 			continue
 		}
-		if f, err := b.root.open(name); err == nil {
+		if f, err := w.root.open(name); err == nil {
 			f.Close()
 		} else if errors.Is(err, fs.ErrNotExist) {
-			delete(b.waiting, name)
+			delete(w.cores, name)
 		}
 	}
 }
 
 // admit reports whether a finished file can wait for its upload. In mode file, it passes cores to
-// the backlog, and reports those that were removed.
+// waitingCores, and reports those that were removed.
 func (s *Source) admit(ctx context.Context, f *File, i inspection) (bool, error) {
 	if !s.opts.ModeFile || i.format.Kind() != v1alpha1.KindCore {
 		return true, nil
 	}
-	admitted, err := s.backlog.admit(f, seriesOf(i), s.opts.MinFree)
+	admitted, err := s.waiting.admit(f, seriesOf(i), s.opts.MinFree)
 	if !admitted && err == nil {
-		s.opts.Pods.ReportNoSpace(ctx, i.identity, printable(f.path), stateOf(&f.stat).changed())
+		s.opts.Pods.LoopCoreRemoved(ctx, i.identity, printable(f.path), stateOf(&f.stat).changed())
 	}
 	return admitted, err
 }

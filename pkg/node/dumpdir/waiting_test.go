@@ -35,7 +35,7 @@ func onDisk(t *testing.T, name string, test func(t *testing.T, d *disk)) {
 			d.opts.Rules.Unidentified = true
 			d.opts.Rules.HeapDumps = true
 			d.opts.MinFree = 100 * coreBytes
-			d.backlog.free = func() (int64, bool) { return d.free, true }
+			d.waiting.free = func() (int64, bool) { return d.free, true }
 			test(t, d)
 		})
 	})
@@ -113,7 +113,7 @@ func TestLoopThatFillsTheDiskLosesOnlyItsNewCores(t *testing.T) {
 func TestNewCoreStaysUnlessAllConditionsHold(t *testing.T) {
 	for name, change := range map[string]func(*disk){
 		"enough is free":                   func(d *disk) { d.wait(3, loop); d.opts.MinFree = d.free },
-		"the free space is unknown":        func(d *disk) { d.wait(3, loop); d.backlog.free = func() (int64, bool) { return 0, false } },
+		"the free space is unknown":        func(d *disk) { d.wait(3, loop); d.waiting.free = func() (int64, bool) { return 0, false } },
 		"images fill the disk":             func(d *disk) { d.wait(8, loop); d.free = 20 * coreBytes },
 		"only two cores wait":              func(d *disk) { d.wait(2, loop); d.free = 0 },
 		"the mode is not file":             func(d *disk) { d.opts.ModeFile = false; d.wait(3, loop) },
@@ -133,7 +133,8 @@ func TestNewCoreStaysUnlessAllConditionsHold(t *testing.T) {
 		},
 		"the node handler has restarted": func(d *disk) {
 			d.wait(3, loop)
-			clear(d.backlog.waiting)
+			d.Source = New(d.root, d.opts)
+			d.waiting.free = func() (int64, bool) { return 0, true }
 		},
 	} {
 		onDisk(t, name, func(_ *testing.T, d *disk) {
@@ -160,10 +161,10 @@ func TestWaitingCoreIsNeverRemoved(t *testing.T) {
 	for name, change := range map[string]func(d *disk, file string){
 		"in later scans":             func(*disk, string) {},
 		"after a change of the file": func(d *disk, file string) { write(d.t, filepath.Join(d.dir, file), core(2*coreBytes)) },
-		"after a scan has missed it": func(d *disk, file string) { delete(d.files, file); d.backlog.forgetGone(d.files) },
+		"after a scan has missed it": func(d *disk, file string) { delete(d.files, file); d.waiting.forgetGone(d.files) },
 		"if it is older than the run": func(d *disk, file string) {
-			delete(d.backlog.waiting, file)
-			d.backlog.knownSince = d.files[file].state.changed()
+			delete(d.waiting.cores, file)
+			d.waiting.knownSince = d.files[file].state.changed()
 		},
 	} {
 		onDisk(t, name, func(_ *testing.T, d *disk) {
@@ -176,25 +177,25 @@ func TestWaitingCoreIsNeverRemoved(t *testing.T) {
 }
 
 // The clock of the files must be the real one here.
-func TestCoreBeyondTheMemoryOfTheBacklogIsNeverRemoved(t *testing.T) {
+func TestCoreBeyondTheMaximumIsNeverRemoved(t *testing.T) {
 	d := &disk{fixture: newModeFileFixture(t), t: t}
 	d.opts.Rules.Template = template(t, "core-%e-%p")
 	d.opts.MinFree = 1
-	d.backlog.free = func() (int64, bool) { return 0, true }
-	d.backlog.knownSince = time.Time{}
+	d.waiting.free = func() (int64, bool) { return 0, true }
+	d.waiting.knownSince = time.Time{}
 	files := []string{d.crash(loop, core(4096)), d.crash(loop, core(4096)), d.crash(loop, core(4096))}
 	d.wantRemoved(files)
 	for i := range maxFiles {
-		d.backlog.waiting[fmt.Sprint("gone-", i)] = waitingCore{}
+		d.waiting.cores[fmt.Sprint("gone-", i)] = waitingCore{}
 	}
 	files = append(files, d.crash(loop, core(4096)))
 	d.wantRemoved(files)
-	if len(d.backlog.waiting) != loopFiles {
-		t.Fatalf("the backlog has %d cores, want only the first %d", len(d.backlog.waiting), loopFiles)
+	if len(d.waiting.cores) != loopFiles {
+		t.Fatalf("%d cores wait, want only the first %d", len(d.waiting.cores), loopFiles)
 	}
-	for name, c := range d.backlog.waiting {
+	for name, c := range d.waiting.cores {
 		c.since = c.since.Add(-loopWait)
-		d.backlog.waiting[name] = c
+		d.waiting.cores[name] = c
 	}
 	d.wantRemoved(files)
 }
@@ -231,8 +232,8 @@ func TestLoopKeepsItsCoresAgainAfterTheUploads(t *testing.T) {
 			must(t, os.Remove(filepath.Join(d.dir, name)))
 		}
 		d.wantRemoved([]string{d.crash(loop, core(coreBytes))})
-		if len(d.backlog.waiting) != 1 {
-			t.Errorf("the backlog has %d cores, want only the new one", len(d.backlog.waiting))
+		if len(d.waiting.cores) != 1 {
+			t.Errorf("%d cores wait, want only the new one", len(d.waiting.cores))
 		}
 	})
 }

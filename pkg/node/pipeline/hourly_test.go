@@ -96,7 +96,9 @@ func TestIncidentalProcessesLeaveTheServerItsFirstCore(t *testing.T) {
 // The first process of a CI agent is sleep, and all its tests run under kubectl exec.
 func TestEnteredProcessesHaveNoLowerLimit(t *testing.T) {
 	f := newLimitedFixture(t, 16)
-	if got := f.coresOf(t, podNamed("agent"), asEntered, bugs(9)...); got != 9 {
+	agent := podNamed("agent")
+	agent.Exec = identity.ExecUsers
+	if got := f.coresOf(t, agent, asEntered, bugs(9)...); got != 9 {
 		t.Errorf("9 different tests get %d cores, want 9", got)
 	}
 	for i := range 3 {

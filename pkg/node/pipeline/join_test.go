@@ -107,7 +107,7 @@ func (*fileNode) Identify(_ context.Context, d *v1alpha1.CoreDump) (dumpdir.Owne
 // Annotations implements dumpdir.Pods.
 func (n *fileNode) Annotations(_, _, _ string) ([]string, bool) { return nil, !n.unlisted.Load() }
 
-func (*fileNode) ReportNoSpace(context.Context, dumpdir.PathIdentity, string, time.Time) {}
+func (*fileNode) LoopCoreRemoved(context.Context, dumpdir.PathIdentity, string, time.Time) {}
 
 // volumeMeta describes a core that a container has written into an emptyDir before its end.
 func (n *fileNode) volumeMeta(writer string) *spool.Meta {

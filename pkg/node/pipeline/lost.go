@@ -23,8 +23,9 @@ import (
 //	meta.json, outcome.json  The entry is quarantined.
 //	crash context, stacks    The dump is uploaded without them.
 //
-// Only the upload records a core as lost, because it can query the store. The steps treat the entry
-// like any other. Nothing is saved before the record, so a restart finds the same loss again.
+// Only the upload records a core as lost, because it can query the store. The other steps of the
+// pipeline treat the entry like any other. Nothing is saved before the record, so a restart finds
+// the same loss again.
 
 // loadFinished reads the crash in a finished entry with load. If its Meta or Outcome is missing or
 // damaged, it quarantines the entry. It returns fs.ErrNotExist if the entry is no longer ready.

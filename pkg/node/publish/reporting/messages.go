@@ -167,7 +167,7 @@ func emptyCore(file string, written time.Time) string {
 		fmt.Sprintf("The file is %s, from %s.", safetext.Line(file, 128), written.UTC().Format("2006-01-02 15:04 UTC")))
 }
 
-// removedCore is the note of the Event CoreDumpSuppressed for Reporter.CoreRemoved.
+// removedCore is the note of the Event CoreDumpSuppressed for Reporter.LoopCoreRemoved.
 const removedCore = "No core dump kept: earlier cores of this program fill the node's disk. " +
 	"They wait for their upload, and the node removes new ones until there is space."
 

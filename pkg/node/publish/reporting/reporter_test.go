@@ -318,7 +318,7 @@ func TestCoreOfALoopIsCountedAndReportedToAKnownPod(t *testing.T) {
 		r, events := newReporter()
 		metric := `suppressed_total{namespace="` + namespace + `",reason="no-space"}`
 		before := value(t, metric)
-		r.CoreRemoved(t.Context(), c, "shop/web-0/app/core.7")
+		r.LoopCoreRemoved(t.Context(), c, "shop/web-0/app/core.7")
 		if got := value(t, metric) - before; got != 1 {
 			t.Errorf("%s has increased by %v, want 1", metric, got)
 		}
