@@ -71,7 +71,7 @@ func (w *waitingCores) admit(f *File, of series, minFree int64) (bool, error) {
 	core := waitingCore{series: of, state: stateOf(&f.stat), used: f.stat.Blocks * 512, since: time.Now()}
 	switch known, waits := w.cores[f.path]; {
 	case waits && known.state == core.state: // it keeps its waiting time
-	case !waits && core.state.changed().After(w.knownSince) && w.fillsDisk(of, minFree):
+	case !waits && w.isNew(core.state) && w.fillsDisk(of, minFree):
 		return false, f.Remove()
 	case !waits && len(w.cores) >= maxFiles:
 		w.knownSince = core.since
@@ -79,6 +79,12 @@ func (w *waitingCores) admit(f *File, of series, minFree int64) (bool, error) {
 		w.cores[f.path] = core
 	}
 	return true, nil
+}
+
+// isNew reports whether a core at an unknown path cannot have waited before. A rename changes only
+// the change time of a file, while a write also changes its modification time.
+func (w *waitingCores) isNew(s state) bool {
+	return s.changed().After(w.knownSince) && s.changed().Sub(s.modified()) < time.Second
 }
 
 // fillsDisk reports whether less than minFree bytes are free, and at least loopFiles unchanged

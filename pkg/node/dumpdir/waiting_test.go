@@ -176,6 +176,17 @@ func TestWaitingCoreIsNeverRemoved(t *testing.T) {
 	}
 }
 
+func TestRenamedCoreIsNotRemoved(t *testing.T) {
+	onDisk(t, "a minute after its crash", func(t *testing.T, d *disk) {
+		files := d.wait(2*loopFiles, loop)
+		old := filepath.Join(d.dir, files[0])
+		files[0] = loop + "-999"
+		must(t, os.Chtimes(old, time.Time{}, d.files[files[1]].state.modified().Add(-time.Minute)))
+		must(t, os.Rename(old, filepath.Join(d.dir, files[0])))
+		d.wantRemoved(files)
+	})
+}
+
 // The clock of the files must be the real one here.
 func TestCoreBeyondTheMaximumIsNeverRemoved(t *testing.T) {
 	d := &disk{fixture: newModeFileFixture(t), t: t}
