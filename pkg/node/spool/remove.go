@@ -4,7 +4,9 @@
 package spool
 
 import (
+	"errors"
 	"fmt"
+	"syscall"
 )
 
 // reasonFile contains the reason why an entry is quarantined.
@@ -28,8 +30,8 @@ func (s *Spool) removeFrom(dir, name string) error {
 	return nil
 }
 
-// Quarantine quarantines a finished entry, and writes the reason to a file in it. Administrators
-// remove quarantined entries.
+// Quarantine quarantines a finished entry, and writes the reason to a file in it unless the disk
+// is full. Administrators remove quarantined entries.
 func (s *Spool) Quarantine(name, reason string) error { return s.quarantine(readyDir, name, reason) }
 
 func (s *Spool) quarantine(dir, name, reason string) error {
@@ -41,7 +43,7 @@ func (s *Spool) quarantine(dir, name, reason string) error {
 		return fmt.Errorf("quarantine dump %s: %w", name, err)
 	}
 	defer e.Close()
-	if err := e.WriteFile(reasonFile, []byte(reason+"\n")); err != nil {
+	if err := e.WriteFile(reasonFile, []byte(reason+"\n")); err != nil && !errors.Is(err, syscall.ENOSPC) {
 		return err
 	}
 	if err := s.move(dir, quarantineDir, name); err != nil {

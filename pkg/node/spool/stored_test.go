@@ -80,3 +80,22 @@ func TestEntryCanBeMarkedAsStoredOnAFullDisk(t *testing.T) {
 		t.Errorf("after the mark, the outcome is %+v, %v; want a stored core", o, err)
 	}
 }
+
+func TestEntryCanBeQuarantinedOnAFullDisk(t *testing.T) {
+	required.Root(t, "mounting a small file system needs root")
+	dir := t.TempDir()
+	must(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"))
+	defer func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) }()
+	s, err := Open(filepath.Join(dir, "spool"))
+	must(t, err)
+	defer s.Close()
+	w := create(t, s, meta(), []byte("core"))
+	must(t, w.Finish(Outcome{Size: 4}))
+	if err := os.WriteFile(filepath.Join(dir, "image"), make([]byte, 4<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
+		t.Fatalf("filling the disk returns %v, want ENOSPC", err)
+	}
+	must(t, s.Quarantine(w.Name(), "because"))
+	if names, err := s.Quarantined(); err != nil || len(names) != 1 {
+		t.Errorf("Quarantined() = %q, %v, want the entry", names, err)
+	}
+}
