@@ -23,11 +23,13 @@ type collectedCore struct {
 }
 
 // loadCollected returns nil unless an entry is finished and contains such a core, and wanted
-// accepts the outline of its crash.
-func (h *Handler) loadCollected(ctx context.Context, name string, wanted func(*publish.Crash) bool) (c *collectedCore, err error) {
+// accepts the entry and the outline of its crash.
+func (h *Handler) loadCollected(
+	ctx context.Context, name string, wanted func(*spool.Entry, *publish.Crash) bool,
+) (c *collectedCore, err error) {
 	err = h.withEntry(name, func(e *spool.Entry) (err error) {
 		j := &job{entry: e, attempt: h.opts.Resolver.Resolve}
-		if j.Crash, err = publish.LoadOutline(e); err != nil || !j.Meta.IsCrashFromVolume() || !wanted(j.Crash) {
+		if j.Crash, err = publish.LoadOutline(e); err != nil || !j.Meta.IsCrashFromVolume() || !wanted(e, j.Crash) {
 			return err
 		}
 		outcome, err := os.Stat(filepath.Join(h.opts.Spool.ReadyPath(), name, spool.OutcomeFile))

@@ -125,8 +125,11 @@ func (h *Handler) claimFiles(ctx context.Context, j *job) (err error) {
 	}
 	names, listErr := h.opts.Spool.EntriesOf(e.PodUID)
 	for _, name := range names {
-		d, loadErr := h.loadCollected(ctx, name, func(c *publish.Crash) bool {
-			return wanted(name, c.Time()) && slices.Contains(c.Meta.Collected.Writers, e.Name)
+		d, loadErr := h.loadCollected(ctx, name, func(entry *spool.Entry, c *publish.Crash) bool {
+			// The collector can wait for the upload to remove an entry without a core, and the exit
+			// waits for the collector.
+			usable := entry.Has(spool.CoreFile) || e.Join != nil
+			return usable && wanted(name, c.Time()) && slices.Contains(c.Meta.Collected.Writers, e.Name)
 		})
 		if d != nil {
 			claim(d, d.finished)

@@ -180,6 +180,21 @@ func TestExitIsNotJoinedWithARemovedCore(t *testing.T) {
 	})
 }
 
+// After a kill, the original can still be in the volume. The collector copies it again as soon as
+// the entry is gone.
+func TestExitThatWaitsForTheCollectorDoesNotHoldARemovedCore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newFileNode(t, "other", nil)
+		n.options = append(n.options, func(o *testOptions) { o.Collecting = func(string, time.Time) bool { return true } })
+		n.collectCore(t, n.volumeMeta("app"))
+		n.removeFiles(t, "core*")
+		n.runFor(t, time.Minute)
+		if ready := n.ready(t); ready != 0 {
+			t.Errorf("%d entries wait after a minute, want none", ready)
+		}
+	})
+}
+
 // The entry is put back after its crash was recorded, as if the program was killed between both.
 func TestKillBeforeTheRemovalOfALostEntryAddsNoRecord(t *testing.T) {
 	for name, add := range map[string]func(*testing.T, *fileNode){

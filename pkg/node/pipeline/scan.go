@@ -109,7 +109,7 @@ func (h *Handler) inspect(ctx context.Context, name string, b *backlog) error {
 			return err
 		}
 		if c.Meta.IsCrashFromVolume() {
-			core, err := h.loadCollected(ctx, name, func(*publish.Crash) bool { return true })
+			core, err := h.loadCollected(ctx, name, func(*spool.Entry, *publish.Crash) bool { return true })
 			if core != nil {
 				h.opts.Queue.Offer(core)
 			}
