@@ -18,3 +18,6 @@ const (
 	// InvalidSettingReason reports a label or annotation that cannot work. The message has its key.
 	InvalidSettingReason = "CoreDumpInvalidSetting"
 )
+
+// SuppressedReason is the reason of the Event of a pod that says why a dump is not kept.
+const SuppressedReason = "CoreDumpSuppressed"

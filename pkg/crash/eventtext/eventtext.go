@@ -10,6 +10,8 @@ const (
 	Core = "core"
 	// HourlyLimit is a part of each Event about a file that an hourly limit has refused.
 	HourlyLimit = " reached its hourly limit"
+	// NoCoreKept begins the Events about a core file in the dump directory that is not stored.
+	NoCoreKept = "No core dump kept: "
 	// NoSnapshot begins the Event about a snapshot that has failed.
 	NoSnapshot = "No snapshot of a running process was taken: "
 )

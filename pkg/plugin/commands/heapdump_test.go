@@ -247,3 +247,12 @@ func TestInfoQuotesWhyTheCoreOfAnExitStaysInItsVolume(t *testing.T) {
 		}
 	}
 }
+
+func TestInfoQuotesWhyTheNodeKeptNoCoreFile(t *testing.T) {
+	const removed = "No core dump kept: earlier cores of this program fill the node's disk."
+	c := clustertest.New(t, Command)
+	exit := endOrders(c, clustertest.Death{Code: 139, Reason: "Error"}, "")
+	exit.Status.Core.Reason = "not-capturing"
+	addEvent(c, exit, coredump.SuppressedReason, removed)
+	c.Expect(0, []string{"An Event of the pod says: No core dump kept: earlier"}, "info", "orders")
+}

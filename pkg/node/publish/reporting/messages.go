@@ -163,12 +163,12 @@ func suppressed(c *publish.Crash, counts admission.Counts) string {
 // emptyCore returns the note of the Event CoreDumpSuppressed for a core file. It has the time,
 // because a restarted node handler can find an old file again.
 func emptyCore(file string, written time.Time) string {
-	return note("No core dump kept: the core is empty, and the node's disk may be full.",
+	return note(eventtext.NoCoreKept+"the core is empty, and the node's disk may be full.",
 		fmt.Sprintf("The file is %s, from %s.", safetext.Line(file, 128), written.UTC().Format("2006-01-02 15:04 UTC")))
 }
 
 // removedCore is the note of the Event CoreDumpSuppressed for Reporter.LoopCoreRemoved.
-const removedCore = "No core dump kept: earlier cores of this program fill the node's disk. " +
+const removedCore = eventtext.NoCoreKept + "earlier cores of this program fill the node's disk. " +
 	"They wait for their upload, and the node removes new ones until there is space."
 
 // copyFailed returns the note of the Event CoreDumpCopyFailed.

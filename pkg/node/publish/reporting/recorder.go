@@ -32,7 +32,7 @@ type EventReason string
 const (
 	Captured       EventReason = "CoreDumpCaptured"
 	Truncated      EventReason = "CoreDumpTruncated"
-	Suppressed     EventReason = "CoreDumpSuppressed"
+	Suppressed     EventReason = coredump.SuppressedReason
 	FileRefused    EventReason = coredump.FileRefusedReason
 	Crashed        EventReason = "ContainerCrashed"
 	CopyFailed     EventReason = "CoreDumpCopyFailed"
