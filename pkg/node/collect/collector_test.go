@@ -529,18 +529,25 @@ func TestFullVolumeIsReadOnlyInPart(t *testing.T) {
 	})
 }
 
+// findHeapDump writes a.hprof, and describes it as the collector does before the copy. The caller
+// closes the volume.
+func (n *node) findHeapDump(t *testing.T) (*dumpdir.Volume, *dumpdir.VolumeFile, *publish.Crash) {
+	t.Helper()
+	n.write(t, "a.hprof", hprof)
+	v := &dumpdir.Volume{Path: n.dir}
+	_, err := v.Scan(dumpdir.Selection{})
+	must(t, err)
+	file := v.Finished(notEnded)[0]
+	request := new(n.request())
+	return v, file, n.describe(request, request.Pod, file, false)
+}
+
 func TestKillLeavesOneCompleteEntry(t *testing.T) {
 	for name, finished := range map[string]bool{"during the copy": false, "before the removal": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := newNode(t)
-				n.write(t, "a.hprof", hprof)
-				v := &dumpdir.Volume{Path: n.dir}
-				_, err := v.Scan(dumpdir.Selection{})
-				must(t, err)
-				file := v.Finished(notEnded)[0]
-				request := new(n.request())
-				dump := n.describe(request, request.Pod, file, false)
+				v, file, dump := n.findHeapDump(t)
 				if finished {
 					must(t, n.admit(t.Context(), &watch{history: &history{}}, &pastDump{}, dump, file))
 				} else {
@@ -551,7 +558,7 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 				v.Close()
 
 				n.runFor(t, time.Second)
-				_, err = n.Spool.Recover()
+				_, err := n.Spool.Recover()
 				must(t, err)
 				n.runFor(t, time.Second)
 				n.expect(t, hprof, "a.hprof hprof crash=false")
@@ -564,13 +571,7 @@ func TestKillLeavesOneCompleteEntry(t *testing.T) {
 func TestFileStaysInItsVolumeIfItsCopyWasRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
-		n.write(t, "a.hprof", hprof)
-		v := &dumpdir.Volume{Path: n.dir}
-		_, err := v.Scan(dumpdir.Selection{})
-		must(t, err)
-		file := v.Finished(notEnded)[0]
-		request := new(n.request())
-		dump := n.describe(request, request.Pod, file, false)
+		v, file, dump := n.findHeapDump(t)
 		must(t, n.admit(t.Context(), &watch{history: &history{}}, &pastDump{}, dump, file))
 		v.Close() // the node handler is killed before it removes the file
 		must(t, os.Remove(filepath.Join(n.Spool.ReadyPath(), dump.Entry, spool.CoreFile)))

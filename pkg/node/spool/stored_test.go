@@ -51,14 +51,26 @@ func TestStoredEntryDescribesTheWholeCore(t *testing.T) {
 	}
 }
 
-func TestEntryCanBeMarkedAsStoredOnAFullDisk(t *testing.T) {
+// openOnSmallDisk returns a spool on a file system of its own, and a function that fills that.
+func openOnSmallDisk(t *testing.T) (s *Spool, fillDisk func()) {
+	t.Helper()
 	required.Root(t, "mounting a small file system needs root")
 	dir := t.TempDir()
 	must(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"))
-	defer func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) }()
+	t.Cleanup(func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) })
 	s, err := Open(filepath.Join(dir, "spool"))
 	must(t, err)
-	defer s.Close()
+	t.Cleanup(func() { s.Close() })
+	return s, func() {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(dir, "image"), make([]byte, 4<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
+			t.Fatalf("filling the disk returns %v, want ENOSPC", err)
+		}
+	}
+}
+
+func TestEntryCanBeMarkedAsStoredOnAFullDisk(t *testing.T) {
+	s, fillDisk := openOnSmallDisk(t)
 	w, err := s.Create(NewName(meta()))
 	must(t, err)
 	must(t, w.WriteMeta(meta()))
@@ -72,9 +84,7 @@ func TestEntryCanBeMarkedAsStoredOnAFullDisk(t *testing.T) {
 	if o, err := e.Outcome(); err != nil || o.Stored {
 		t.Errorf("before the mark, the outcome is %+v, %v; want no stored core", o, err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "image"), make([]byte, 4<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
-		t.Fatalf("filling the disk returns %v, want ENOSPC", err)
-	}
+	fillDisk()
 	must(t, mark())
 	if o, err := e.Outcome(); err != nil || !o.Stored {
 		t.Errorf("after the mark, the outcome is %+v, %v; want a stored core", o, err)
@@ -82,18 +92,10 @@ func TestEntryCanBeMarkedAsStoredOnAFullDisk(t *testing.T) {
 }
 
 func TestEntryCanBeQuarantinedOnAFullDisk(t *testing.T) {
-	required.Root(t, "mounting a small file system needs root")
-	dir := t.TempDir()
-	must(t, unix.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"))
-	defer func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) }()
-	s, err := Open(filepath.Join(dir, "spool"))
-	must(t, err)
-	defer s.Close()
+	s, fillDisk := openOnSmallDisk(t)
 	w := create(t, s, meta(), []byte("core"))
 	must(t, w.Finish(Outcome{Size: 4}))
-	if err := os.WriteFile(filepath.Join(dir, "image"), make([]byte, 4<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
-		t.Fatalf("filling the disk returns %v, want ENOSPC", err)
-	}
+	fillDisk()
 	must(t, s.Quarantine(w.Name(), "because"))
 	if names, err := s.Quarantined(); err != nil || len(names) != 1 {
 		t.Errorf("Quarantined() = %q, %v, want the entry", names, err)
