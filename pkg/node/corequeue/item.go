@@ -134,8 +134,8 @@ func (f *Item) Open() (*upload.Opened, error) {
 	return o, nil
 }
 
-// reportLoss is upload.Opened.Lost for a file whose exit records the crash. It removes the rest of
-// the dump.
+// reportLoss is upload.Opened.Lost for a joined or duplicate file. The exit records the crash, so
+// it only removes the rest of the dump, and reports the loss of a joined file.
 func (f *Item) reportLoss(ctx context.Context, rest upload.File) error {
 	if err := rest.Remove(); err != nil || f.joined == nil {
 		return err
