@@ -11,24 +11,24 @@ import (
 	"time"
 )
 
-// RunningCluster is a cluster in which gc has used the bucket within RemovalDelay.
-type RunningCluster struct {
-	UID     string
-	LastRun time.Time
-	// Policy contains the limits of that run, including the earlier ones that still apply.
-	Policy Policy
+// runningCluster is a cluster in which gc has used the bucket within RemovalDelay.
+type runningCluster struct {
+	uid     string
+	lastRun time.Time
+	// policy contains the limits of that run, including the earlier ones that still apply.
+	policy Policy
 }
 
-// ReadClusters returns the running clusters except that of s, sorted by UID. A run that does not
+// readClusters returns the running clusters except that of s, sorted by UID. A run that does not
 // know its cluster is none of them. p is the configured policy, and inv the result of Scan.
 //
-// If s has no limits or no cluster, ReadClusters copies the limits of the last run of any gc into
+// If s has no limits or no cluster, readClusters copies the limits of the last run of any gc into
 // it. That protects the dumps in a rebuilt cluster, and in a run without access to kube-apiserver.
 // It also does so if only runs without a cluster have used the bucket lately: without
 // --gone-namespace-grace, 0.11.0 saved its limits as such a run.
-func (s *State) ReadClusters(
+func (s *State) readClusters(
 	ctx context.Context, p Policy, inv *Inventory, now time.Time,
-) (running []RunningCluster, _ error) {
+) (running []runningCluster, _ error) {
 	inherits := !s.hasLimits() || s.cluster == ""
 	oldest := s.Ages.LastRun.Add(-RemovalDelay) // earlier states belong to clusters that had stopped
 	if oldest.After(now.Add(-RemovalDelay)) {
@@ -48,14 +48,14 @@ func (s *State) ReadClusters(
 			s.Lowered = other.Lowered
 		}
 		if uid != "" && other.hasLimits() {
-			limits := other.Lowered.waiting(p, now).Apply(other.lastPolicy(p))
-			running = append(running, RunningCluster{UID: uid, LastRun: other.Ages.LastRun, Policy: limits})
+			limits := other.Lowered.waiting(p, now).apply(other.lastPolicy(p))
+			running = append(running, runningCluster{uid, other.Ages.LastRun, limits})
 		}
 	}
 	if p.AgesUnknown {
 		now = s.Ages.LastRun // the last time that is known to be right
 	}
-	return slices.DeleteFunc(running, func(c RunningCluster) bool { return now.Sub(c.LastRun) >= RemovalDelay }), nil
+	return slices.DeleteFunc(running, func(c runningCluster) bool { return now.Sub(c.lastRun) >= RemovalDelay }), nil
 }
 
 // CheckState returns nil if a run can continue after LoadState has returned err for a cluster. A

@@ -39,14 +39,10 @@ func FuzzStateOfAnotherCluster(f *testing.F) {
 		inv.Dumps = []*Dump{{Namespace: "a"}}
 		state, err := LoadState(t.Context(), b, "east")
 		required.NoError(t, err)
-		running, err := state.ReadClusters(t.Context(), configured, inv, time.Now())
+		d, err := state.Decide(t.Context(), configured, inv, nil, Mode{}, time.Now())
 		required.NoError(t, err)
-		raised := state.Lower(configured, inv, time.Now()).Apply(configured)
-		for _, c := range running {
-			raised = raised.AtLeast(c.Policy)
-		}
-		if want := raised.AtLeast(configured); !reflect.DeepEqual(raised, want) {
-			t.Errorf("the limits are %+v, want %+v", raised, want)
+		if want := d.Policy.atLeast(configured); !reflect.DeepEqual(d.Policy, want) {
+			t.Errorf("the limits are %+v, want %+v", d.Policy, want)
 		}
 	})
 }

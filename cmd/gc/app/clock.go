@@ -40,7 +40,6 @@ func (r *run) clock(ctx context.Context, b storage.Bucket) time.Time {
 			now.Format(time.RFC3339), local.Format(time.RFC3339), d.Round(time.Second))
 	}
 	if err != nil {
-		r.configured.AgesUnknown = true
 		r.policy.AgesUnknown = true
 		r.skip(ctx, err, r.policy.AgeRules()...)
 		if local.After(now) {
