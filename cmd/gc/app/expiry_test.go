@@ -79,7 +79,7 @@ func TestExpiryByANewLimitIsPostponed(t *testing.T) {
 	}
 }
 
-// The limit waits for three days, and then the removal of most logs does.
+// The limit waits for three days. The logs are then far beyond it, so their removal waits too.
 func TestLoweredLimitOfANamespaceIsNotTrusted(t *testing.T) {
 	e := outage(t, 14)
 	e.runBefore(3, "--max-age=20d")

@@ -14,6 +14,7 @@ import (
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/history"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/test/required"
 )
 
 // firstHistory is the first object with the history of the namespace shop.
@@ -26,6 +27,17 @@ func (e *environment) podCrash(namespace string, age time.Duration) storage.Cras
 	e.put(k.Record(), `{"apiVersion": "coredump.example.io/v1alpha1", "kind": "PodCrash", "spec": {"podName": "web-0", "containerName": "app",
 		"namespaceUID": "`+namespace+`", "clusterUID": "kube-system", "process": {"time": null}}, "status": {"core": {"state": "Missing"}}}`, age)
 	return k
+}
+
+// counted returns the number of crashes in the groups of a namespace, as the API serves them.
+func (e *environment) counted(namespace, uid string) (n int) {
+	e.t.Helper()
+	groups, err := history.NewReader(storage.NewDumps(&e.objects)).Groups(e.t.Context(), namespace, uid)
+	required.NoError(e.t, err)
+	for _, g := range groups {
+		n += int(g.Status.Count)
+	}
+	return n
 }
 
 func TestCrashRecordIsRemovedAfterEarlierRunHasCountedIt(t *testing.T) {
@@ -90,7 +102,6 @@ func TestFullHistoryKeepsCounting(t *testing.T) {
 	}
 }
 
-// Policies of early releases do not allow gc to write.
 func TestCrashRecordsStayIfHistoryCannotBeWritten(t *testing.T) {
 	e := newEnvironment(t, "shop", "web")
 	e.podCrash("shop", 31*day)
@@ -98,7 +109,7 @@ func TestCrashRecordsStayIfHistoryCannotBeWritten(t *testing.T) {
 	e.fault = fails(storage.ErrDenied, storagetest.OpPut)
 	before := e.files()
 	for range 2 {
-		e.want(e.run(), exitDone)
+		e.want(e.run(), exitIncomplete)
 		if n := strings.Count(e.log, "gc has no permission"); n != 1 || !maps.Equal(e.files(), before) {
 			t.Errorf("%d messages, left %q", n, e.files())
 		}

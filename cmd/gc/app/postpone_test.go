@@ -88,7 +88,7 @@ func TestDelayContinuesIfStateCanNoLongerBeSaved(t *testing.T) {
 	e.now = now.Add(day)
 	e.want(e.run("--max-age=30d"), exitIncomplete, all...)
 	e.now = now.Add(3 * day)
-	e.want(e.run("--max-age=30d"), exitDone)
+	e.want(e.run("--max-age=30d"), exitIncomplete)
 }
 
 // Some stores deny access to a state that does not exist yet.
@@ -99,15 +99,15 @@ func TestUnreadableStateDoesNotEndDelay(t *testing.T) {
 	e.want(e.run("--max-age=30d"), exitIncomplete, all...)
 }
 
-// The bucket policy of an early release did not allow gc to write.
-func TestRunWithoutWritePermissionRemovesPartOfBucket(t *testing.T) {
+func TestRunWithoutWritePermissionKeepsWhatWouldWait(t *testing.T) {
 	e := newEnvironment(t)
 	all := e.oldDumps(40, 10)
 	e.fault = fails(storage.ErrDenied, storagetest.OpPut)
-	e.want(e.run("--max-age=30d"), exitIncomplete, all[20:]...)
-	e.contains(e.log, "no permission to write objects below _gc/")
-	e.contains(e.log, "s3:PutObject")
-	e.want(e.run("--max-age=30d"), exitDone)
+	for range 5 {
+		e.want(e.run("--max-age=30h"), exitIncomplete, all...)
+		e.contains(e.log, "the permission to write below _gc/")
+		e.now = e.now.Add(day)
+	}
 }
 
 func TestWrongClockDoesNotEndHold(t *testing.T) {
@@ -129,5 +129,5 @@ func TestLargeRemovalInAFullStoreNeedsForce(t *testing.T) {
 	e.fault = fails(storage.ErrFull, storagetest.OpPut)
 	e.want(e.run("--max-age=30d"), exitIncomplete, all...)
 	e.contains(e.log, "use --force")
-	e.want(e.run("--max-age=30d", "--force"), exitDone)
+	e.want(e.run("--max-age=30d", "--force"), exitIncomplete) // the store is still full
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -60,7 +61,8 @@ func (s *slips) in(cluster string) *slips {
 	s.cluster = cluster
 	s.client = fake.NewClientset()
 	if cluster != unknown {
-		s.client = fake.NewClientset(&corev1.Namespace{Name: "kube-system", UID: types.UID(cluster)})
+		s.client = fake.NewClientset(&corev1.Namespace{Name: "kube-system", UID: types.UID(cluster)},
+			&corev1.Namespace{Name: "b", UID: types.UID("b-" + cluster)})
 	}
 	return s
 }
@@ -239,6 +241,59 @@ func TestLoweredLimitWaits(t *testing.T) {
 	})
 }
 
+func TestLoweredMaxCrashAgeWaits(t *testing.T) {
+	// afterRecords returns a store that has only the history of a crash 40 days ago.
+	afterRecords := func(t *testing.T) *environment {
+		e := newEnvironment(t, "shop")
+		e.bucket = func(b storage.Bucket) storage.Bucket { return dating{b, e} }
+		e.podCrash("shop", 40*day)
+		e.run()
+		e.run()
+		e.wantRecords("shop", 0)
+		return e
+	}
+	typo := func(e *environment, wantCode, wantCrashes int, flags ...string) {
+		t.Helper()
+		e.now = e.now.Add(day)
+		e.want(e.run(append(flags, "--max-crash-age=365h")...), wantCode)
+		if n := e.counted("shop", "shop"); n != wantCrashes {
+			t.Errorf("the history counts %d crashes, want %d\n%s", n, wantCrashes, e.log)
+		}
+	}
+	e := afterRecords(t)
+	for range 3 {
+		typo(e, exitIncomplete, 1)
+		e.contains(e.log, `namespace="*" limits=["--max-crash-age=15d5h instead of 1y"]`)
+	}
+	typo(e, exitDone, 0)
+	typo(afterRecords(t), exitDone, 0, "--force")
+}
+
+func TestLimitOfATenantThatHasLeftFailsNoRun(t *testing.T) {
+	const entry = "namespaces: {left: {maxAge: 90d}}"
+	for name, c := range map[string]struct {
+		// cluster is that of the dump, if there is one.
+		cluster, codes string
+	}{
+		"no data":                     {"", "000"},
+		"data of a deleted namespace": {production, "000"},
+		"data of a replaced cluster":  {"replaced", "011"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSlips(t).store("b", 1, day, 1)
+			if s.cluster = c.cluster; c.cluster != "" {
+				s.store("left", 1, 60*day, 1)
+			}
+			pods := s.pods()
+			s.withFile(entry).gc("").daily(1, "")
+			if s.codes != c.codes || !slices.Equal(s.pods(), pods) {
+				t.Errorf("the exit codes are %s and the dumps of %q stay, want %s and %q\n%s", s.codes, s.pods(), c.codes, pods, s.log)
+			}
+			s.daily(2, "").want(0, 0, "pod1")
+		})
+	}
+}
+
 func TestSomeLimitsApplyAtOnce(t *testing.T) {
 	runSlips(t, []slipTest{
 		{"an empty store", "000", 0, func(s *slips) { s.gc(hold).gc("").store("b", 3, 60*day, 1).gc("") }},
@@ -259,7 +314,7 @@ func TestForceConfirmsALoweredLimit(t *testing.T) {
 		{"with the change", "000", 0, func(s *slips) { s.usual(60*day).gc(hold).gc("", "--force").gc("") }},
 		{"during the wait", "0100", 0, func(s *slips) { s.usual(60*day).gc(hold).gc("").gc("", "--force").gc("") }},
 		{"a full store waits", "011", 25, func(s *slips) {
-			s.usual(60 * day).gc(hold).full().gc("").after(4 * day).gc("").logs("lowered limits wait again")
+			s.usual(60 * day).gc(hold).full().gc("").after(4 * day).gc("").logs("no wait can end")
 		}},
 		{"a full store is confirmed", "000", 0, func(s *slips) { s.usual(60*day).gc(hold).full().gc("", "--force").gc("") }},
 		{"a dry run shows the removals and confirms nothing", "0111", 25, func(s *slips) {
@@ -357,6 +412,10 @@ func TestClustersInOnePrefixKeepTheHigherLimits(t *testing.T) {
 		{"the total", "01", 3, func(s *slips) {
 			both(s.store("b", 3, day, mebibyte), 1, "--max-bytes=2Mi").logs("--max-bytes=2Mi instead of 2Ti")
 		}},
+		{"the total, after the other cluster has stopped", "01111", 25, func(s *slips) {
+			s.store("b", 25, day, mebibyte/4).gc("").in(staging).gc("", "--max-bytes=2Mi").daily(3, "", "--max-bytes=2Mi").
+				logs("Postponed removals", "!another cluster")
+		}},
 		{"the age of records", "01", 0, func(s *slips) {
 			s.crash("b", "1", 10*day)
 			both(s, 1, "--max-crash-age=3d").logs("--max-crash-age=3d instead of 1y", "keptCrashRecords=1")
@@ -377,9 +436,8 @@ func TestClustersInOnePrefixKeepTheHigherLimits(t *testing.T) {
 		{"a rebuilt cluster with equal limits", "00", 25, func(s *slips) {
 			s.usual(10*day).gc("").store("b", 2, 60*day, 1).in(staging).gc("")
 		}},
-		{"a rebuilt cluster with a lower limit", "01110", 0, func(s *slips) {
-			s.usual(10*day).gc("").in(staging).gc("", "--max-age=3d").daily(2, "", "--max-age=3d")
-			s.store("a", 30, -day, 1).daily(1, "", "--max-age=3d") // with these, b has less than half
+		{"a rebuilt cluster with a lower limit", "01111110", 0, func(s *slips) {
+			s.usual(10*day).gc("").in(staging).gc("", "--max-age=3d").daily(6, "", "--max-age=3d")
 		}},
 		{"a cluster that is rebuilt much later", "01", 25, func(s *slips) {
 			s.usual(60*day).gc(hold).after(9*day).in(staging).gc("").logs("A lowered limit waits", "!another")

@@ -139,14 +139,6 @@ func TestUntrustedLimitsRemoveMostDumpsAfterThreeDays(t *testing.T) {
 	for name, before := range map[string]func(*environment, excess){
 		"no earlier run": func(*environment, excess) {},
 		"only dry runs":  func(e *environment, _ excess) { e.runBefore(3, usual("--dry-run")...) },
-		"lowered flag": func(e *environment, x excess) {
-			e.runBefore(3, usual(x.higher)...)
-			e.wantRemoved(usual("--force"), exitDone)
-		},
-		"removed own limit": func(e *environment, x excess) {
-			e.runBefore(3, usual(policyFile(t, "namespaces: {shop: {"+x.higherInFile+"}}"))...)
-			e.wantRemoved(usual("--force"), exitDone)
-		},
 		"long pause": func(e *environment, _ excess) {
 			e.runBefore(4, usual()...)
 			e.now = now.Add(3 * time.Hour)
@@ -166,6 +158,22 @@ func TestUntrustedLimitsRemoveMostDumpsAfterThreeDays(t *testing.T) {
 			forEachExcess(t, func(e *environment, x excess) {
 				before(e, x)
 				e.wantDelay(usual(), x.store(e)...)
+			})
+		})
+	}
+}
+
+func TestConfirmedLimitsRemoveMostDumpsAtOnce(t *testing.T) {
+	for name, higher := range map[string]func(excess) string{
+		"lowered flag":      func(x excess) string { return x.higher },
+		"removed own limit": func(x excess) string { return policyFile(t, "namespaces: {shop: {"+x.higherInFile+"}}") },
+		"lowered keepLast":  func(excess) string { return "--keep-last=1" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			forEachExcess(t, func(e *environment, x excess) {
+				e.runBefore(3, usual(higher(x))...)
+				e.wantRemoved(usual("--force"), exitDone)
+				e.wantRemoved(usual(), exitDone, x.store(e)...)
 			})
 		})
 	}
@@ -324,13 +332,6 @@ func TestRestoreDoesNotEndTheTrustForOtherDumps(t *testing.T) {
 	e.wantRemoved(usual(), exitDone, append(excesses["count"].store(e), restored)...)
 }
 
-func TestLoweredKeepLastIsNotTrusted(t *testing.T) {
-	e := quietBucket(t)
-	e.runBefore(3, usual("--keep-last=1")...)
-	e.wantRemoved(usual("--force"), exitDone)
-	e.wantDelay(usual(), excesses["age"].store(e)...)
-}
-
 func TestDumpThatKeepLastHasKeptIsReplacedAtOnce(t *testing.T) {
 	e := quietBucket(t)
 	flags := usual("--keep-last=1")
@@ -389,7 +390,7 @@ func TestRecordsThatDumpsHaveKeptExpireWithThem(t *testing.T) {
 }
 
 // Release c900035f saves only appliedAges, so its other limits are unknown.
-func TestOnlyTheAgeIsTrustedAfterARunOfTheRelease(t *testing.T) {
+func TestNoLimitIsTrustedAfterARunThatHasSavedOnlyTheAges(t *testing.T) {
 	e := quietBucket(t)
 	state, err := json.Marshal(map[string]any{"appliedAges": map[string]any{
 		"lastRun": now.Add(-time.Hour),
@@ -399,6 +400,5 @@ func TestOnlyTheAgeIsTrustedAfterARunOfTheRelease(t *testing.T) {
 	}})
 	required.NoError(t, err)
 	e.put(stateKey, string(state), 0)
-	e.wantRemoved(usual(), exitDone, excesses["age"].store(e)...)
 	e.wantDelay(usual(), excesses["count"].store(e)...)
 }
