@@ -43,7 +43,7 @@ func (p pods) ListUpTo(context.Context, storage.Scope, string, int) iter.Seq2[st
 
 func TestListRejectsTooManyEndpoints(t *testing.T) {
 	list := func(n int, limit int64, version string) (runtime.Object, error) {
-		store := generic.NewStore[v1alpha1.CoreDump](pods{n: n}, nil, access.NewChecker(nil, nil), time.Second, time.Now, budget.New(3<<20))
+		store := generic.NewStore[v1alpha1.CoreDump](pods{n: n}, nil, access.NewChecker(nil, nil, nil, nil), time.Second, time.Now, budget.New(3<<20))
 		return NewREST(store).List(t.Context(), &metainternalversion.ListOptions{Limit: limit, ResourceVersion: version})
 	}
 	if _, err := list(100, 0, ""); err != nil {

@@ -92,7 +92,7 @@ func newZeros(cores zeros) server {
 		Access: access.NewChecker(nil, authorizer.AuthorizerFunc(func(context.Context,
 			authorizer.Attributes) (authorizer.Decision, string, error) {
 			return authorizer.DecisionAllow, "", nil
-		})),
+		}), nil, nil),
 	})}
 }
 

@@ -183,11 +183,10 @@ func newBucket() (*bucket, *Hub[v1alpha1.CoreDump]) {
 	b := &bucket{records: map[string]time.Time{}, uid: "shop-1"}
 	return b, NewHub(Config[v1alpha1.CoreDump]{
 		Source: b, InView: b.inView, Index: &noIndex{}, Interval: interval,
-		NamespaceUID: func(context.Context, string) (string, error) {
+		TenantView: func(context.Context, string) (access.WatchView, error) {
 			b.mu.Lock()
 			defer b.mu.Unlock()
-			return b.uid,
-				nil
+			return access.WatchView{NamespaceUID: b.uid}, nil
 		},
 		Unreadable: func(context.Context, string, error) {},
 	})

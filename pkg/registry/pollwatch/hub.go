@@ -55,9 +55,8 @@ type Config[T any] struct {
 	// Interval is the interval of the Index, which determines the time between two polls. That time
 	// is longer if polls fail, and if they are slow: polls take at most a tenth of the time.
 	Interval time.Duration
-	// NamespaceUID returns the UID of the current namespace with the name, or "" if it does not
-	// exist. It must not use a cache.
-	NamespaceUID func(ctx context.Context, namespace string) (string, error)
+	// TenantView returns the current view of a namespace's users. It must not cache the UID.
+	TenantView func(ctx context.Context, namespace string) (access.WatchView, error)
 	// Unreadable is called with the key of each record that cannot be parsed.
 	Unreadable func(ctx context.Context, record string, err error)
 	// Memory is the budget of the server, or nil.

@@ -137,21 +137,18 @@ func (p *poller[T]) apply(ctx context.Context, source Source[T], d difference, b
 	return nil
 }
 
-// checkNamespace ends all watches if the namespace of the view was deleted.
+// checkNamespace ends all watches if the namespace of the view was deleted or restored.
 func (p *poller[T]) checkNamespace(ctx context.Context) error {
 	if p.key.view.All {
 		return nil
 	}
-	uid, err := p.config.NamespaceUID(ctx, p.key.scope.Namespace)
-	if err != nil {
+	view, err := p.config.TenantView(ctx, p.key.scope.Namespace)
+	if err != nil || view == p.key.view {
 		return err
-	}
-	if uid == p.key.view.NamespaceUID {
-		return nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.namespaceDeleted = true
-	p.expire(errNamespaceDeleted.Error())
-	return errNamespaceDeleted
+	p.namespaceChanged = true
+	p.expire(errNamespaceChanged.Error())
+	return errNamespaceChanged
 }

@@ -27,8 +27,9 @@ const (
 	jitter = 0.2
 )
 
-// errNamespaceDeleted is returned if the namespace was deleted, even if it was created again.
-var errNamespaceDeleted = errors.New("the namespace was deleted")
+// errNamespaceChanged is returned if the namespace was deleted, even if it was created again, or if
+// it has inherited data.
+var errNamespaceChanged = errors.New("the namespace was deleted or restored")
 
 // poller polls the bucket for all watches of the same scope and view.
 type poller[T any] struct {
@@ -60,7 +61,7 @@ type poller[T any] struct {
 
 	mu               sync.Mutex
 	polled           bool  // the first poll has succeeded
-	namespaceDeleted bool  // see errNamespaceDeleted
+	namespaceChanged bool  // see errNamespaceChanged
 	failed           error // see fail
 	watchers         map[*watcher[T]]struct{}
 	stop             context.CancelFunc // of the loop, while it runs
@@ -87,8 +88,8 @@ func (p *poller[T]) free() {
 func (p *poller[T]) endError() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.namespaceDeleted {
-		return errExpired(errNamespaceDeleted.Error())
+	if p.namespaceChanged {
+		return errExpired(errNamespaceChanged.Error())
 	}
 	return p.failed
 }
@@ -97,7 +98,7 @@ func (p *poller[T]) endError() error {
 func (p *poller[T]) resumable() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.polled && !p.namespaceDeleted && p.failed == nil
+	return p.polled && !p.namespaceChanged && p.failed == nil
 }
 
 // leave removes a watcher. The loop ends with the last one.
