@@ -31,6 +31,8 @@ type Crashes struct {
 	logs []CrashRecord
 	// hasLogs is true if scanOwners has found the directory of the logs.
 	hasLogs bool
+	// hasModules is true if modules have the UID. They need its history to tell their cluster.
+	hasModules bool
 	// small is the result of Sweep.isSmall.
 	small bool
 	// History contains the objects with the history of the namespace, the current one last.

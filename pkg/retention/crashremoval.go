@@ -97,18 +97,18 @@ func (e *executor) keepUncounted(ctx context.Context, a *CrashAction) error {
 	return err
 }
 
-// removeHistory removes the history of a deleted namespace.
-func (e *executor) removeHistory(ctx context.Context, c *Crashes) error {
+// removeHistory removes the history of an action.
+func (e *executor) removeHistory(ctx context.Context, a CrashAction) error {
 	var keys []string
-	for _, obj := range c.History {
+	for _, obj := range a.History {
 		keys = append(keys, obj.Key)
 	}
 	failed, err := e.bucket.Delete(ctx, keys...)
 	if err != nil {
 		e.result.FailedCrashes.add(0)
 	} else {
-		klog.FromContext(ctx).Info("[coredump] Removed the history of crashes of a deleted namespace", "key", keys[len(keys)-1],
-			"rule", RuleGoneNamespace, "reason", e.policy.Reason(RuleGoneNamespace, Key{}))
+		klog.FromContext(ctx).Info("[coredump] Removed a history of crashes from the bucket", "key", keys[len(keys)-1],
+			"rule", a.Rule, "reason", e.policy.Reason(a.Rule, Key{}))
 	}
 	return e.handle(ctx, err, len(failed))
 }

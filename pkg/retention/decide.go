@@ -11,7 +11,8 @@ import (
 
 // Mode says how a run treats the limits of earlier runs.
 type Mode struct {
-	// Force confirms lowered limits. In a run without a cluster, it also ends those of clusters.
+	// Force confirms lowered limits, and the end of holds. In a run without a cluster, it also ends
+	// the limits of clusters.
 	Force bool
 	// NoWait lets lowered limits apply at once.
 	NoWait bool
@@ -28,6 +29,7 @@ type Decision struct {
 	// Lowered contains the configured limits that wait, and Overruled those that are higher in
 	// another running cluster. Both omit the namespaces of tenants that have left.
 	Lowered, Overruled []Difference
+	Holds              HoldProblems
 }
 
 // Difference describes the configured limits of a namespace, or of DefaultLimits, that do not
@@ -43,9 +45,17 @@ type Difference struct {
 	LastRun    time.Time
 }
 
-// Decide applies the rule that a limit still applies if any gc has used it within RemovalDelay. It
-// updates s for later runs, unless the time is unknown; the caller saves it. inv must be the result
-// of Scan. cluster is nil if it is unknown. Otherwise, call its ReadOrigins first.
+// IsConfigured reports whether the configured limits and holds apply, and no others that matter.
+func (d *Decision) IsConfigured() bool {
+	return len(d.Lowered)+len(d.Overruled) == 0 && !d.Holds.Exist()
+}
+
+// Decide returns the limits and holds of a run. A limit still applies if any gc has used it within
+// RemovalDelay, and a hold until its end is confirmed.
+//
+// Decide writes the changes of holds to the bucket, except in a dry run. It updates s for later
+// runs, unless the time is unknown; the caller saves it. inv must be the result of Scan. cluster is
+// nil if it is unknown. Otherwise, call its ReadOrigins first.
 func (s *State) Decide(
 	ctx context.Context, configured Policy, inv *Inventory, cluster *Cluster, mode Mode, now time.Time,
 ) (*Decision, error) {
@@ -57,6 +67,10 @@ func (s *State) Decide(
 	for _, c := range running {
 		d.OtherClusters = append(d.OtherClusters, c.uid)
 	}
+	var held map[string]bool
+	held, d.Holds = s.updateHolds(ctx, configured.Holds, inv, cluster, mode, d.OtherClusters)
+	configured = configured.withHolds(held)
+
 	confirmed := mode.Force && !mode.DryRun
 	var earlier lowered
 	if !confirmed && !mode.NoWait {

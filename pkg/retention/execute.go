@@ -83,8 +83,8 @@ func (r *Result) Execute(ctx context.Context, b storage.Bucket, p *Plan) error {
 	if err := removeEach(ctx, p.Crashes.Actions, e.removeCrashes); err != nil {
 		return err
 	}
-	for _, c := range p.Crashes.Histories {
-		if err := e.removeHistory(ctx, c); err != nil {
+	for _, a := range p.Crashes.Histories {
+		if err := e.removeHistory(ctx, a); err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,7 @@ func gc(t *testing.T, b storage.Bucket, p Policy, cluster *Cluster, at time.Time
 		if err := cluster.ReadOrigins(t.Context(), b, inv); err != nil {
 			t.Fatal(err)
 		}
-		cluster.UpdateMissing(inv, cluster.Missing, at)
+		cluster.UpdateMissing(Policy{GoneNamespaceGrace: time.Hour}, inv, cluster.Missing, at)
 	}
 	// A dry run leaves the histories unchanged. The plans are executed nevertheless.
 	return (&Sweep{Bucket: b, Cluster: cluster, Policy: p, DryRun: true}).execute(t.Context(), inv, at)

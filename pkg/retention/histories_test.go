@@ -33,7 +33,7 @@ func collect(ctx context.Context, b storage.Bucket, p Policy, cluster *Cluster) 
 	if err := cluster.ReadOrigins(ctx, b, inv); err != nil {
 		return Result{}, err
 	}
-	cluster.UpdateMissing(inv, cluster.Missing, time.Now())
+	cluster.UpdateMissing(Policy{GoneNamespaceGrace: time.Hour}, inv, cluster.Missing, time.Now())
 	s := &Sweep{Bucket: b, Cluster: cluster, Policy: p, Limits: history.Limits{Now: time.Now(), MaxAge: p.MaxCrashAge}}
 	return s.execute(ctx, inv, time.Now())
 }

@@ -59,7 +59,7 @@ func random(r *rand.Rand) (*Inventory, *Cluster) {
 			inv.Uploads = append(inv.Uploads, storage.Upload{Key: d.Dir + d.ID + suffixes[file], ID: fmt.Sprint(i), Initiated: d.Stored})
 		}
 	}
-	cluster.UpdateMissing(inv, nil, now)
+	cluster.UpdateMissing(Policy{GoneNamespaceGrace: time.Hour}, inv, nil, now)
 	for key := range cluster.Missing {
 		cluster.Missing[key] = now.Add(-time.Duration(r.IntN(40)) * day)
 	}

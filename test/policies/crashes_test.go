@@ -173,7 +173,7 @@ func (s *store) collect(t *testing.T, p retention.Policy, removed int) {
 	if err := cluster.ReadOrigins(t.Context(), b, inv); err != nil {
 		t.Fatalf("gc: %v", err)
 	}
-	cluster.UpdateMissing(inv, nil, time.Now())
+	cluster.UpdateMissing(retention.Policy{GoneNamespaceGrace: time.Hour}, inv, nil, time.Now())
 	sweep := retention.Sweep{Bucket: b, Cluster: cluster, Policy: p}
 	sweep.Begin(t.Context(), inv, p.Plan(inv, cluster, time.Now().Add(100*time.Hour)))
 	_, plan, err := sweep.Run(t.Context())

@@ -30,13 +30,14 @@ func (s *store) deniesOthers(t *testing.T) {
 	const crash, unidentifiedCrash = prefix + "_crashes/shop/1/20261101t000000z-0123456789.01234567.json",
 		prefix + "_unknown/_crashes/node-1/20261101t000000z-0123456789.json"
 	log := prefix + storage.CrashKey{Namespace: "shop", Owner: "1", ID: "20261101t000000z-0123456789", PodHash: "01234567"}.Log()
+	const hold, grant = prefix + "_gc/holds/shop/here.json", prefix + "_gc/restored/shop/2/here/1.json"
 	const module = prefix + "_modules/shop/1/00ff.zst"
 	const foreign = "cluster/west/shop/web-0/app/20261101t000000z-0123456789.json"
 	restore := func() (upload string) { // what an allowed operation has changed
 		for _, key := range []string{body, record, foreign, archive, module, log, crash, unidentifiedCrash, unidentified + ".json",
-			unidentified + ".core.zst"} {
+			unidentified + ".core.zst", hold, grant} {
 			uploader := s.client(nodehandler, s.secret(nodehandler)) // Ceph grants rights to the uploader
-			if key == foreign {
+			if key == foreign || key == hold || key == grant {
 				uploader = root
 			}
 			if _, err := uploader.PutObject(ctx, &s3.PutObjectInput{Bucket: aws.String(bucket), Key: aws.String(key), Body: strings.NewReader("{}")}); err != nil {
@@ -101,6 +102,11 @@ func (s *store) deniesOthers(t *testing.T) {
 		{"write a core", put(body), []string{nodehandler}},
 		{"write a record", put(record), []string{nodehandler}},
 		{"write the state of gc", put(prefix + "_gc/here.json"), []string{gc}},
+		{"write a hold", put(hold), []string{gc}},
+		{"delete a hold", remove(hold), []string{gc}},
+		{"write a restore", put(grant), []string{gc}},
+		{"delete a restore", remove(grant), []string{gc}},
+		{"list the restores", list(prefix + "_gc/restored/"), []string{apiserver, gc}},
 		{"write outside of the prefix", put(foreign), nil},
 		{"delete a core", remove(body), []string{gc}},
 		{"delete a record", remove(record), []string{gc}},

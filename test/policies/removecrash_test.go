@@ -27,7 +27,7 @@ import (
 	"example.io/coredump/test/required"
 )
 
-func TestGCRemovesANamedCrashFromEachKindOfStore(t *testing.T) {
+func TestGCRemovesANamedCrashAndANamespaceFromEachKindOfStore(t *testing.T) {
 	for server, start := range servers {
 		t.Run(server, func(t *testing.T) {
 			s := start(t, "cluster/east/")
@@ -73,6 +73,7 @@ func openAzure(t *testing.T) (storage.Bucket, error) {
 }
 
 // checkRemoval stores two exits and a crash with a dump, and lets gc remove all but the first.
+// It then lets gc erase that one and a further crash by their namespaces.
 func checkRemoval(t *testing.T, node, b storage.Bucket) {
 	t.Helper()
 	keys := func() (keys []string) {
@@ -98,6 +99,15 @@ func checkRemoval(t *testing.T, node, b storage.Bucket) {
 	}
 	if got := keys(); !slices.Equal(got, want) {
 		t.Errorf("the objects %q remain, want those of the other crash: %q", got, want)
+	}
+	putCrashWithDump(t, node)
+	var out bytes.Buffer
+	a := &app.App{Out: &out, Err: &out, OpenBucket: func(context.Context, string) (storage.Bucket, error) { return b, nil }}
+	uid := storagetest.Record(storage.Key{}, 0).Spec.NamespaceUID
+	for _, want := range []int{0, 1} { // then they have no data
+		if code := a.Run(t.Context(), []string{"--remove-namespace=shop/1,shop/" + uid}); code != want || len(keys()) > 0 {
+			t.Errorf("gc exits with %d and leaves %q, want %d and nothing:\n%s", code, keys(), want, &out)
+		}
 	}
 }
 

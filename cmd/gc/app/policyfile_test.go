@@ -98,7 +98,7 @@ func TestPolicyFileAcceptsFormsOfYAML(t *testing.T) {
 		"namespaces: {a: {maxAge: 0, maxBytes: 010000000}}":                                                                 {"a": {KeepLast: 3, MaxBytes: 10_000_000}},
 	} {
 		var p problems
-		if got := p.parseNamespaceLimits("", []byte(content), retention.Limits{MaxAge: day, KeepLast: 3}); len(p.errors) > 0 || !maps.Equal(got, want) {
+		if got := p.parseNamespaceLimits("", []byte(content), retention.Limits{MaxAge: day, KeepLast: 3}).limits; len(p.errors) > 0 || !maps.Equal(got, want) {
 			t.Errorf("%s: got %v, %v; want %v", content, got, p, want)
 		}
 	}
@@ -112,7 +112,7 @@ func FuzzPolicyFile(f *testing.F) {
 	f.Add([]byte("namespaces: {a: &a {keepLast: 1}, b: {<<: *a}, ? no : *a}"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var p problems
-		for ns, l := range p.parseNamespaceLimits("", data, retention.Limits{}) {
+		for ns, l := range p.parseNamespaceLimits("", data, retention.Limits{}).limits {
 			if !storage.ValidNamespace(ns) && ns != storage.UnknownNamespace {
 				t.Errorf("namespace %q", ns)
 			}
