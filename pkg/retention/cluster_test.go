@@ -17,7 +17,7 @@ func TestUpdateMissingKeepsPastTimes(t *testing.T) {
 	here := &Origin{NamespaceUID: "1", ClusterUID: "here"}
 	inv := &Inventory{Dumps: []*Dump{dump("a/p/c/1", day, 1, here), dump("b/p/c/2", day, 1, here), dump("c/p/c/3", day, 1, here), dump("d/p/c/4", day, 1, here)}}
 	c := &Cluster{UID: "here", Namespaces: map[string]Namespace{"d": {UID: "1"}}}
-	c.UpdateMissing(inv, map[string]time.Time{"a/1": now.Add(-day), "b/1": now.Add(365 * day), "c/1": time.Unix(0, 0), "d/1": now.Add(-day)}, now)
+	c.UpdateMissing(Policy{GoneNamespaceGrace: time.Hour}, inv, map[string]time.Time{"a/1": now.Add(-day), "b/1": now.Add(365 * day), "c/1": time.Unix(0, 0), "d/1": now.Add(-day)}, now)
 	if want := map[string]time.Time{"a/1": now.Add(-day), "b/1": now, "c/1": now}; !maps.Equal(c.Missing, want) {
 		t.Errorf("missing: %v, want %v", c.Missing, want)
 	}
@@ -52,6 +52,16 @@ func TestNamespaceWithoutUIDIsNotRecreated(t *testing.T) {
 	}
 }
 
+// weekOnly returns limits with which the data of a name stays for a week after the deletion of its
+// namespace, even if the name exists again. KeepLast exempts the dumps from that age itself.
+func weekOnly(names ...string) map[string]Limits {
+	limits := map[string]Limits{}
+	for _, name := range names {
+		limits[name] = Limits{MaxAge: 7 * day, KeepLast: 100, MinRetention: day}
+	}
+	return limits
+}
+
 func TestDumpsOfDeletedAndRecreatedNamespacesAreRemoved(t *testing.T) {
 	b := newBucket(t)
 	east := Origin{NamespaceUID: "old", ClusterUID: "east"}
@@ -63,8 +73,8 @@ func TestDumpsOfDeletedAndRecreatedNamespacesAreRemoved(t *testing.T) {
 	broken := b.commit("gone", "6", 30*day, east)
 	b.put(broken.Record(), "no record", 30*day)
 	b.module("gone", "old", "00ff", 30*day)
-	b.module("again", "old", "00ff", 30*day)
-	want := slices.Concat(b.module("gone", "other", "00ff", 30*day), b.module("again", "cur", "00ff", 8*day), b.module("recently", "old", "00ff", 30*day))
+	b.module("again", "old", "00ff", 11*day)
+	want := slices.Concat(b.module("gone", "other", "00ff", 30*day), b.module("again", "cur", "00ff", 8*day), b.module("recently", "old", "00ff", 11*day))
 	cluster := &Cluster{
 		UID: "east",
 		Namespaces: map[string]Namespace{
@@ -73,7 +83,7 @@ func TestDumpsOfDeletedAndRecreatedNamespacesAreRemoved(t *testing.T) {
 		},
 		Missing: map[string]time.Time{"gone/old": now.Add(-8 * day), "again/old": now.Add(-8 * day)},
 	}
-	if _, err := gc(t, b, Policy{GoneNamespaceGrace: 7 * day}, cluster, now); err != nil {
+	if _, err := gc(t, b, Policy{GoneNamespaceGrace: 7 * day, Namespaces: weekOnly("again", "recently")}, cluster, now); err != nil {
 		t.Fatal(err)
 	}
 	for _, k := range []storage.Key{west, cur, late, broken} {

@@ -259,7 +259,7 @@ func TestPlanForDeletedNamespaces(t *testing.T) {
 		UID: "east", Namespaces: map[string]Namespace{"a": {UID: "cur", Created: now.Add(-10 * day)}},
 		Missing: map[string]time.Time{"a/old": now.Add(-8 * day), "b/": now.Add(-8 * day), "b/old": now.Add(-6 * day), "c/old": now.Add(-8 * day)},
 	}
-	gone := Policy{GoneNamespaceGrace: 7 * day, MinRetention: day}
+	gone := Policy{GoneNamespaceGrace: 7 * day, MinRetention: day, Namespaces: weekOnly("a")}
 	for _, tc := range []planTest{
 		{name: "the namespace of unidentified dumps is never missing",
 			policy: gone,

@@ -4,7 +4,6 @@
 package app
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -65,37 +64,24 @@ func TestNamespaceGraceStartsWhenFirstMissed(t *testing.T) {
 }
 
 func TestLogAnnouncesTheRemovalOfDeletedAndReplacedNamespaces(t *testing.T) {
-	const message = "Found data of a deleted or replaced namespace"
-	e := newEnvironment(t, "a", "restored")
-	e.dump("a/current/main", 2*day, 10)
-	e.dump("gone/deleted/main", 2*day, 10)
-	record := e.dump("restored/replaced/main", 400*day, 10).Record()
-	e.put(record, strings.Replace(e.files()[record], `"spec": {`, `"spec": {"namespaceUID": "earlier", `, 1), 400*day)
-	e.cluster = "another"
-	e.dump("elsewhere/foreign/main", 2*day, 10)
+	l := newLife(t).crashed("gone/1").crashed("shop/2").delete("gone").create("shop/3")
+	start := l.now
 	for _, run := range []struct {
-		flag        string
-		at, removal time.Duration
+		flag       string
+		at, begins time.Duration
 	}{
-		{"--dry-run", 0, 7 * day}, // does not begin the grace period
-		{"--dry-run=false", day, 8 * day},
-		{"--dry-run", 2 * day, 8 * day},
-		{"--dry-run=false", 8 * day, 8 * day},
+		{"--dry-run", 0, 0}, // does not begin the grace period
+		{"--dry-run=false", day, day},
+		{"--dry-run", 2 * day, day},
+		{"--dry-run=false", 8 * day, day},
 	} {
-		e.now = now.Add(run.at)
-		e.want(e.run("--gone-namespace-grace=7d", run.flag), exitDone, "current", "deleted", "foreign", "replaced")
-		date := ` earliestRemoval="` + now.Add(run.removal).UTC().Format(time.RFC3339)
-		e.contains(e.log, `namespace="gone" uid="" replaced=false`+date)
-		e.contains(e.log, `namespace="restored" uid="earlier" replaced=true`+date)
-		if n := strings.Count(e.log, message); n != 2 {
-			t.Errorf("gc announces %d removals, want only those of gone and restored:\n%s", n, e.log)
+		l.now = start.Add(run.at)
+		date := func(grace time.Duration) string {
+			return ` earliestRemoval="` + start.Add(run.begins+grace).UTC().Format(time.RFC3339)
 		}
+		l.gc(0, "", run.flag).kept("gone/1", "shop/2").logs("nameExists=false deleted=true"+date(7*day), "nameExists=true deleted=true"+date(30*day))
 	}
-	e.now = e.now.Add(time.Second)
-	e.want(e.run("--gone-namespace-grace=7d"), exitDone, "current", "foreign")
-	if e.run("--gone-namespace-grace=7d"); strings.Contains(e.log, message) {
-		t.Errorf("gc announces a removal, want none after the data is removed:\n%s", e.log)
-	}
+	l.gc(0, "").gc(0, "").removed("gone/1").gc(0, "").hidden("shop/2 blue true true")
 }
 
 func TestNamespaceRuleIsSkippedIfStateCannotBeSaved(t *testing.T) {
