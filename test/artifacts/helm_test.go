@@ -160,7 +160,6 @@ func TestChartRejectsInvalidValues(t *testing.T) {
 		"gc.hostNetwork=true":                 "at '/gc/hostNetwork'",
 		"enabled=false":                       "at '/enabled'",
 		"nodehandler.extraArgs={/dumps}":      "at '/nodehandler/extraArgs/0'",
-		"retention.maxAge=30":                 "at '/retention/maxAge'",
 		"retention.namespaces.shop.max=1":     "'max' not allowed",
 		"gc.extraArg={--dry-run}":             "'extraArg' not allowed",
 		"networkPolicy.egressPorts={s3}":      "at '/networkPolicy/egressPorts/0'",

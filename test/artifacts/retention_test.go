@@ -75,10 +75,10 @@ func TestRetentionOfNumberAppliesWithWarning(t *testing.T) {
 func TestChartRejectsRetentionThatGCRejects(t *testing.T) {
 	long := strings.Repeat("a", 64)
 	all := gcPolicy(t, `{Payments: {}, a_b: {}, `+long+`: {}, a: {maxAge: }, b: {maxAge: ""},
-    e: {maxAge: 90}, h: {maxBytes: 010000000}}
+    e: {maxAge: true}, f: {hold: "true"}, h: {maxBytes: 010000000}}
   maxAge: null`)
 	for _, want := range []string{"'Payments'", "'a_b'", "'" + long + "'", "/a/maxAge'", "/b/maxAge'",
-		"/e/maxAge'", "/h/maxBytes'", "missing property 'maxAge'"} {
+		"/e/maxAge'", "/f/hold'", "/h/maxBytes'", "missing property 'maxAge'"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("no %q in\n%s", want, all)
 		}

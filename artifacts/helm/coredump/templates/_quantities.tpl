@@ -38,7 +38,9 @@ their types, because its errors cannot give an example.
 
 {{/* The syntax is that of pkg/util/duration. */}}
 {{- define "coredump.durationProblem" -}}
-{{- if not (regexMatch "^([+]?0|[+]?(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|[mh]))+|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|[mhdwy]))+)$" .) -}}
+{{- if regexMatch "^[1-9][0-9]*$" . -}}
+must have a unit, such as {{ . }}d for days
+{{- else if not (regexMatch "^([+]?0|[+]?(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|[mh]))+|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|[mhdwy]))+)$" .) -}}
 must be a duration such as 30d, 12h or 1d12h
 {{- else }}
 {{- $units := dict "ns" 1e-9 "us" 1e-6 "µs" 1e-6 "μs" 1e-6 "ms" 1e-3 "s" 1 "m" 60 "h" 3600 "d" 86400 "w" 604800 "y" 31536000 }}
