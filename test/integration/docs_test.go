@@ -17,7 +17,7 @@ import (
 )
 
 // documents are the documents with tested shell blocks, in the order of the tests.
-var documents = []string{"README.md", "docs/getting-started.md", "docs/api.md", "docs/plugin.md", "docs/groups.md", "docs/install/stores.md", "docs/install.md", "docs/install/kustomize.md", "docs/nodes.md", "docs/operations.md", "docs/settings.md", "docs/troubleshooting.md", "docs/migrate.md"}
+var documents = []string{"README.md", "docs/getting-started.md", "docs/api.md", "docs/plugin.md", "docs/groups.md", "docs/install/stores.md", "docs/install.md", "docs/install/kustomize.md", "docs/nodes.md", "docs/operations.md", "docs/retention.md", "docs/settings.md", "docs/troubleshooting.md", "docs/migrate.md"}
 
 // block is a shell block. The comment before it contains the user who runs it.
 type block struct{ as, commands string }
