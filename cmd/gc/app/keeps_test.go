@@ -165,14 +165,11 @@ func TestTotalLimitKeepsFreshCores(t *testing.T) {
 			s.series("week", 40, 200, 60, 30, teams)
 			s.series("large", 2, 4096, 2, 1, database)
 		}},
-		{name: "a core of 7 GiB, its programs and earlier cores", kept: kept{"earlier": 2, "programs": 3, "large": 1}, steps: func(s *story) {
+		{name: "a core of 7 GiB, its programs and earlier cores", kept: kept{"earlier": 2, "program": 3, "large": 1}, steps: func(s *story) {
 			s.series("week", 40, 220, 150, 60, teams)
 			s.series("earlier", 2, 200, 9, 8, inShop)
-			for i := range 3 {
-				file, info := storage.Module{Namespace: "shop", NamespaceUID: "shop", BuildID: fmt.Sprintf("%040x", i)}.Keys()
-				s.put(file, strings.Repeat("x", 50<<10), 70*time.Minute)
-				s.put(info, "{}", 70*time.Minute)
-				s.bodies["programs"] = append(s.bodies["programs"], file)
+			for range 3 {
+				s.module("program", "shop", 50, 7.0/6)
 			}
 			s.one("large", 7168, 1, database)
 		}},
