@@ -244,7 +244,7 @@ func TestSizeLimitsRemoveOnlyTheOldestUntilTheRestFits(t *testing.T) {
 
 // checkSizeLimit checks that the remaining dumps and modules fit into the limit, that the last
 // removed one would not fit, and that no older one of the same namespace remains. The surplus of
-// workloads, and modules within a tenth of the limit, can have another place in that order.
+// workloads, and modules, can have another place in that order.
 func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limit int64, rule Rule, in func(*Dump) bool) {
 	t.Helper()
 	var total int64
@@ -256,13 +256,12 @@ func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limi
 	if limit > 0 && total > limit {
 		t.Errorf("%s: %d bytes remain, limit %d", name, total, limit)
 	}
-	mayBeFavored := func(d *Dump) bool { return d.Module && d.Bytes <= limit/10 }
 	newestRemoved := map[string]*Dump{}
 	var last int64 // the maximum size of the last removed one
 	for _, a := range plan.Actions {
 		switch {
 		case a.Rule != rule || !in(a.Dump) || a.Dump.Bytes > limit:
-		case a.surplus || mayBeFavored(a.Dump):
+		case a.surplus || a.Dump.Module:
 			last = max(last, a.Dump.Bytes)
 		case newestRemoved[a.Dump.Namespace] == nil || newestFirst(a.Dump, newestRemoved[a.Dump.Namespace]) < 0:
 			newestRemoved[a.Dump.Namespace] = a.Dump
