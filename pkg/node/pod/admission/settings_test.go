@@ -146,6 +146,7 @@ func printable(s string) bool {
 
 func FuzzSettings(f *testing.F) {
 	f.Add("enabled", "1Gi", "3", "disabled", "2Gi", "x")
+	f.Add("x", "1 kb", "x", "on", "2 kb", "x")
 	f.Add("on", "20 kb", "1", "off", "0.0 MiB", "")
 	f.Add("", "\x00", "-1", "Enabled", "1e999999999", "99999999999999999999")
 	f.Fuzz(func(t *testing.T, a, b, c, d, e, g string) {
@@ -154,8 +155,8 @@ func FuzzSettings(f *testing.F) {
 			Annotations:     map[string]string{KeyCapture: d, KeyMaxSize: e, KeyMaxPerHour: g},
 		})
 		if s.maxSize < 1 || s.maxSize > config.MaxSize || s.maxPerHour < 1 || s.maxPerHour > config.MaxPerHour ||
-			len(s.invalid) > 6 {
-			t.Fatalf("settings = %+v, want positive limits within those of the node, and at most 6 invalid settings", s)
+			len(s.invalid) > 7 {
+			t.Fatalf("settings = %+v, want positive limits within those of the node, and at most 7 invalid settings", s)
 		}
 		for _, p := range s.invalid {
 			if !printable(p.Problem) || len(p.Problem) > 512 {
