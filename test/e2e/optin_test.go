@@ -19,7 +19,7 @@ import (
 
 func TestFlagsDecideWhichPodsAreCaptured(t *testing.T) {
 	f := &shared
-	m := pipe.with("--capture-default=disabled", "--namespace-overrides-pod")
+	m := pipe.with("--capture-default=disabled")
 	f.deploy(t, m)
 	before := f.metrics(t)
 	cases := []struct {
@@ -30,7 +30,8 @@ func TestFlagsDecideWhichPodsAreCaptured(t *testing.T) {
 		{captured: false},
 		{annotation: admission.Enabled, captured: true},
 		{label: admission.Disabled, annotation: admission.Enabled, captured: false},
-		{label: admission.Enabled, annotation: admission.Disabled, captured: true},
+		{label: admission.Enabled, annotation: admission.Disabled, captured: false},
+		{label: admission.Enabled, captured: true},
 	}
 	for i, c := range cases {
 		ns := f.namespace(t, "label-"+cmp.Or(c.label, "none")+"-pod-"+cmp.Or(c.annotation, "none"))
@@ -48,7 +49,7 @@ func TestFlagsDecideWhichPodsAreCaptured(t *testing.T) {
 			f.awaitDump(t, m, f.cluster.Admin, c.pod)
 		}
 	}
-	f.awaitCount(t, before, `coredump_nodehandler_captures_total{mode="pipe",result="suppressed"}`, 2)
+	f.awaitCount(t, before, `coredump_nodehandler_captures_total{mode="pipe",result="suppressed"}`, 3)
 	for _, c := range cases {
 		crashes, err := f.crashes(t.Context(), f.cluster.Admin, c.pod.Namespace, c.pod.Name)
 		if err != nil || len(crashes) > 0 != c.captured {

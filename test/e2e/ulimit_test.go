@@ -112,13 +112,14 @@ func testOptOutInTheDumpDirectory(t *testing.T) {
 	f.admin(t, "label", "namespace", bank, admission.KeyCapture+"=disabled")
 	pods := map[string]*corev1.Pod{}
 	for _, ns := range []string{bank, shop} {
-		pod, sleep := f.startWallet(t, file, ns, "ulimit -c unlimited", nil)
+		pod, sleep := f.startWallet(t, file, ns, "ulimit -c unlimited", map[string]string{admission.KeyCapture: admission.Enabled})
 		pods[ns] = pod
 		crashOnNode(t, sleep)
 	}
 	user := f.user(t, shop)
 	f.download(t, user, f.awaitDumps(t, user, pods[shop], 1)[0])
 	f.awaitHandlerLog(t, fmt.Sprintf(`Removed dump without an upload" reason="the pod or its namespace opted out of core dumps" namespace=%q`, bank))
+	f.awaitAdviceForIgnoredPod(t, bank)
 	tenant{bank, pods[bank], pods[bank]}.checkNothingStored(t)
 	if left, _ := filepath.Glob(filepath.Join(watched, bank, "*/*/*")); len(left) > 0 || f.storeHasKey(t, bank) || !f.storeHasKey(t, shop) {
 		t.Errorf("the node has the files %q, want none, and only the neighbor's secret in the store", left)

@@ -14,18 +14,18 @@ import (
 	"example.io/coredump/pkg/corefile/corefiletest"
 )
 
-// serveOptOuts serves the namespaces shop, bank, which has opted out, and typo. The pod shop/keys
-// has opted out too, and bank/opts-in has opted in again.
+// serveOptOuts serves the namespace shop, and bank, lab and typo, which have opted out. The pod
+// shop/keys has opted out too. bank/ignored and lab/opts-in have opted in, but only lab allows that.
 func serveOptOuts(t *testing.T) (kubeconfig string) {
 	t.Helper()
 	setting := func(value string) string { return fmt.Sprintf(`{"coredump.example.io/capture": %q}`, value) }
 	objects := map[string]string{}
-	for name, labels := range map[string]string{"shop": "{}", "bank": setting("disabled"), "typo": setting("disabeld")} {
+	for name, labels := range map[string]string{"shop": "{}", "bank": setting("disabled"), "lab": setting("annotated-pods"), "typo": setting("opt-in")} {
 		objects["/api/v1/namespaces/"+name] = fmt.Sprintf(
 			`{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": %[1]q, "uid": %[1]q, "labels": %s}}`, name, labels)
 	}
 	var pods []string
-	for path, annotations := range map[string]string{"shop/keys": setting("No"), "bank/opts-in": setting("enabled")} {
+	for path, annotations := range map[string]string{"shop/keys": setting("No"), "bank/ignored": setting("enabled"), "lab/opts-in": setting("enabled")} {
 		namespace, name, _ := strings.Cut(path, "/")
 		pod := fmt.Sprintf(`{"apiVersion": "v1", "kind": "Pod", "spec": {"nodeName": "n1"},
 			"metadata": {"namespace": %q, "name": %[2]q, "uid": %[2]q, "annotations": %s}}`, namespace, name, annotations)
@@ -40,15 +40,14 @@ func serveOptOuts(t *testing.T) (kubeconfig string) {
 func TestFilesOfOptedOutPodsAreRemoved(t *testing.T) {
 	t.Parallel()
 	core := corefiletest.Core(5000, 1)
-	for flag, want := range map[string][]string{
-		"--capture-default=disabled": {"cart 5000", "gone 5000", "opts-in 5000"},
-		"--namespace-overrides-pod":  {"cart 5000", "gone 5000"},
-	} {
+	want := []string{"cart 5000", "gone 5000", "opts-in 5000"}
+	for _, flag := range []string{"--capture-default=enabled", "--capture-default=disabled"} {
 		t.Run(flag, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			files := map[string][]byte{
-				"shop/cart/app/core.1": core, "gone/gone/app/core.1": core, "bank/opts-in/app/core.1": core,
+				"shop/cart/app/core.1": core, "gone/gone/app/core.1": core, "lab/opts-in/app/core.1": core,
+				"bank/ignored/app/core.1": core, "lab/other/app/core.1": core,
 				"shop/keys/app/core.1": core, "bank/ledger/app/core.1": core, "typo/web/app/core.1": core,
 				"bank/jvm/app/java.hprof": []byte("JAVA PROFILE 1.0.2\x00\x00\x00\x00\x08" + strings.Repeat("\x00", 100)),
 				"bank/ledger/app/notes":   []byte("not a dump"),
@@ -67,9 +66,10 @@ func TestFilesOfOptedOutPodsAreRemoved(t *testing.T) {
 			if got := uploaded(t, store); !slices.Equal(got, want) {
 				t.Errorf("the store has %q, want %q", got, want)
 			}
-			h.eventually(t, "each removal is logged, and so is the invalid value", func() bool {
+			h.eventually(t, "each removal is logged, and so are the invalid value and the ignored one", func() bool {
 				removals := strings.Count(h.output(), "Removed dump without an upload")
-				return removals == len(files)-1-len(want) && strings.Contains(h.output(), "disabeld")
+				return removals == len(files)-1-len(want) && strings.Count(h.output(), "Found invalid label or annotation") == 2 &&
+					strings.Contains(h.output(), "disabled or annotated-pods") && strings.Contains(h.output(), "capture=annotated-pods")
 			})
 		})
 	}

@@ -137,13 +137,26 @@ func TestMemorySamplesAndUncheckedCoreOfReleaseAreUploaded(t *testing.T) {
 }
 
 // The release was killed while the store refused two heap dumps, a core from a volume, and the
-// record of an exit. Another exit waited for that core.
+// record of an exit. Another exit waited for that core. The pods had opted out, but a flag of that
+// release let their namespace override that.
 func TestDumpsFromVolumesOfReleaseAreStoredWithTheirExits(t *testing.T) {
 	t.Parallel()
+	t.Run("as recorded", func(t *testing.T) { checkDumpsFromVolumes(t, "disabled", "") })
+	t.Run("without the opt-out", func(t *testing.T) { checkDumpsFromVolumes(t, "enabled", " stderr fatal: request 17 failed") })
+}
+
+// checkDumpsFromVolumes gives the pod of the waiting exit a value of capture. log is what must be
+// stored with its core.
+func checkDumpsFromVolumes(t *testing.T, capture, log string) {
+	t.Helper()
 	dir := filepath.Join(released.ExtractFile(t, "69d4ad1e", "crashes.tar.gz"), "node")
+	exit := filepath.Join(dir, ".spool/exits/4a74d766212862ef7de790e93952a35593704197c70716529e3f544aa1cec919.json")
+	saved, err := os.ReadFile(exit)
+	must(t, err)
+	must(t, os.WriteFile(exit, []byte(strings.Replace(string(saved), `capture":"disabled"`, `capture":"`+capture+`"`, 1)), 0o600))
 	store := "file://" + t.TempDir()
-	h := startWithDefaultNames(t, nil, "--store="+store, "--kubernetes=required", "--kubeconfig="+serveClusterOfRelease(t),
-		"--events=false", "--node-name=node-1", "--namespace-overrides-pod", "--capture-exits", "--capture-exit-logs",
+	h := startWithDefaultNames(t, nil, "--store="+store, "--kubernetes=required", "--kubeconfig="+serveClusterOfRelease(t, capture),
+		"--events=false", "--node-name=node-1", "--capture-exits", "--capture-exit-logs",
 		"--cri-endpoint=unix://"+filepath.Join(t.TempDir(), "none"), dir)
 	h.drain(t, dir)
 
@@ -157,7 +170,7 @@ func TestDumpsFromVolumesOfReleaseAreStoredWithTheirExits(t *testing.T) {
 	want := []string{
 		"billing.app.20261230t120026z-556ebf6f98 dumps/java_pid1.hprof.gz format=hprof snapshot=true 4999213 e487680f",
 		"mail.app.20261230t120022z-6c4791e582 dumps/root.heapsnapshot format=heapsnapshot snapshot=true 981 8390cf64",
-		"search.app.20261230t120024z-7de167a935 dumps/core.1 format= snapshot=false 176128 33a6e4e2 stderr fatal: request 17 failed",
+		"search.app.20261230t120024z-7de167a935 dumps/core.1 format= snapshot=false 176128 33a6e4e2" + log,
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the dumps are %q, want %q", got, want)
@@ -600,9 +613,9 @@ func (h *process) drainOnly(t *testing.T, dir string, names ...string) {
 	must(t, h.terminate(t))
 }
 
-// serveClusterOfRelease serves the namespaces of release 69d4ad1e and its failed pod search, and
-// returns the path of a kubeconfig.
-func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
+// serveClusterOfRelease serves the namespaces of release 69d4ad1e and its failed pod search, which has
+// the given value of capture. It returns the path of a kubeconfig.
+func serveClusterOfRelease(t *testing.T, capture string) (kubeconfig string) {
 	t.Helper()
 	return serveObjects(t, map[string]string{
 		"/api/v1/namespaces/kube-system": `{"apiVersion": "v1", "kind": "Namespace",
@@ -613,7 +626,7 @@ func serveClusterOfRelease(t *testing.T) (kubeconfig string) {
 		"/api/v1/pods": `{"apiVersion": "v1", "kind": "PodList", "metadata": {"resourceVersion": "1"}, "items": [{
 			"metadata": {"namespace": "promises-shop", "name": "search", "uid": "68346654-1175-4020-afa2-1b3de7de2192",
 				"creationTimestamp": "2026-12-30T12:00:08Z",
-				"annotations": {"coredump.example.io/capture": "disabled", "coredump.example.io/collect-volume": "dumps"}},
+				"annotations": {"coredump.example.io/capture": "` + capture + `", "coredump.example.io/collect-volume": "dumps"}},
 			"spec": {"nodeName": "node-1", "restartPolicy": "Never", "containers": [{"name": "app"}]},
 			"status": {"phase": "Failed", "startTime": "2026-12-30T12:00:09Z", "containerStatuses": [{"name": "app",
 				"containerID": "containerd://4a74d766212862ef7de790e93952a35593704197c70716529e3f544aa1cec919",

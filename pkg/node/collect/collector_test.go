@@ -58,6 +58,7 @@ type node struct {
 
 	mu          sync.Mutex
 	annotations map[string]string
+	namespace   map[string]string // its labels
 	owner       *v1alpha1.OwnerReference
 	events      []string
 	// runs are the known runs of the container, oldest first.
@@ -100,6 +101,7 @@ func (n *node) request() identity.VolumeRequest {
 		Volume: "dumps",
 		Dir:    n.subDir}
 	r.Files, r.Invalid = admission.FilePatterns(n.annotations)
+	r.Pod.NamespaceLabels = n.namespace
 	r.Pod.Owner = n.owner
 	r.Shared = n.shared
 	r.Finished = n.finished.Load()

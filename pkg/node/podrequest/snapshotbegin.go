@@ -37,7 +37,8 @@ func (r *SnapshotRequests) begin(ctx context.Context, pod identity.Container, va
 	if err != nil {
 		return false, err
 	}
-	r.Reporter.InvalidSettings(ctx, pod, r.Admitter.Unreported(pod.AdmissionPod()))
+	// The Events must describe the settings that decide, and confirm can change those.
+	defer func() { r.Reporter.InvalidSettings(ctx, pod, r.Admitter.Unreported(pod.AdmissionPod())) }()
 	exact, err := r.exact(pod, request)
 	if err != nil {
 		return false, err

@@ -4,8 +4,11 @@
 package admission
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"example.io/coredump/pkg/node/spool"
 )
 
 // withSetting returns a pod with the label of its namespace and the annotation, unless they are "".
@@ -22,31 +25,28 @@ func withSetting(key, label, annotation string) *Pod {
 
 func TestSettingsLowerTheSizeLimit(t *testing.T) {
 	for _, c := range []struct {
-		namespaceOverridesPod bool
-		label, annotation     string
-		want                  int64
+		label, annotation string
+		want              int64
 	}{
-		{false, "", "", 1 << 30},
-		{false, "64Mi", "", 64 << 20},
-		{false, "2Gi", "", 1 << 30},
-		{false, "64Mi", "128Mi", 128 << 20},
-		{false, "128Mi", "64M", 64e6},
-		{false, "64Mi", "2Ti", 1 << 30},
-		{true, "64Mi", "128Mi", 64 << 20},
-		{true, "128Mi", "64Mi", 64 << 20},
-		{true, "", "64Mi", 64 << 20},
-		{false, "64Mi", "much", 1},
-		{false, "much", "64Mi", 64 << 20},
-		{true, "much", "64Mi", 1},
-		{false, "64Mi", "0", 64 << 20},
-		{false, "", "0", 1 << 30},
-		{false, "", "-1", 1},
-		{false, "", "500k", 500e3},
-		{false, "100Ki", "", 100 << 10},
-		{false, "", "1e6", 1e6},
-		{false, "", "100", 100},
+		{"", "", 1 << 30},
+		{"64Mi", "", 64 << 20},
+		{"2Gi", "", 1 << 30},
+		{"128Mi", "64M", 64e6},
+		{"64Mi", "2Ti", 64 << 20},
+		{"64Mi", "128Mi", 64 << 20},
+		{"128Mi", "64Mi", 64 << 20},
+		{"", "64Mi", 64 << 20},
+		{"64Mi", "much", 1},
+		{"much", "64Mi", 1},
+		{"64Mi", "0", 64 << 20},
+		{"", "0", 1 << 30},
+		{"", "-1", 1},
+		{"", "500k", 500e3},
+		{"100Ki", "", 100 << 10},
+		{"", "1e6", 1e6},
+		{"", "100", 100},
 	} {
-		config := Config{NamespaceOverridesPod: c.namespaceOverridesPod, MaxSize: 1 << 30}
+		config := Config{MaxSize: 1 << 30}
 		if got := config.settingsFor(withSetting(KeyMaxSize, c.label, c.annotation)).maxSize; got != c.want {
 			t.Errorf("%+v: maxSize = %d, want %d", c, got, c.want)
 		}
@@ -99,12 +99,40 @@ func TestIgnoredAnnotationReportsLimitOfNamespace(t *testing.T) {
 	}
 }
 
+func TestOnlyAHigherLimitOfAPodIsReported(t *testing.T) {
+	const ignored = "ignoring it, because the namespace has a lower limit; "
+	for _, c := range []struct{ key, label, annotation, want string }{
+		{KeyMaxSize, "1", "2Gi", ignored + "keeping only the headers and registers of cores"},
+		{KeyMaxSize, "8Ki", "1Gi", ignored + "using a limit of 8192 bytes"},
+		{KeyMaxPerHour, "1", "4", ignored + "using a limit of 1 dumps"},
+		{KeyMaxSize, "1Mi", "1024Ki", ""},
+		{KeyMaxSize, "1Mi", "1Ki", ""},
+		{KeyMaxSize, "", "2Ti", ""},
+		{KeyMaxPerHour, "2", "2", ""},
+		{KeyMaxPerHour, "2", "1", ""},
+	} {
+		var want []InvalidSetting
+		if c.want != "" {
+			want = []InvalidSetting{{Where: OnPod, Key: c.key, Problem: c.want, First: true}}
+		}
+		if got := New(config).Admit(*withSetting(c.key, c.label, c.annotation)).Invalid; !slices.Equal(got, want) {
+			t.Errorf("%+v: the problems are %+v", c, got)
+		}
+	}
+}
+
+func TestPodCannotRaiseTheHourlyLimitOfItsNamespace(t *testing.T) {
+	a, p := New(config), *withSetting(KeyMaxPerHour, "1", "4")
+	a.Admit(p).Done(kept)
+	wantDrop(t, a.Admit(p), spool.ReasonRateLimit)
+}
+
 func TestSettingsLowerTheRateLimit(t *testing.T) {
 	c := Config{MaxPerHour: 10}
 	for _, x := range []struct {
 		label, annotation string
 		want              int
-	}{{"5", "2", 2}, {"2", "5", 5}, {"20", "", 10}, {"", "99999999999999999", 10}, {"", "1e3", 10}, {"0", "", 10}} {
+	}{{"5", "2", 2}, {"2", "5", 2}, {"20", "", 10}, {"", "99999999999999999", 10}, {"", "1e3", 10}, {"0", "", 10}} {
 		if got := c.settingsFor(withSetting(KeyMaxPerHour, x.label, x.annotation)).maxPerHour; got != x.want {
 			t.Errorf("%+v: maxPerHour = %d, want %d", x, got, x.want)
 		}

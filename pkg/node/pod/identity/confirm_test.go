@@ -185,6 +185,26 @@ func TestOptOutInAnAnnotationOfANamespaceBeginsAndEndsInTime(t *testing.T) {
 	})
 }
 
+func TestLabelAnnotatedPodsLastsThroughAnOutageAndEndsInTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newLateCluster(t)
+		c.label(t, "annotated-pods")
+		for _, down := range []bool{false, true} {
+			c.down.Store(down)
+			if time.Sleep(time.Second); isCaptured(c.crash(t)) {
+				t.Errorf("a pod without the annotation is captured; kube-apiserver is down: %t", down)
+			}
+		}
+		c.down.Store(false)
+		c.label(t, "enabled")
+		time.Sleep(optedOutInterval)
+		c.down.Store(true)
+		if !isCaptured(c.crash(t)) {
+			t.Error("the first crash after the end of the opt-out is not captured")
+		}
+	})
+}
+
 func TestOptOutAppliesAfterTheDeletionOfItsNamespace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newLateCluster(t)
