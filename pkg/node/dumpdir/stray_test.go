@@ -64,6 +64,12 @@ func (f *fixture) placeOf(t *testing.T, name string) string {
 func TestCoreOfAPodThatMountsTheWholeDirectory(t *testing.T) {
 	const named, other = "core.1", "core.app.sig11.7.1700000000"
 	optOut := func(_ *Options, m *wholeMounts) { m.pods = append(m.pods, fakeOwner{optedOut: true}) }
+	unidentified := func(change func(*Options, *wholeMounts)) func(*Options, *wholeMounts) {
+		return func(o *Options, m *wholeMounts) {
+			o.Rules.Unidentified = true
+			change(o, m)
+		}
+	}
 	for what, c := range map[string]struct {
 		name   string
 		data   []byte // a core by default
@@ -93,10 +99,10 @@ func TestCoreOfAPodThatMountsTheWholeDirectory(t *testing.T) {
 		"defaults": {name: named, want: "old", change: func(o *Options, _ *wholeMounts) {
 			o.Rules.Defaults = PathIdentity{"old", "n1", "unknown"}
 		}},
-		"upload-unidentified": {name: named, want: "_unknown", change: func(o *Options, m *wholeMounts) {
-			o.Rules.Unidentified = true
-			optOut(o, m)
-		}},
+		"upload-unidentified":               {name: named, want: "_unknown", change: unidentified(func(*Options, *wholeMounts) {})},
+		"upload-unidentified, opted out":    {name: named, want: "quarantine", change: unidentified(optOut)},
+		"upload-unidentified, another name": {name: other, want: "quarantine", change: unidentified(optOut)},
+		"upload-unidentified, before":       {name: named, age: 2 * time.Hour, want: "_unknown", change: unidentified(optOut)},
 	} {
 		f, mounts, _ := newStrayFixture(t)
 		if c.change != nil {
@@ -119,5 +125,14 @@ func TestEventSaysWhereAStrayCoreIs(t *testing.T) {
 	f.placeOf(t, "core.1")
 	if want := (reports{"_unknown/ in the store " + string(upload.QuarantineUnidentified)}); !slices.Equal(*events, want) {
 		t.Errorf("the reports are %q, want %q", *events, want)
+	}
+}
+
+func TestExpectedUnidentifiedCoreCausesNoEvent(t *testing.T) {
+	f, _, events := newStrayFixture(t)
+	f.opts.Rules.Unidentified = true
+	write(t, filepath.Join(f.dir, "core.1"), core(5000))
+	if got := f.placeOf(t, "core.1"); got != "_unknown" || len(*events) > 0 {
+		t.Errorf("the place of the core is %s, with the reports %q, want _unknown and none", got, *events)
 	}
 }
