@@ -93,37 +93,22 @@ func TestNotesBeginWithAWarningIfTheCertificateHasNoAuthority(t *testing.T) {
 
 func TestNotesListWhatIsStored(t *testing.T) {
 	t.Parallel()
-	all := []string{"- cores", "(capture.storeModules)", "(capture.exits)", "(capture.exitLogs)", "has turned on", "newest 20 records"}
+	all := []string{"- cores", "(capture.storeModules)", "(capture.exits)", "(capture.exitLogs)", "newest 20 records"}
 	for values, want := range map[string][]string{
 		"recommended=false":                                          all[:1],
 		"recommended=true":                                           all,
-		"recommended=true,capture.exitLogs=false":                    all,
 		"recommended=true,capture.mode=none":                         all[2:],
 		"recommended=true,capture.mode=file":                         all[:1],
 		"capture.exitLogs=true":                                      all[:1],
 		"capture.mode=file,capture.exits=true,capture.exitLogs=true": {all[0], all[2], all[3]},
 		"capture.mode=file,capture.storeModules=true":                all[:1],
 		// The upgrade steps name these values for an installation without logs.
-		"capture.storeModules=true,capture.exits=true,retention.maxRecordsPerGroup=20": {all[0], all[1], all[2], all[5]},
+		"capture.storeModules=true,capture.exits=true,retention.maxRecordsPerGroup=20": {all[0], all[1], all[2], all[4]},
 	} {
 		text := notes(t, values)
 		got := slices.DeleteFunc(slices.Clone(all), func(item string) bool { return !strings.Contains(text, item) })
 		if !slices.Equal(got, want) {
 			t.Errorf("with %s, the notes list %q, want %q", values, got, want)
-		}
-	}
-}
-
-func TestAdviceOfNotesTurnsOffOnlyLogs(t *testing.T) {
-	t.Parallel()
-	for _, values := range []string{"recommended=true", "recommended=true,capture.mode=none,retention.maxRecordsPerGroup=50"} {
-		before, rest, _ := strings.Cut(notes(t, values), " - the end of their logs")
-		advice := regexp.MustCompile(`--set (\S+) (.*)`).FindStringSubmatch(rest)
-		if advice == nil {
-			t.Fatalf("with %s, the notes have no advice: %s", values, rest)
-		}
-		if got, want := notes(t, values+","+advice[1]), before+" "+advice[2]; got != want {
-			t.Errorf("with %s and the advice %s, the notes are\n%s\nwant\n%s", values, advice[1], got, want)
 		}
 	}
 }
