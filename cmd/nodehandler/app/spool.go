@@ -35,6 +35,7 @@ func (o *options) openSpool() (*spool.Spool, error) {
 	if o.capture.MinFreeBytes, err = o.minFreeBytes(s.Path()); err != nil {
 		return nil, err
 	}
+	o.capture.MinFreePercent = o.minFreePercent
 	return s, o.capture.Validate()
 }
 
@@ -89,7 +90,7 @@ func (o *options) minFreeBytes(dir string) (int64, error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, fmt.Errorf("read the size of the file system of %q: %w", dir, err)
 	}
-	return int64(st.Blocks) * st.Bsize / 100 * int64(o.minFreePercent), nil
+	return spool.PercentOf(&st, o.minFreePercent), nil
 }
 
 // copyLimits returns the limits of copies into pods.

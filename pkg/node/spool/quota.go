@@ -19,6 +19,9 @@ type Quota struct {
 	// MinFreeBytes and MinFreeInodes are the free space that remains on the file system.
 	MinFreeBytes  int64 `json:"minFreeBytes"`
 	MinFreeInodes int64 `json:"minFreeInodes"`
+	// MinFreePercent replaces MinFreeBytes by a share of the file system, if it is positive. That
+	// stays right if another file system is mounted after the configuration was written.
+	MinFreePercent int `json:"minFreePercent,omitzero"`
 }
 
 // FreeSpace is the space that a quota leaves.
@@ -66,8 +69,16 @@ func (s *Spool) freeSpace(q Quota, entry string) (f FreeSpace, u usage, err erro
 	if err := unix.Fstatfs(int(s.dir.Fd()), &st); err != nil {
 		return FreeSpace{}, u, fmt.Errorf("check free disk space for dumps: %w", err)
 	}
+	if q.MinFreePercent > 0 {
+		q.MinFreeBytes = PercentOf(&st, q.MinFreePercent)
+	}
 	freeBytes := int64(min(st.Bavail*uint64(st.Bsize), math.MaxInt64))
 	return q.freeSpace(u.all, freeBytes, int64(st.Ffree), st.Files > 0), u, nil
+}
+
+// PercentOf returns a percentage of the size of a file system, in bytes.
+func PercentOf(st *unix.Statfs_t, percent int) int64 {
+	return int64(st.Blocks) * int64(st.Bsize) / 100 * int64(percent)
 }
 
 // freeSpace calculates the free space. countsInodes is false for file systems without a fixed
