@@ -37,7 +37,7 @@ func cleanUp(dir string) error {
 	if err := errors.Join(restoreSysctls(s), killAll(), unmountBelow(slices.Concat(s.Absent, s.Empty, []string{dir})...)); err != nil {
 		return err // the saved state remains for the next run, and no files are removed through a mount
 	}
-	var errs []error
+	errs := []error{setPropagation(s.PrivateMount, unix.MS_PRIVATE)}
 	if !s.DiscardLogs {
 		errs = append(errs, saveLogs(dir))
 	}

@@ -26,8 +26,11 @@ var sysctls = []string{
 	"vm/overcommit_memory", "vm/panic_on_oom", "kernel/panic", "kernel/panic_on_oops", "kernel/keys/root_maxkeys", "kernel/keys/root_maxbytes",
 }
 
+// dumpDir is the dump directory in the manifests.
+const dumpDir = "/var/coredump"
+
 // nodeDirs are the fixed directories that only one node can use. They must be empty before a run.
-var nodeDirs = []string{"/var/coredump", "/opt/coredump", "/var/lib/kubelet", filepath.Dir(criSocket), podLogs}
+var nodeDirs = []string{dumpDir, "/opt/coredump", "/var/lib/kubelet", filepath.Dir(criSocket), podLogs}
 
 // hostDirs are all fixed directories in which a node writes files. The run removes their content if
 // they had none.
@@ -48,6 +51,8 @@ type state struct {
 	Absent, Empty []string
 	// Shared are the sharedDirs that did not exist.
 	Shared []string
+	// PrivateMount is the result of privateMount.
+	PrivateMount string
 	// DiscardLogs removes the logs with the other files of the run.
 	DiscardLogs bool
 }
@@ -103,6 +108,9 @@ func prepare(dir string, discardLogs bool) error {
 		if entries, _ := os.ReadDir(d); len(entries) > 0 {
 			return fmt.Errorf("%w: %s is not empty", ErrInUse, d)
 		}
+	}
+	if s.PrivateMount, err = privateMount(); err != nil {
+		return err
 	}
 	if err := errors.Join(os.MkdirAll(dir, 0o755), checkOwner(dir)); err != nil {
 		return err

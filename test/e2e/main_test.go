@@ -186,7 +186,7 @@ func (f *fixture) start(ctx context.Context) (err error) {
 	}
 	step("images are loaded")
 	if f.machine == cluster.Local { // replaces the pattern of the machine; the guest keeps systemd-coredump
-		if err = errors.Join(os.MkdirAll(hostCores(), 0o755), setPattern(hostPattern())); err != nil {
+		if err = errors.Join(os.MkdirAll(hostCores(), 0o755), setPattern(hostPattern()), cluster.ShareMounts()); err != nil {
 			return err
 		}
 	}
