@@ -6,4 +6,3 @@
 #     maxAge: 90d
 #     maxPerContainer: 50
 #     maxBytes: 500Gi
-namespaces: {}

@@ -386,10 +386,10 @@ func TestChartNeverUsesTheEarlierDefaultRegistry(t *testing.T) {
 const oldest = "1.25.0"
 
 // In JSON, kustomizeHash is the suffix of the names of generated ConfigMaps, and emptyPolicy is
-// the content of base/gc-policy.yaml, which the chart has without the comments.
+// the content of base/gc-policy.yaml, which has only comments. The chart has an empty map.
 var (
 	kustomizeHash = regexp.MustCompile(`-[2456789bcdfghkmt]{10}"`)
-	emptyPolicy   = regexp.MustCompile(`#[^"]*\\n(namespaces: \{\}\\n)`)
+	emptyPolicy   = regexp.MustCompile(`# Retention limits[^"]*"`)
 )
 
 // A cloud adds its identity only to new pods.

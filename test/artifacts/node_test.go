@@ -107,7 +107,7 @@ func TestNodeComponents(t *testing.T) {
 		{components: []string{"exits"}, mounts: with(pipeMounts, "/sys/fs/cgroup /host/sys/fs/cgroup ro"), capabilities: caps,
 			args: []string{"--capture-exits"}},
 		{components: []string{"selinux"}, mounts: pipeMounts, capabilities: caps},
-		{components: []string{"mount-propagation"}, mounts: pipeMounts, capabilities: caps},
+		{components: []string{"private-mounts"}, mounts: pipeMounts, capabilities: caps},
 	} {
 		t.Run(strings.Join(tc.components, "+"), func(t *testing.T) {
 			t.Parallel() // it mostly waits for kustomize
@@ -140,7 +140,7 @@ func TestNodeComponents(t *testing.T) {
 				return m.MountPath == "/var/coredump" && m.MountPropagation != nil &&
 					*m.MountPropagation == corev1.MountPropagationHostToContainer
 			})
-			if propagates != slices.Contains(tc.components, "mount-propagation") {
+			if propagates == slices.Contains(tc.components, "private-mounts") {
 				t.Errorf("mount propagation is %v", propagates)
 			}
 			selinux := spec.SecurityContext.SELinuxOptions

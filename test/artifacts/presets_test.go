@@ -60,7 +60,8 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		"cri-o":                        "capture.runtimeSocket=/run/crio/crio.sock",
 		"cri-dockerd":                  "capture.runtimeSocket=/run/cri-dockerd.sock",
 		"docker-logs":                  "capture.dockerLogs=/var/lib/docker/containers",
-		"mount-propagation":            "capture.mountPropagation=true",
+		"private-mounts":               "capture.mountPropagation=false",
+		"capture-file private-mounts":  file + ",capture.mountPropagation=false",
 		"collect-volumes":              "capture.collectVolumes=true",
 		"capture-file collect-volumes": file + ",capture.collectVolumes=true",
 		"collect-volumes capture-file": file + ",capture.collectVolumes=true",
@@ -116,7 +117,7 @@ func canonical(t *testing.T, all objects) map[string]any {
 			t.Fatal(err)
 		}
 		var content map[string]any
-		data = kustomizeHash.ReplaceAll(emptyPolicy.ReplaceAll(data, []byte("$1")), []byte(`"`))
+		data = kustomizeHash.ReplaceAll(emptyPolicy.ReplaceAll(data, []byte(`namespaces: {}\n"`)), []byte(`"`))
 		if err := json.Unmarshal(data, &content); err != nil {
 			t.Fatal(err)
 		}

@@ -61,7 +61,13 @@ func TestUpgradeFromReleaseWithHelm(t *testing.T) {
 		f.runSteps(t, strings.Replace(u.documented(t, "helm rollback[^`]+"), "REVISION", "1", 1))
 	})
 
-	f.mustHelm(t, append(upgrade, "--reuse-values", "--set=image.tag="+currentTag)...)
+	// With recommended=true, the defaults of release 0.12.0 cannot be reused.
+	const reset = "--reset-then-reuse-values"
+	_, err := f.cluster.Helm(t.Context(), f.helm, append(upgrade, "--reuse-values", "--set=image.tag="+currentTag)...)
+	if err == nil || !strings.Contains(err.Error(), reset) {
+		t.Fatalf("the upgrade with --reuse-values returns %v, want a refusal that names %s", err, reset)
+	}
+	f.mustHelm(t, append(upgrade, reset, "--set=image.tag="+currentTag)...)
 	u.awaitImages(t, currentTag, allPrograms)
 	f.checkPodSecurity(t)
 	u.checkDump(t, u.crash(t))

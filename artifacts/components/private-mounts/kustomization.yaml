@@ -1,6 +1,5 @@
-# Lets the node handler use file systems that the host mounts over /var/coredump while it runs. This
-# requires shared mounts on the host, which is the default of systemd. Without them (WSL 2, Docker
-# Desktop), the container does not start.
+# For hosts without shared mounts, such as some without systemd, on which the node handler otherwise
+# does not start. It then does not see a file system that is mounted over /var/coredump while it runs.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 
@@ -17,4 +16,4 @@ patches:
           containers:
           - name: nodehandler
             volumeMounts:
-            - {mountPath: /var/coredump, mountPropagation: HostToContainer}
+            - {mountPath: /var/coredump, mountPropagation: null}
