@@ -173,7 +173,9 @@ func (f *fixture) scrape(t *testing.T) (series []string) {
 	}
 	// kube-state-metrics is not part of the tests. docs/metrics/workload/cronjob-metrics.md in its
 	// repository describes these metrics.
-	all += "kube_cronjob_created{cronjob=\"coredump-gc\"} 1\nkube_cronjob_status_last_successful_time{cronjob=\"coredump-gc\"} 1\n"
+	for _, name := range []string{"created", "status_last_successful_time", "status_last_schedule_time", "next_schedule_time"} {
+		all += "kube_cronjob_" + name + "{cronjob=\"coredump-gc\"} 1\n"
+	}
 	for _, m := range regexp.MustCompile(`(?m)^((?:coredump|aggregator|kube_cronjob)_[a-z_]+)(?:\{(.*)\})? `).FindAllStringSubmatch(all, -1) {
 		series = append(series, fmt.Sprintf(`%s{cluster="c",instance="i",%s}`, m[1], m[2]))
 	}
