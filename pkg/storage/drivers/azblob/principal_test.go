@@ -52,12 +52,18 @@ func (s *tokenService) Do(req *http.Request) (*http.Response, error) {
 		Body: io.NopCloser(strings.NewReader(body)), Request: req}, nil
 }
 
-func TestCertificateIsReadForEachToken(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "azure.pem")
+// usePrincipal selects a service principal with the certificate in a file.
+func usePrincipal(t *testing.T, file string) {
+	t.Helper()
 	for name, value := range map[string]string{keyEnv: "", "AZURE_TENANT_ID": "tenant", "AZURE_CLIENT_ID": "client",
 		"AZURE_CLIENT_SECRET": "", "AZURE_CLIENT_CERTIFICATE_PATH": file, "AZURE_AUTHORITY_HOST": ""} {
 		t.Setenv(name, value)
 	}
+}
+
+func TestCertificateIsReadForEachToken(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "azure.pem")
+	usePrincipal(t, file)
 	service := &tokenService{t: t}
 	credential, err := identity(policy.ClientOptions{Transport: service})
 	if err != nil {

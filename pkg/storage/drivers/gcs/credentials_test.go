@@ -22,12 +22,11 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/drivers/httpstore"
 )
 
-// guarded returns a bucket of a store that accepts only the service account in accepted. The
-// returned function writes the credential file of an account.
-func guarded(t *testing.T, accepted *atomic.Value) (b *httpstore.Bucket, login func(account string)) {
+// guardedOptions returns the options of a store that accepts only the service account in accepted,
+// with tokens that last for some seconds. The function writes the credential file of an account.
+func guardedOptions(t *testing.T, accepted *atomic.Value, seconds int) (opts Options, login func(account string)) {
 	t.Helper()
 	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch want := accepted.Load().(string); {
@@ -38,7 +37,7 @@ func guarded(t *testing.T, accepted *atomic.Value) (b *httpstore.Bucket, login f
 				answer(w, 400, `{"error": "invalid_grant", "error_description": "the key is revoked"}`)
 				return
 			}
-			answer(w, 200, fmt.Sprintf(`{"access_token": "token of %s", "token_type": "Bearer", "expires_in": 3600}`, want))
+			answer(w, 200, fmt.Sprintf(`{"access_token": "token of %s", "token_type": "Bearer", "expires_in": %d}`, want, seconds))
 		case r.Header.Get("Authorization") != "Bearer token of "+want:
 			fail(w, 401, "no token")
 		default:
@@ -61,8 +60,8 @@ func guarded(t *testing.T, accepted *atomic.Value) (b *httpstore.Bucket, login f
 	}
 	keyPEM := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)})
 	t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", filepath.Join(dir, "google.json"))
-	b = open(t, Options{Bucket: "bucket", Endpoint: server.URL, CAFile: ca, Attempts: 2, FirstPause: time.Millisecond})
-	return b, func(account string) {
+	opts = Options{Bucket: "bucket", Endpoint: server.URL, CAFile: ca, Attempts: 2, FirstPause: time.Millisecond}
+	return opts, func(account string) {
 		data, err := json.Marshal(map[string]string{"type": "service_account", "client_email": account,
 			"private_key": string(keyPEM), "token_uri": server.URL + "/token"})
 		if err != nil {
@@ -75,7 +74,8 @@ func guarded(t *testing.T, accepted *atomic.Value) (b *httpstore.Bucket, login f
 func TestCredentialsAreReloadedAfterRotation(t *testing.T) {
 	var accepted atomic.Value
 	accepted.Store("old")
-	b, login := guarded(t, &accepted)
+	opts, login := guardedOptions(t, &accepted, 3600)
+	b := open(t, opts)
 	if err := b.Ping(t.Context()); !errors.Is(err, storage.ErrCredentials) ||
 		!strings.Contains(err.Error(), "no credentials found") || !strings.Contains(err.Error(), "google.json") {
 		t.Errorf("without credentials: got %v", err)
