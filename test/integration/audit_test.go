@@ -86,8 +86,21 @@ func TestAuditLogLeadsToTheDownloadedDump(t *testing.T) {
 		}
 		contains(t, text, `"impersonatedUser":{"username":"audit-alice"`)
 		line := awaitLine(t, filepath.Join(f.dir, "apiserver-*.log"), fmt.Sprintf("auditID=%q", event.AuditID))
+		if args[0] == "get" {
+			contains(t, line, `"Download started"`)
+		}
 		if contains(t, line, latest.Name, `user="audit-alice"`); strings.Contains(line, older.Name) {
 			t.Errorf("the log of %s is %s, want only the latest dump", path, line)
 		}
 	}
+}
+
+func TestAuditRuleCoversTheLogsOfExits(t *testing.T) {
+	f := &shared
+	ns := f.namespace(t, "audit-logs")
+	f.storeExits(t, ns, time.Now().Add(-2*time.Hour))
+	name := f.admin(t, "get", "podcrashes", "-n", ns, "-o=jsonpath={.items[0].metadata.name}")
+	path := api + "/namespaces/" + ns + "/podcrashes/" + name + "/log"
+	f.admin(t, "get", "--raw", path)
+	contains(t, awaitLine(t, f.cluster.AuditLog(), "ResponseComplete.*"+regexp.QuoteMeta(path)), `"username":"admin"`)
 }

@@ -97,7 +97,12 @@ func newZeros(cores zeros) server {
 }
 
 // get downloads the dump as the user. It returns the error if the download is incomplete.
-func (s server) get(user, format string, rate int) (result error) {
+func (s server) get(user, format string, rate int) error {
+	return s.serve(&trickle{ResponseRecorder: httptest.NewRecorder(), rate: rate}, httptest.NewRequest(http.MethodGet, "/?format="+format, nil), user)
+}
+
+// serve is like get, for any request and connection.
+func (s server) serve(w http.ResponseWriter, req *http.Request, user string) (result error) {
 	var rejected responder
 	r := &REST{Server: s.Server, Select: func(context.Context, string, Query) ([]*v1alpha1.CoreDump, error) {
 		return []*v1alpha1.CoreDump{s.dump}, nil
@@ -106,7 +111,6 @@ func (s server) get(user, format string, rate int) (result error) {
 	if err != nil {
 		return err
 	}
-	req := httptest.NewRequest(http.MethodGet, "/?format="+format, nil)
 	ctx := request.WithUser(req.Context(), &authenticated.DefaultInfo{Name: user})
 	ctx = request.WithRequestInfo(ctx, &request.RequestInfo{IsResourceRequest: true, Verb: "get", Namespace: "shop"})
 	defer func() {
@@ -116,7 +120,7 @@ func (s server) get(user, format string, rate int) (result error) {
 			panic(v)
 		}
 	}()
-	handler.ServeHTTP(&trickle{ResponseRecorder: httptest.NewRecorder(), rate: rate}, req.WithContext(ctx))
+	handler.ServeHTTP(w, req.WithContext(ctx))
 	return rejected.err
 }
 
