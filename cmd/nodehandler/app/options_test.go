@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
-	"k8s.io/klog/v2/textlogger"
 
 	"example.io/coredump/pkg/node/pod/identity"
 )
@@ -121,7 +120,7 @@ func TestValidOptionsAreAcceptedByCorepipe(t *testing.T) {
 		{}, {"--capture-timeout=1h", "--capture-stall-timeout=1h", "--answer-timeout=10s", "--max-captures=1024"},
 		{"--capture-timeout=10s", "--answer-timeout=10s"}, {"--min-free=0%"}, {"--min-free=90%"}, {"--min-free=20Gi", "--min-free-inodes=0"},
 		{"--truncated-size=100Ki", "--spool-size=1e12", "--max-size=500k", "--min-free=1"},
-		{"--truncated-size=64", "--max-size=512", "--min-free=16"}, // release 28eaaf1 accepts all positive sizes
+		{"--truncated-size=1", "--max-size=1"}, {"--truncated-size=1024", "--max-size=1Ki", "--min-free=1024"},
 		{"--capture=file", "--spool-size=100Ki"},
 		{"--include-cmdline", "--include-environ", "--include-environ-values"},
 	} {
@@ -165,13 +164,17 @@ func TestHelpContainsImportantTopics(t *testing.T) {
 	}
 }
 
-func TestSizesWithoutUnitAreLogged(t *testing.T) {
-	o, err := parse(t, "--store=file:///x", "--max-size=512", "--min-free=16", "--truncated-size=64Mi", t.TempDir())
-	must(t, err)
-	var log strings.Builder
-	o.warnAboutSizes(textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&log))))
-	if got := log.String(); !strings.Contains(got, "--max-size") || !strings.Contains(got, "--min-free") || strings.Contains(got, "--truncated-size") {
-		t.Errorf("log = %q, want warnings about --max-size and --min-free, but not --truncated-size", got)
+func TestSizesWithoutUnitAreRefused(t *testing.T) {
+	for _, flag := range []string{"--max-size", "--truncated-size", "--min-free"} {
+		for value, example := range map[string]string{"2": "2Mi", "512": "512Mi", "1023": "1023Mi"} {
+			want := flag + ` "` + value + `": must be 1 or at least 1Ki; add a unit, as in ` + example
+			if _, err := parse(t, "--store=file:///x", flag+"="+value, "/d"); err == nil || err.Error() != want {
+				t.Errorf("parse(%s=%s) = %v, want %q", flag, value, err, want)
+			}
+			if _, err := parse(t, "--store=file:///x", flag+"="+example, "/d"); err != nil {
+				t.Errorf("parse(%s=%s) = %v, want that the example is valid", flag, example, err)
+			}
+		}
 	}
 }
 

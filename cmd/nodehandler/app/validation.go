@@ -14,7 +14,6 @@ import (
 	"time"
 
 	utilerrors "k8s.io/apimachinery/pkg/util/errors"
-	"k8s.io/klog/v2"
 
 	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/linux/corename"
@@ -119,31 +118,24 @@ func (o *options) parseTexts(p *problems) {
 		}
 		return n
 	}
-	o.capture.MaxSize = size("--max-size", o.texts.maxSize)
-	o.capture.CutSize = size("--truncated-size", o.texts.truncatedSize)
+	// 1 keeps no memory of a core, or no space free. Other sizes below 1Ki have lost their unit.
+	limit := func(flag, text string) int64 {
+		n := size(flag, text)
+		if n > 1 && n < 1<<10 {
+			p.add("%s %.80q: must be 1 or at least 1Ki; add a unit, as in %dMi", flag, text, n)
+		}
+		return n
+	}
+	o.capture.MaxSize = limit("--max-size", o.texts.maxSize)
+	o.capture.CutSize = limit("--truncated-size", o.texts.truncatedSize)
 	o.capture.MaxBytes = size("--spool-size", o.texts.spoolSize)
 	if percent, ok := strings.CutSuffix(o.texts.minFree, "%"); !ok {
-		o.capture.MinFreeBytes = size("--min-free", o.texts.minFree)
+		o.capture.MinFreeBytes = limit("--min-free", o.texts.minFree)
 	} else if o.minFreePercent, err = strconv.Atoi(percent); err != nil || o.minFreePercent < 0 || o.minFreePercent > 90 {
 		p.add("--min-free %q: must be a number of bytes or from 0%% to 90%%", o.texts.minFree)
 	}
 	if o.kernel.ChangesKernel() && o.capture.MaxBytes > 0 && o.capture.MaxBytes < capture.MinSpace { // no dump would be kept
 		p.add("--spool-size %q: must be at least %dMi", o.texts.spoolSize, capture.MinSpace>>20)
-	}
-}
-
-// warnAboutSizes logs sizes that probably lack a unit. Release 28eaaf1 accepts them, so they are no
-// errors.
-func (o *options) warnAboutSizes(log klog.Logger) {
-	for _, size := range []struct {
-		flag  string
-		bytes int64
-	}{
-		{"--max-size", o.capture.MaxSize}, {"--truncated-size", o.capture.CutSize}, {"--min-free", o.capture.MinFreeBytes},
-	} {
-		if size.bytes > 1 && size.bytes < 1<<10 { // 1 turns --min-free off
-			log.Info("[coredump] The size is so small that it probably lacks a unit such as Gi", "flag", size.flag, "bytes", size.bytes)
-		}
 	}
 }
 
