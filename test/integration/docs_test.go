@@ -36,7 +36,6 @@ func TestDocumentedCommandsSucceed(t *testing.T) {
 
 	bare := newBareFixture(t)
 	bare.admin(t, "create", "namespace", "shop")
-	bare.createObject(t, defaultClass)         // README.md requires one for the volume of quickStart
 	repo := filepath.Join(t.TempDir(), "repo") // commands may write to the repository
 	shell(t, f.repo, "", "mkdir "+repo+" && cp -r artifacts README.md docs Makefile "+repo)
 
