@@ -1,5 +1,5 @@
 # For hosts without shared mounts, such as some without systemd, on which the node handler otherwise
-# does not start. It then does not see a file system that is mounted over /var/coredump while it runs.
+# does not start. It then misses a disk that is mounted on /var/coredump while it runs.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 

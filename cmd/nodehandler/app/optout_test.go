@@ -15,7 +15,8 @@ import (
 )
 
 // serveOptOuts serves the namespace shop, and bank, lab and typo, which have opted out. The pod
-// shop/keys has opted out too. bank/ignored and lab/opts-in have opted in, but only lab allows that.
+// shop/keys has opted out too. bank/ignored and lab/opts-in have opted in, which only lab
+// allows.
 func serveOptOuts(t *testing.T) (kubeconfig string) {
 	t.Helper()
 	setting := func(value string) string { return fmt.Sprintf(`{"coredump.example.io/capture": %q}`, value) }

@@ -145,8 +145,8 @@ func TestDumpsFromVolumesOfReleaseAreStoredWithTheirExits(t *testing.T) {
 	t.Run("without the opt-out", func(t *testing.T) { checkDumpsFromVolumes(t, "enabled", " stderr fatal: request 17 failed") })
 }
 
-// checkDumpsFromVolumes gives the pod of the waiting exit a value of capture. log is what must be
-// stored with its core.
+// checkDumpsFromVolumes sets capture for the pod of the waiting exit. log is what must be stored
+// with its core.
 func checkDumpsFromVolumes(t *testing.T, capture, log string) {
 	t.Helper()
 	dir := filepath.Join(released.ExtractFile(t, "69d4ad1e", "crashes.tar.gz"), "node")
@@ -613,8 +613,8 @@ func (h *process) drainOnly(t *testing.T, dir string, names ...string) {
 	must(t, h.terminate(t))
 }
 
-// serveClusterOfRelease serves the namespaces of release 69d4ad1e and its failed pod search, which has
-// the given value of capture. It returns the path of a kubeconfig.
+// serveClusterOfRelease serves the namespaces of release 69d4ad1e and its failed pod search, which
+// has the given value of capture. It returns the path of a kubeconfig.
 func serveClusterOfRelease(t *testing.T, capture string) (kubeconfig string) {
 	t.Helper()
 	return serveObjects(t, map[string]string{

@@ -16,8 +16,7 @@ import (
 	"example.io/coredump/pkg/node/publish/reporting"
 )
 
-// optIn gives the pod the annotation capture=enabled and one more, and waits until the node has
-// them.
+// optIn sets the annotation capture=enabled and one more, and waits until the node has them.
 func (f *hangingPod) optIn(t *testing.T, key, value string) {
 	t.Helper()
 	f.pod.Annotations = map[string]string{optout.Key: optout.Enabled, key: value}

@@ -64,13 +64,13 @@ func TestAnnotatedPodsInOtherPlaces(t *testing.T) {
 		captured bool
 		problem  string
 	}{
-		"annotation of a namespace":     {Pod{NamespaceAnnotations: only}, false, ""},
-		"that, with an annotated pod":   {Pod{NamespaceAnnotations: only, Annotations: value(Enabled)}, true, ""},
-		"that, beside an opt-out":       {Pod{NamespaceAnnotations: only, NamespaceLabels: value(Disabled), Annotations: value(Enabled)}, false, "must be a label"},
-		"beside a misplaced opt-out":    {Pod{NamespaceLabels: only, NamespaceAnnotations: value(Disabled), Annotations: value(Enabled)}, true, "must be a label"},
-		"enabled as the label of a pod": {Pod{NamespaceLabels: only, Labels: value(Enabled)}, false, "must be an annotation"},
-		"label of a pod":                {Pod{Labels: only}, false, "must be enabled or disabled"},
-		"store-modules":                 {Pod{NamespaceLabels: map[string]string{KeyStoreModules: optout.AnnotatedPods}}, true, "must be enabled or disabled"},
+		"annotation of a namespace":       {Pod{NamespaceAnnotations: only}, false, ""},
+		"the same, with an annotated pod": {Pod{NamespaceAnnotations: only, Annotations: value(Enabled)}, true, ""},
+		"the same, with a label":          {Pod{NamespaceAnnotations: only, NamespaceLabels: value(Disabled), Annotations: value(Enabled)}, false, "must be a label"},
+		"with a misplaced opt-out":        {Pod{NamespaceLabels: only, NamespaceAnnotations: value(Disabled), Annotations: value(Enabled)}, true, "must be a label"},
+		"enabled as the label of a pod":   {Pod{NamespaceLabels: only, Labels: value(Enabled)}, false, "must be an annotation"},
+		"label of a pod":                  {Pod{Labels: only}, false, "must be enabled or disabled"},
+		"store-modules":                   {Pod{NamespaceLabels: map[string]string{KeyStoreModules: optout.AnnotatedPods}}, true, "must be enabled or disabled"},
 	} {
 		s := config.settingsFor(&c.pod)
 		if s.capture != c.captured || (s.invalid == nil) != (c.problem == "") || !strings.Contains(fmt.Sprint(s.invalid), c.problem) {
