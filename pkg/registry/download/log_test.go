@@ -30,7 +30,7 @@ func (w *watchedLog) WriteHeader(code int) {
 // requestWithLog sends a request of alice with the audit ID "id-1".
 func requestWithLog(t *testing.T, s server, method, query string, header http.Header) *watchedLog {
 	t.Helper()
-	w := &watchedLog{trickle: trickle{ResponseRecorder: httptest.NewRecorder(), rate: 1 << 30}}
+	w := &watchedLog{ResponseRecorder: httptest.NewRecorder(), rate: 1 << 30}
 	ctx := audit.WithAuditContext(klog.NewContext(t.Context(), textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&w.log)))))
 	audit.WithAuditID(ctx, "id-1")
 	req := httptest.NewRequestWithContext(ctx, method, "/?"+query, nil)
