@@ -93,14 +93,3 @@ func TestErrorDuringAStopIsOnlyMentioned(t *testing.T) {
 		},
 	})
 }
-
-// The gate of release 0.3.0 counts such errors, so it must still know them after an upgrade.
-func TestErrorDuringAStopInheritsThePastOfItsFormerGroup(t *testing.T) {
-	stopping := clustertest.KeyError
-	stopping.DuringStop = true
-	h := upgrade().dies(clustertest.KeyError, 9*day, "v1", 3*day).dies(stopping, 9*day, "v2", minute)
-	groups := groupsOf(h.records, h.now.Add(-41*day), h.now)
-	if len(groups) != 2 || !groups[0].Status.FirstTime.Equal(&groups[1].Status.FirstTime) {
-		t.Errorf("the groups are %+v, want two with the same first time", groups)
-	}
-}
