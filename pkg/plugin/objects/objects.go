@@ -136,7 +136,7 @@ func list[T metav1.Object, L runtime.Object](
 func shrink(o metav1.Object) {
 	delete(o.GetAnnotations(), corev1.LastAppliedConfigAnnotation)
 	switch o.(type) {
-	case *appsv1.ReplicaSet, *appsv1.ControllerRevision: // their managed fields date a rollout
+	case *appsv1.Deployment, *appsv1.ReplicaSet, *appsv1.ControllerRevision: // their managed fields date a rollout
 	default:
 		o.SetManagedFields(nil)
 	}
