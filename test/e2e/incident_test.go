@@ -54,7 +54,7 @@ func TestIncidentOnTheFirstDay(t *testing.T) {
 		list: row + `active +new, only in 1\.1\.0$`,
 		groups: `9 crashes in 1 group .* Recent null pointer.* in duty .* only in version 1\.1\.0|` +
 			`fails now.* null pointer.* in duty .* 9 crashes, .* only in version 1\.1\.0`,
-		group: `First seen .* ago, only in version 1\.1\.0\..* Version 1\.1\.0 runs now`,
+		group: `First seen .* ago, only in version 1\.1\.0\..* Version 1\.1\.0 has pods now`,
 	})
 
 	t.Log("The rollback, and the first run of gc")
@@ -70,14 +70,14 @@ func TestIncidentOnTheFirstDay(t *testing.T) {
 		crashes: crashes, gate: passes,
 		list:   row + `ended +1\.1\.0 has no pods`,
 		groups: `9 crashes in 1 group .* Ended null pointer.* in duty .* only in version 1\.1\.0`,
-		group:  `only in version 1\.1\.0\..* Version 1\.1\.0 has no pods any more\. Version 1\.0\.0 runs now.* rollback to 1\.0\.0`,
+		group:  `only in version 1\.1\.0\..* Version 1\.1\.0 has no pods any more\. Version 1\.0\.0 has pods now.* rollback to 1\.0\.0`,
 	}
 	q.expect(t, ended)
 
 	t.Log("The fix")
 	f.admin(t, "set", "image", "-n", q.namespace, "deployment/quotes", "app="+quotesImage+":1.1.1")
 	q.serve(t)
-	ended.group = `only in version 1\.1\.0\..* Version 1\.1\.0 has no pods any more\. Version 1\.1\.1 runs now`
+	ended.group = `only in version 1\.1\.0\..* Version 1\.1\.0 has no pods any more\. Version 1\.1\.1 has pods now`
 	q.expect(t, ended)
 }
 

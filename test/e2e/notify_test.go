@@ -66,9 +66,9 @@ var badRollouts = []badRollout{
 	{"checkout", "set image deploy/checkout app=" + serviceImage + "1.1.0", "#payments",
 		"Go panic: nil pointer in main.total (main.go:", "1.1.0", "image 1.0.0 → 1.1.0"},
 	{"cart", "set env deploy/cart MODE=" + shopSecret, "#shop",
-		"Go panic in main.configure", "1.0.0 (revision 2)", "same image; env MODE added"},
+		"Go panic in main.configure", "1.0.0 (revision 2)", "env MODE added"},
 	{"catalog", "set resources deploy/catalog --limits=memory=64Mi", "#shop",
-		"out of memory", "1.0.0 (revision 2)", "same image; memory limit 256Mi → 64Mi"},
+		"out of memory", "1.0.0 (revision 2)", "memory limit 256Mi → 64Mi"},
 }
 
 func TestBadRolloutSendsOneMessageWithCauseAndChange(t *testing.T) {

@@ -27,13 +27,13 @@ func TestAssess(t *testing.T) {
 		{"loop", "parse", time.Hour, 5 * time.Minute, nil, "recent: new, only in v1", ""},
 		{"loop that has stopped", "parse", time.Hour, 20 * time.Minute, nil, "quiet: new, only in v1", ""},
 		{"function without a name", "", time.Hour, 5 * time.Minute, nil, "recent: new", ""},
-		{"single version", "parse", time.Hour, 5 * time.Minute, versions(true, false)[:1], "active: new", "Version v1 runs now."},
-		{"during a rollout", "parse", time.Hour, 5 * time.Minute, versions(true, true), "active: new, only in v1", "Version v1 and version v2 run now."},
+		{"single version", "parse", time.Hour, 5 * time.Minute, versions(true, false)[:1], "active: new", "Version v1 has pods now."},
+		{"during a rollout", "parse", time.Hour, 5 * time.Minute, versions(true, true), "active: new, only in v1", "Version v1 and version v2 have pods now."},
 		{"unknown pods", "parse", time.Hour, 5 * time.Minute, uncertain, "recent: new, only in v1", ""},
-		{"replaced", "parse", time.Hour, 2 * time.Minute, versions(false, true), "quiet: new, v1 has no pods", "Version v1 has no pods any more. Version v2 runs now."},
-		{"rolled back", "parse", time.Hour, 2 * time.Minute, rollback, "ended: v1 has no pods", "Version v1 has no pods any more. Version v0 runs now."},
+		{"replaced", "parse", time.Hour, 2 * time.Minute, versions(false, true), "quiet: new, v1 has no pods", "Version v1 has no pods any more. Version v2 has pods now."},
+		{"rolled back", "parse", time.Hour, 2 * time.Minute, rollback, "ended: v1 has no pods", "Version v1 has no pods any more. Version v0 has pods now."},
 		{"scaled to zero", "parse", time.Hour, 2 * time.Minute, versions(false, false), "quiet: new, v1 has no pods", "Version v1 has no pods any more."},
-		{"old bug after a rollout", "parse", 30 * day, time.Hour, versions(false, true), "quiet: for 30 days", "Version v1 has no pods any more. Version v2 runs now."},
+		{"old bug after a rollout", "parse", 30 * day, time.Hour, versions(false, true), "quiet: for 30 days", "Version v1 has no pods any more. Version v2 has pods now."},
 		{"long ago", "parse", 30 * day, 29 * day, nil, "ended: quiet for 29 days", ""},
 	} {
 		var s Set

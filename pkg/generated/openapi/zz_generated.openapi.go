@@ -3613,7 +3613,7 @@ func schema_pkg_apis_coredump_v1alpha1_VersionChange(ref common.ReferenceCallbac
 					},
 					"summary": {
 						SchemaProps: spec.SchemaProps{
-							Description: "summary says how the two pod templates differ, for example \"same image; env MODE changed\". It contains no values of variables, arguments, labels or annotations.",
+							Description: "summary says how the two pod templates differ, for example \"env MODE changed\". It contains no values of variables, arguments, labels or annotations.",
 							Type:        []string{"string"},
 							Format:      "",
 						},

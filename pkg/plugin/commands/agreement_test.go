@@ -129,7 +129,7 @@ func TestAnswerAboutAWorkloadIsCompleteWithAnyLocalClock(t *testing.T) {
 	crashingUpdate(c)
 	for _, c.ClockError = range []time.Duration{0, -time.Hour, 20 * time.Minute} {
 		c.Expect(0, []string{
-			"the last 4 minutes ago. Now 1 new pod fails, and 2 old pods are ready.\nChanged in version 1.1.0: image 1.0.0 → 1.1.0\n",
+			"the last 4 minutes ago. Now 1 pod fails, and 2 other pods are ready.\nChanged in version 1.1.0: image 1.0.0 → 1.1.0\n",
 			"To return to version 1.0.0, run " + undoCart, "To debug it, run kubectl coredump debug " + c.Dumps[2].Name,
 		}, "info", cart)
 		c.Expect(0, []string{"7 restarts, since version 1.1.0; 2 pods ready"}, "info")

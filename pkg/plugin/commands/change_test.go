@@ -89,10 +89,10 @@ func TestRolloutHasOneNameEverywhere(t *testing.T) {
 	c.Expect(8, []string{`"displayName": "1.1.0"`}, "gate", "checkout", "-o", "json")
 
 	c = badRollout(t, func(app *corev1.Container) { app.Resources.Limits["memory"] = resource.MustParse("64Mi") })
-	c.expectChange("1.0.0 (revision 2)", "same image; memory limit 256Mi → 64Mi")
+	c.expectChange("1.0.0 (revision 2)", "memory limit 256Mi → 64Mi")
 
 	c = badRollout(t, func(app *corev1.Container) { app.Env[0].Value = changeSecret })
-	c.expectChange("1.0.0 (revision 2)", "same image; env MODE changed")
+	c.expectChange("1.0.0 (revision 2)", "env MODE changed")
 	// The fields of release 5eb836a2 keep their values.
 	c.Expect(8, []string{`"version": "1.0.0",`}, "gate", "checkout", "-o", "json")
 	c.Expect(0, []string{`"name": "sha256:0895700724dc"`}, "info", c.group, "-o", "json")

@@ -115,11 +115,11 @@ func (c *incident) expect(row string, sentences ...string) {
 func TestFirstDayNeedsNoProof(t *testing.T) {
 	const first = "First seen 29 minutes ago, only in version 1.1.0."
 	c := newIncident(t)
-	c.expect("18 29m 4m35s active new, only in 1.1.0", first, "Version 1.1.0 runs now.", "Earlier crashes may be unknown.")
+	c.expect("18 29m 4m35s active new, only in 1.1.0", first, "Version 1.1.0 has pods now.", "Earlier crashes may be unknown.")
 	c.rollOut("1.0.0", 4*time.Minute)
-	c.expect("ended 1.1.0 has no pods", first, "Version 1.1.0 has no pods any more.", "Version 1.0.0 runs now.")
+	c.expect("ended 1.1.0 has no pods", first, "Version 1.1.0 has no pods any more.", "Version 1.0.0 has pods now.")
 	c.rollOut("1.1.1", time.Minute)
-	c.expect("ended 1.1.0 has no pods", first, "Version 1.1.0 has no pods any more.", "Version 1.1.1 runs now.")
+	c.expect("ended 1.1.0 has no pods", first, "Version 1.1.0 has no pods any more.", "Version 1.1.1 has pods now.")
 	c.remove()
 	c.expect("ended workload deleted", first, "Version 1.1.0 has no pods any more.", "The workload has been deleted.")
 }
@@ -131,7 +131,7 @@ func TestFixKeepsClaims(t *testing.T) {
 	c.rollOut("1.0.0", 4*time.Minute)
 	c.expect("ended ended with 1.0.0", "New in version 1.1.0.", "Ended with version 1.0.0.")
 	c.rollOut("1.1.1", time.Minute)
-	c.expect("ended ended with 1.0.0", "New in version 1.1.0.", "Ended with version 1.0.0.", "Version 1.1.1 runs now.")
+	c.expect("ended ended with 1.0.0", "New in version 1.1.0.", "Ended with version 1.0.0.", "Version 1.1.1 has pods now.")
 }
 
 // What gate stops is new in the list and on the pages, also if it was first seen days ago.
@@ -160,7 +160,7 @@ func TestPageOfShortIncident(t *testing.T) {
 		mark := []string{">rollback to 1.0.0</text>", ">rollback to 1.0.0 (time estimated)</text>"}[i]
 		c.Run("report", c.group)
 		page := c.Out.String()
-		for _, want := range []string{"Crashes per minute", ">version 1.1.0</text>", mark, "Version " + running + " runs now", "<td>7 crashes</td>"} {
+		for _, want := range []string{"Crashes per minute", ">version 1.1.0</text>", mark, "Version " + running + " has pods now", "<td>7 crashes</td>"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("with %s: want %q on the page", running, want)
 			}

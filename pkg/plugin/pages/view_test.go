@@ -107,7 +107,7 @@ func TestGroup(t *testing.T) {
 			"deployment/checkout in namespace shop", "null pointer, field at offset 24", ">new<",
 			"To return to version 1.14.0:", "kubectl rollout undo deployment/checkout -n shop --to-revision=3",
 			"2 calls that start the thread", "kubectl coredump debug checkout-", "Newest crashes",
-			"New in version 1.14.2. First seen 2 hours ago, only in version 1.14.2.", "Version 1.14.2 runs now.",
+			"New in version 1.14.2. First seen 2 hours ago, only in version 1.14.2.", "Version 1.14.2 has pods now.",
 			"Crashes per 5 minutes", "Fault address 0x18", "kubectl coredump compare group/checkout-", "1.14.0", "no crash",
 		},
 		"scale_avx512":                {"invalid instruction", "Crashes per day", "0.9.5", "Node worker-17"},
@@ -129,7 +129,7 @@ func TestGroupShowsEachVersionOnce(t *testing.T) {
 	sidecar.Name = "sidecar"
 	sidecar.Status.Versions[0].DisplayName = "proxy-7"
 	page := string(view.groupPage(g, crashes, []v1alpha1.CrashGroup{*g, *sidecar}))
-	for text, want := range map[string]int{"<td>1.14.2": 1, "proxy-7": 0, "runs now": 1, "or later": 0} {
+	for text, want := range map[string]int{"<td>1.14.2": 1, "proxy-7": 0, "has pods now": 1, "or later": 0} {
 		if got := strings.Count(page, text); got != want {
 			t.Errorf("the page has %q %d times, want %d", text, got, want)
 		}
@@ -278,5 +278,6 @@ func (v View) crashPage(c *v1alpha1.PodCrash, files []contextarchive.File, err e
 func (v View) groupPage(g *v1alpha1.CrashGroup, crashes []v1alpha1.PodCrash, groups []v1alpha1.CrashGroup) []byte {
 	e := explain.OfGroup(g, crashes, v.Now)
 	e.Change = crashgroup.ChangeOf(g)
+	e.Groups = groups
 	return v.Group(e, g, crashes, groups)
 }

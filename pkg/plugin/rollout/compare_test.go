@@ -29,21 +29,21 @@ func TestCompareNamesChangesWithoutValues(t *testing.T) {
 		{"image 1.0.0 → sha256:0123456789ab", func(p *pod) { app(p).Image += "@sha256:0123456789abcdef" }},
 		{"image of migrate migrate:7 → flyway:7", func(p *pod) { p.Spec.InitContainers[0].Image = "flyway:7" }},
 		{"container setup added; container migrate removed", func(p *pod) { p.Spec.InitContainers[0].Name = "setup" }},
-		{"only restarted", func(p *pod) { p.Annotations[restartedAt] = "now" }},
-		{"same image", func(p *pod) { p.Annotations[changeCause] = secret }},
-		{"same image; env MODE changed", func(p *pod) { app(p).Env[0].Value = secret }},
-		{`same image; env \x1b added; env MODE removed`, func(p *pod) { app(p).Env[0].Name = "\x1b" }},
-		{"same image; env KEY (Secret db) → (Secret db2)", func(p *pod) { app(p).Env[1].ValueFrom.SecretKeyRef.Name = "db2" }},
-		{"same image; env KEY changed", func(p *pod) { app(p).Env[1] = corev1.EnvVar{Name: "KEY", Value: secret} }},
-		{"same image; arguments changed", func(p *pod) { app(p).Args = []string{secret} }},
-		{"same image; command of migrate added", func(p *pod) { p.Spec.InitContainers[0].Command = []string{secret} }},
-		{"same image; annotation token added", func(p *pod) { p.Annotations["token"] = secret }},
-		{"same image; hostname added", func(p *pod) { p.Spec.Hostname = secret }},
-		{"same image; memory limit 256Mi removed", func(p *pod) { app(p).Resources.Limits = nil }},
-		{"same image; memory limit 256Mi → 64Mi", func(p *pod) {
+		{"restarted", func(p *pod) { p.Annotations[restartedAt] = "now" }},
+		{"annotation kubernetes.io/change-cause added", func(p *pod) { p.Annotations[changeCause] = secret }},
+		{"env MODE changed", func(p *pod) { app(p).Env[0].Value = secret }},
+		{`env \x1b added; env MODE removed`, func(p *pod) { app(p).Env[0].Name = "\x1b" }},
+		{"env KEY (Secret db) → (Secret db2)", func(p *pod) { app(p).Env[1].ValueFrom.SecretKeyRef.Name = "db2" }},
+		{"env KEY changed", func(p *pod) { app(p).Env[1] = corev1.EnvVar{Name: "KEY", Value: secret} }},
+		{"arguments changed", func(p *pod) { app(p).Args = []string{secret} }},
+		{"command of migrate added", func(p *pod) { p.Spec.InitContainers[0].Command = []string{secret} }},
+		{"annotation token added", func(p *pod) { p.Annotations["token"] = secret }},
+		{"hostname added", func(p *pod) { p.Spec.Hostname = secret }},
+		{"memory limit 256Mi removed", func(p *pod) { app(p).Resources.Limits = nil }},
+		{"memory limit 256Mi → 64Mi", func(p *pod) {
 			app(p).Resources.Limits["memory"] = resource.MustParse("64Mi")
 		}},
-		{"same image; env 0 added; env 1 added; env 2 added; env 3 added; env 4 added; env 5 added; and 3 more", func(p *pod) {
+		{"env 0 added; env 1 added; env 2 added; env 3 added; env 4 added; env 5 added; and 3 more", func(p *pod) {
 			for i := range 9 {
 				app(p).Env = append(app(p).Env, corev1.EnvVar{Name: fmt.Sprint(i), Value: secret})
 			}

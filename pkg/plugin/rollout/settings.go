@@ -86,14 +86,21 @@ func ofPod(p corev1.PodSpec) settings {
 	return s
 }
 
-func ofMetadata(t *corev1.PodTemplateSpec) settings {
-	ignored := []string{
-		appsv1.DefaultDeploymentUniqueLabelKey, argoLabel, versionLabel, changeCause, restartedAt, imageSource, imageRevision,
-	}
+// describes reports whether a label or an annotation says which version or commit a pod has.
+func describes(key string) bool {
+	return slices.Contains([]string{versionLabel, changeCause, imageSource, imageRevision}, key)
+}
+
+// configures reports whether a label or an annotation is a setting.
+func configures(key string) bool {
+	return !describes(key) && !slices.Contains([]string{appsv1.DefaultDeploymentUniqueLabelKey, argoLabel, restartedAt}, key)
+}
+
+func ofMetadata(t *corev1.PodTemplateSpec, wanted func(key string) bool) settings {
 	s := settings{}
 	for kind, values := range map[string]map[string]string{"label ": t.Labels, "annotation ": t.Annotations} {
 		for key, value := range values {
-			if !slices.Contains(ignored, key) {
+			if wanted(key) {
 				s[kind+key] = setting{private: value}
 			}
 		}

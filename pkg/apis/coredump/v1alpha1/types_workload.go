@@ -76,7 +76,7 @@ type VersionChange struct {
 	// the cluster knows none.
 	// +optional
 	PreviousVersion string `json:"previousVersion,omitempty"`
-	// summary says how the two pod templates differ, for example "same image; env MODE changed".
+	// summary says how the two pod templates differ, for example "env MODE changed".
 	// It contains no values of variables, arguments, labels or annotations.
 	// +optional
 	Summary string `json:"summary,omitempty"`

@@ -81,7 +81,8 @@ func TestRecentCrashIsNotPast(t *testing.T) {
 
 func TestPodsThatAreReadyBetweenCrashesKeepFailing(t *testing.T) {
 	for want, pods := range map[string]struct{ all, failing int }{
-		"Now its pod keeps failing.": {1, 1}, "Now 1 of 3 pods keeps failing.": {3, 1}, "Now 2 of 3 pods keep failing.": {3, 2},
+		"Now its pod is ready, but has failed recently.": {1, 1},
+		"1 of 3 pods has failed recently.":               {3, 1}, "2 of 3 pods have failed recently.": {3, 2},
 	} {
 		s := newScene(t)
 		all := []*corev1.Pod{s.ready("pay")}

@@ -156,7 +156,7 @@ func TestNoRollbackToAVersionThatHasJustFailedTwice(t *testing.T) {
 	s.wait(10 * time.Second)
 	s.rollOut("1.2.0")
 	s.loop(15*time.Second, 3, "checkout")
-	if got := fmt.Sprint(s.messages); !strings.Contains(got, "1.1.0, has failed repeatedly too") || strings.Contains(got, "undo") {
+	if got := fmt.Sprint(s.messages); !strings.Contains(got, "1.1.0 have failed repeatedly too") || strings.Contains(got, "undo") {
 		t.Errorf("the messages are %s, want no rollback to 1.1.0", got)
 	}
 }
@@ -170,7 +170,7 @@ func TestNoRollbackToAVersionWithTheSameLoopBeforeAPause(t *testing.T) {
 		s.messages = nil
 		s.rollOut("1.2.0")
 		s.loop(time.Second, 3, "checkout")
-		if got := fmt.Sprint(s.messages); !strings.Contains(got, "1.1.0, has failed repeatedly too") || strings.Contains(got, "undo") {
+		if got := fmt.Sprint(s.messages); !strings.Contains(got, "1.1.0 have failed repeatedly too") || strings.Contains(got, "undo") {
 			t.Errorf("after a pause of %v, the messages are %s, want no rollback to 1.1.0", pause, got)
 		}
 	}
@@ -519,7 +519,7 @@ func TestMessageSaysHowToReturnFromABadVersion(t *testing.T) {
 func TestPodThatStartsWithABrokenSettingGetsNoRollbackOfTheImage(t *testing.T) {
 	for want, replace := range map[string]func(*shop){
 		"1.1.0 was rolled out 10 minutes before": func(*shop) {},
-		"a changed Secret, ConfigMap": func(s *shop) {
+		"a Secret, a ConfigMap": func(s *shop) {
 			s.Deployment.Spec.Template.Annotations = map[string]string{"kubectl.kubernetes.io/restartedAt": "now"}
 			s.version = "restarted"
 			s.Begin(s.version, "1.1.0", -s.Elapsed)
