@@ -4,6 +4,7 @@
 package rollout
 
 import (
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -41,6 +42,25 @@ func (w *Workload) SetPods(pods []corev1.Pod, crashes []v1alpha1.PodCrash) {
 	if renumbered || mayBeRetry || waited {
 		v.Started = duration.Later(v.Started, began)
 	}
+	if renumbered && w.repairedByRollback(pods) {
+		v.Started = duration.Later(v.Started, w.applied)
+	}
+}
+
+// repairedByRollback reports whether w.applied is the time of a rollback, and all pods are ready
+// and have not failed since. A pod can be older than the rollback, so its start proves nothing.
+func (w *Workload) repairedByRollback(pods []corev1.Pod) bool {
+	// A write after the end of the replaced version has changed something else.
+	endedLater := func(v crashversion.Version) bool { return !v.Stopped.Before(w.applied) }
+	fails := func(c corev1.ContainerStatus) bool {
+		end := c.LastTerminationState.Terminated
+		return !c.Ready || end != nil && !end.FinishedAt.Time.Before(w.applied)
+	}
+	unproven := func(p corev1.Pod) bool {
+		all := slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses)
+		return len(all) == 0 || slices.ContainsFunc(all, fails)
+	}
+	return len(pods) > 0 && slices.ContainsFunc(w.Versions, endedLater) && !slices.ContainsFunc(pods, unproven)
 }
 
 // firstSign returns the earliest time that is known to be in the current rollout: its progress, or

@@ -29,6 +29,8 @@ type check struct {
 	// pods and crashes are those of the current version. Both can be incomplete.
 	pods    []corev1.Pod
 	crashes []v1alpha1.PodCrash
+	// stuck is Result.StuckPods.
+	stuck []string
 	// history contains the recent crashes of all versions, or is nil. It changes no exit code.
 	history *crashloop.History
 	since   time.Time // the flag, or the zero time
@@ -68,6 +70,7 @@ func (c *check) result() *Result {
 		Since:   metav1.NewTime(c.from(current.Started)), Crashes: []Crash{},
 	}
 	r.NotStarted = len(c.pods) > 0 && !slices.ContainsFunc(c.pods, hasStarted)
+	r.StuckPods = c.stuck
 	r.unreadyPod = c.unreadyPod()
 	started := c.started()
 	c.ends = c.findEnds()

@@ -40,8 +40,9 @@ type controller struct {
 type revision struct {
 	version          string
 	created, changed time.Time
-	numbers          []int  // of its rollouts
-	desired          string // the annotation desired-replicas
+	stopped          time.Time // the last removal of its pods by a rollout
+	numbers          []int     // of its rollouts
+	desired          string    // the annotation desired-replicas
 }
 
 func (r *revision) number() int { return r.numbers[len(r.numbers)-1] }
@@ -91,6 +92,11 @@ func (c *controller) begin() {
 
 // abort removes the pods of an incomplete rollout.
 func (c *controller) abort() {
+	for _, r := range c.revisions {
+		if r.version != c.stable && c.podsOf(r.version) > 0 {
+			r.stopped = c.now
+		}
+	}
 	c.pods = slices.DeleteFunc(c.pods, func(p *pod) bool { return p.version != c.stable })
 	c.progressed = c.now
 }

@@ -45,7 +45,7 @@ func Command(a *cli.App) *cobra.Command {
 			"  0  the version has no new crash\n" +
 			"  8  the version has a new crash, or a new crash loop\n" +
 			"  1  gate cannot decide, and says why\n" +
-			"  4  the new pods have not started, or with --wait are not ready in time\n" +
+			"  4  the new pods have not started, are blocked by an old one, or with --wait are not ready in time\n" +
 			"All other codes mean that gate could not check the version.\n\n" +
 			"With --wait, gate ends as soon as the version fails, and passes when all new pods have been ready for that time. " +
 			"Without it, gate checks once. Right after a change of the workload, use --wait.\n\n" +
@@ -146,7 +146,7 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 func (o *options) report(ctx context.Context, s *cluster.Session, r *Result) (err error) {
 	fmt.Fprint(s.App.ErrOut, cli.Enclose("", r.unread, "\n"))
 	code := r.exitCode(o.failIfWorse)
-	if code == cli.ExitNotFound {
+	if code == cli.ExitNotFound && r.NotStarted {
 		r.NotStartedReason = whyNotReady(ctx, s, r.unreadyPod)
 	}
 	if o.output != "" {

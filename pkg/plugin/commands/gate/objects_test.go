@@ -92,10 +92,18 @@ func (c *controller) workload() object {
 	if c.kind == daemonSet && c.manual { // a StatefulSet can have had a partition instead
 		spec["updateStrategy"] = object{"type": "OnDelete"}
 	}
-	return object{
-		"metadata": object{"namespace": "shop", "name": "web", "uid": "web", "generation": 2, "creationTimestamp": c.created},
-		"spec":     spec, "status": status,
+	meta := object{"namespace": "shop", "name": "web", "uid": "web", "generation": 2, "creationTimestamp": c.created}
+	for _, r := range c.revisions {
+		if r.version == c.target {
+			meta["managedFields"] = written("template", r.changed)
+		}
 	}
+	return object{"metadata": meta, "spec": spec, "status": status}
+}
+
+// written returns the managed fields of an object after a write of a field in its spec.
+func written(field string, t time.Time) []object {
+	return []object{{"time": t, "fieldsV1": object{"f:spec": object{"f:" + field: object{}}}}}
 }
 
 func (c *controller) revision(r *revision) object {
@@ -111,6 +119,10 @@ func (c *controller) revision(r *revision) object {
 		annotations[key+"-history"] = strings.ReplaceAll(strings.Trim(fmt.Sprint(earlier), "[]"), " ", ",")
 	}
 	meta["annotations"] = annotations
+	if !r.stopped.IsZero() && c.podsOf(r.version) == 0 {
+		spec["replicas"] = 0
+		meta["managedFields"] = written("replicas", r.stopped)
+	}
 	return object{"metadata": meta, "spec": spec, "status": object{"replicas": c.podsOf(r.version)}}
 }
 

@@ -4,6 +4,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -13,10 +14,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
 
+	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/rollout"
+	"example.io/coredump/pkg/plugin/triage"
 )
 
 // findWorkload returns the name of the workload that the argument, or else the selector, stands
@@ -82,6 +86,9 @@ func read(ctx context.Context, s *cluster.Session, workload string, needsPods bo
 		return nil, fmt.Errorf("list the pods of %s: %w", workload, err)
 	default:
 		c.pods = pods.Items
+		if c.stuck, err = stuckPods(ctx, s, w); err != nil {
+			return nil, fmt.Errorf("list the pods of %s: %w", workload, err)
+		}
 	}
 	current.FieldSelector = fields.OneTermEqualSelector("status.workload", w.Name).String()
 	records, err := s.ListCrashes(ctx, s.Namespace, current, time.Time{})
@@ -106,6 +113,20 @@ func read(ctx context.Context, s *cluster.Session, workload string, needsPods bo
 	stable, err := s.WorkloadGroups(ctx, s.Namespace, w.Primary.Name)
 	c.groups = append(c.groups, stable...) // see joinBuilds
 	return c, err
+}
+
+// stuckPods returns Result.StuckPods. It sends a request only if other versions can have pods.
+func stuckPods(ctx context.Context, s *cluster.Session, w *rollout.Workload) ([]string, error) {
+	remains := func(v crashversion.Version) bool { return v.Running && v.Revision != w.Current.Revision }
+	if w.StatefulSet == nil || !slices.ContainsFunc(w.Versions, remains) {
+		return nil, nil
+	}
+	own := labels.Set(cmp.Or(w.StatefulSet.Spec.Selector, &metav1.LabelSelector{}).MatchLabels)
+	pods, err := s.Core.CoreV1().Pods(s.Namespace).List(ctx, metav1.ListOptions{LabelSelector: own.String()})
+	if err != nil {
+		return nil, err
+	}
+	return triage.Stuck(w.StatefulSet, pods.Items, s.Now()), nil
 }
 
 // newVersion returns a workload that has pods of its current version. After a promotion by

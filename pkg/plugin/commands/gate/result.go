@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +16,7 @@ import (
 	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/explain"
+	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/words"
 )
@@ -70,6 +72,8 @@ type Result struct {
 	NotStarted bool `json:"notStarted,omitempty"`
 	// NotStartedReason says why, if that decides the exit code and is known. It can have two lines.
 	NotStartedReason string `json:"notStartedReason,omitempty"`
+	// StuckPods are the failing pods of a StatefulSet that get the version only if they are deleted.
+	StuckPods []string `json:"stuckPods,omitempty"`
 
 	// unreadyPod is the pod that NotStartedReason describes.
 	unreadyPod string
@@ -121,7 +125,7 @@ func (r *Result) exitCode(failIfWorse bool) int {
 		return cli.ExitNewCrash
 	case r.has(Unclear), r.Ungrouped > 0, len(loopsOf(r.Loops, "")) > 0:
 		return cli.ExitOther
-	case r.NotStarted:
+	case r.NotStarted, r.StuckPods != nil:
 		return cli.ExitNotFound
 	}
 	return 0
@@ -144,6 +148,8 @@ func (r *Result) sentence(watched time.Duration) string {
 		return words.Count(r.Ungrouped, "crash") + " of new pods cannot be compared with earlier crashes, because the record or its group is missing"
 	case r.NotStarted && !r.has(New, Unclear, Worse):
 		return "no new pod of " + r.Workload + " has started all its containers"
+	case r.StuckPods != nil && !r.has(New, Unclear, Worse):
+		return r.notReached()
 	case len(r.Crashes) == 0 && r.doubt != "":
 		return r.Workload + " passes, but " + r.doubt
 	case len(r.Crashes) == 0:
@@ -168,6 +174,11 @@ func (r *Result) sentence(watched time.Duration) string {
 		s += fmt.Sprintf(" (and %s)", words.Count(more, "more crash group"))
 	}
 	return s
+}
+
+// notReached returns the sentence about StuckPods.
+func (r *Result) notReached() string {
+	return "the applied version of " + r.Workload + " has not reached " + strings.Join(r.StuckPods, ", ")
 }
 
 func (r *Result) count(kind Kind) (n int) {
@@ -237,7 +248,9 @@ func printResult(w io.Writer, r *Result, scope string) {
 	} else if unrecorded := loopsOf(r.Loops, ""); len(unrecorded) > 0 {
 		fmt.Fprintf(w, "For details, run kubectl coredump info %s %s\n", cli.Line(unrecorded[0].Pod), scope)
 	}
-	if c := r.Change; r.exitCode(true) != 0 {
+	if r.StuckPods != nil && r.exitCode(false) == cli.ExitNotFound { // the change is not the cause
+		fmt.Fprintln(w, cli.Line(triage.DescribeStuck(r.StuckPods, scope)))
+	} else if c := r.Change; r.exitCode(true) != 0 {
 		fmt.Fprint(w, cli.Enclose("", cli.Change(explain.DescribeChange(c)), "\n"))
 		fmt.Fprint(w, cli.Enclose("Commit: ", c.CommitURL, "\n"))
 		fmt.Fprint(w, cli.Enclose("", cli.Line(r.Advice), "\n"))

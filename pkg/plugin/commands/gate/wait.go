@@ -132,6 +132,8 @@ func (w *watch) timedOut(now time.Time) bool { return w.timeout > 0 && now.Sub(w
 //	           at --timeout or later.             w.running
 //	waiting    A pod does not run.                with an error, --timeout after w.began, and
 //	                                              at least twice patience after w.lastReady
+//
+// A stuck pod counts as one that does not run, but the command then ends with the result.
 func (w *watch) isFinal(out io.Writer, c *check, r *Result) (bool, error) {
 	w.first = cmp.Or(w.first, r)
 	if r.Workload == w.first.Workload && r.Revision != w.first.Revision {
@@ -164,6 +166,10 @@ func (w *watch) isFinal(out io.Writer, c *check, r *Result) (bool, error) {
 	if w.running.IsZero() { // a further pod can have been added just before the timeout
 		canRecover = c.now.Sub(w.lastReady) <= 2*patience
 	}
+	if r.StuckPods != nil {
+		w.say(out, cli.Line(r.notReached()))
+		return w.timedOut(c.now) && !canRecover, nil
+	}
 	if w.timedOut(c.now) && !canRecover {
 		waited := duration.Words(c.now.Sub(w.began))
 		return false, cli.NotFoundf("not all new pods of %s are ready after %s", r.Workload, waited)
@@ -185,7 +191,7 @@ func (w *watch) awaitRecovery(out io.Writer, c *check, e *end) error {
 // times if one does not. All crashes in r must be known. These do not restart the time, which could
 // otherwise never end.
 func (c *check) runningSince(r *Result) (first, all time.Time) {
-	if r.NotStarted { // also with a known loop of an init container
+	if r.NotStarted || r.StuckPods != nil { // even with a known loop of an init container
 		return first, all
 	}
 	for i := range c.pods {
