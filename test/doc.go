@@ -52,7 +52,8 @@
 //	...
 //
 // The format is github.com/rogpeppe/go-internal/testscript. e2e/script_test.go describes the steps,
-// and e2e/images_test.go has the images. "make e2e E2E=TestDeaths/pay" runs one file. The files in
+// and e2e/images_test.go has the images. "make e2e E2E=TestDeaths/pay" runs one file. TestVersions
+// runs those in e2e/testdata/versions, which follow an incident to its repair. The files in
 // e2e/testdata/tickets need minutes or more packages, so they run only with these commands:
 //
 //	test/e2e/testdata/tickets/build-image.sh /tmp/tickets.tar

@@ -28,6 +28,17 @@ func (n *Node) LoadImage(ctx context.Context, name string, i image.Image) error 
 	if slices.Contains(n.images, name) {
 		return nil
 	}
+	return n.load(ctx, name, i)
+}
+
+// ReplaceImage is like LoadImage, but moves the tag of an image that is already loaded.
+func (n *Node) ReplaceImage(ctx context.Context, name string, i image.Image) error {
+	n.importing.Lock()
+	defer n.importing.Unlock()
+	return n.load(ctx, name, i)
+}
+
+func (n *Node) load(ctx context.Context, name string, i image.Image) error {
 	i.Uncompressed = true
 	i.Architecture = n.Machine.Architecture()
 	archive := n.Cluster.file("image.tar")

@@ -15,6 +15,9 @@ import (
 // TestDeaths runs the scripts in testdata/deaths; see script.commands.
 func TestDeaths(t *testing.T) { runScripts(t, "testdata/deaths") }
 
+// TestVersions follows incidents through their rollbacks and repairs.
+func TestVersions(t *testing.T) { runScripts(t, "testdata/versions") }
+
 // TestTickets runs the scripts that need minutes, or more packages.
 func TestTickets(t *testing.T) {
 	if os.Getenv("COREDUMP_TICKETS") == "" {

@@ -50,6 +50,10 @@ var images = map[string]func(*testing.T) image.Image{
 	"registry.example.com/pricing:1.0.0":       compiled("g++", "pricing.cc"),
 	"registry.example.com/pricing:1.1.0":       compiled("g++", "pricing.cc", "-DV=110"),
 	"registry.example.com/pricing:1.1.1":       compiled("g++", "pricing.cc", "-DV=111"),
+	"registry.example.com/kv:1.0.0":            buildKV("good"),
+	"registry.example.com/kv:1.1.0":            buildKV("bug"),
+	"registry.example.com/kv:1.1.1":            buildKV("bug"),
+	"registry.example.com/kv:1.2.0":            buildKV("good"),
 	"registry.example.com/user/cart:3.0.0":     buildCart,
 	"registry.example.com/user/catalog:2.0.0":  buildCatalog,
 	"registry.example.com/user/checkout:1.0.0": buildCheckout,
@@ -106,6 +110,18 @@ func buildShell(t *testing.T) image.Image {
 	i.Files["gocrash"] = program("gocrash")
 	i.Files["grow"] = program("grow")
 	return i
+}
+
+// buildKV returns a function that builds an image with testdata/images/kv.sh, and with a file that
+// marks its version.
+func buildKV(marker string) func(*testing.T) image.Image {
+	return func(t *testing.T) image.Image {
+		i := imageWith(t, "sh", "sleep")
+		i.Files["gocrash"] = program("gocrash")
+		i.Files["kv"] = imageFiles + "kv.sh"
+		i.Files[marker] = imageFiles + "kv.sh"
+		return i
+	}
 }
 
 func buildPool(t *testing.T) image.Image {

@@ -57,8 +57,10 @@ type script struct {
 //		has restarted that many more times. Each answer must have the title, and no other crash.
 //		The overview can leave out the workload while it is ready.
 //	record WORKLOAD
-//		waits for the first crash without a core of a workload such as job/report, and sets $CRASH
-//		and $POD to its name and its pod.
+//		waits for the first crash without a core of a workload such as job/report, and sets $CRASH,
+//		$POD and $GROUP to its name, its pod and its group.
+//	push NAME IMAGE
+//		moves the tag in an image name to one of the images in images_test.go.
 //	crashes [PATTERN...]
 //		waits until the namespace has one crash for each pattern, and checks that it has no other.
 //		A pattern must match all of "WORKLOAD: SUMMARY". A repeat in a record counts as a crash.
@@ -76,6 +78,7 @@ func (s *script) commands() map[string]func(*testscript.TestScript, bool, []stri
 		"paste":    waiting(1, s.paste),
 		"steady":   waiting(3, s.steady),
 		"record":   waiting(1, s.record),
+		"push":     waiting(2, s.push),
 		"crashes":  waiting(0, s.crashes),
 		"cronjobs": waiting(0, s.cronJobs),
 	}
@@ -250,6 +253,10 @@ func (s *script) paste(ts *testscript.TestScript, args []string) error {
 	return cmd.Run()
 }
 
+func (s *script) push(_ *testscript.TestScript, args []string) error {
+	return s.f.node.ReplaceImage(s.t.Context(), args[0], images[args[1]](s.t))
+}
+
 func (s *script) cronJobs(ts *testscript.TestScript, _ []string) error {
 	controller, err := s.f.cluster.StartCronJobs(s.t.Context(), s.namespace)
 	if err == nil {
@@ -294,6 +301,7 @@ func (s *script) record(ts *testscript.TestScript, args []string) error {
 		c, err := s.f.firstExit(ctx, s.developer, s.namespace, args[0])
 		ts.Setenv("CRASH", c.Name)
 		ts.Setenv("POD", c.Spec.PodName)
+		ts.Setenv("GROUP", "group/"+c.Status.Group)
 		return err
 	})
 }
