@@ -72,7 +72,7 @@ type Result struct {
 	NotStarted bool `json:"notStarted,omitempty"`
 	// NotStartedReason says why, if that decides the exit code and is known. It can have two lines.
 	NotStartedReason string `json:"notStartedReason,omitempty"`
-	// StuckPods are the failing pods of a StatefulSet that get the version only if they are deleted.
+	// StuckPods are the failing pods of a StatefulSet that get the version only by a deletion.
 	StuckPods []string `json:"stuckPods,omitempty"`
 
 	// unreadyPod is the pod that NotStartedReason describes.
