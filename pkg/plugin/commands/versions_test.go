@@ -53,7 +53,7 @@ var restart = annotation("kubectl.kubernetes.io/restartedAt", "now")
 
 func minutes(n int) time.Duration { return time.Duration(n) * time.Minute }
 
-// newReleases returns a Deployment whose first version has worked for two days.
+// newReleases returns a Deployment with a first version that has worked for two days.
 func newReleases(t *testing.T, tag string, edits ...edit) *releases {
 	c := clustertest.New(t, Command)
 	r := &releases{Cluster: c, Rollouts: c.Deploy("kv", minutes(3000))}
@@ -125,8 +125,8 @@ func (r *releases) group(function string) string {
 	return ""
 }
 
-// expectMatches checks the output of a command with regular expressions. It must not match those that
-// begin with "!".
+// expectMatches checks the output of a command with regular expressions. It must not match those
+// that begin with "!".
 func expectMatches(c *clustertest.Cluster, command string, patterns ...string) {
 	c.Helper()
 	c.Run(strings.Fields(command)...)
@@ -177,8 +177,10 @@ func TestReleaseIsNotBlamedIfTheOldVersionHasItsLoop(t *testing.T) {
 		r := newReleases(t, "0.9").begin("1.0", 180).complete(180).fail("1.1", "a", 68, 64).complete(68).fail("1.0", "a", 64, 0)
 		r.expectAll("a", "!Changed|→|rollout undo")
 	})
-	t.Run("after the records of its beginning", func(t *testing.T) {
-		r := newReleases(t, "0.9").begin("1.0", 300).complete(300).fail("1.1", "a", 188, 184).complete(188).fail("1.0", "a", 184, 0)
+	t.Run("in a pod that starts an hour later", func(t *testing.T) {
+		r := newReleases(t, "0.9").begin("1.0", 180).complete(180).fail("1.1", "a", 68, 64).complete(68)
+		r.begin("1.0", 64).complete(64)
+		r.loop(r.set, "a", 4, 0)
 		r.expectAll("a", `!0\.9 →|rollout undo`)
 	})
 	t.Run("before any undo", func(t *testing.T) {
