@@ -6,12 +6,10 @@ package ui
 import (
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
+	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
@@ -82,24 +80,25 @@ func TestOverviewShowsNoRecoveryFromALaterCrash(t *testing.T) {
 	}
 }
 
-// deadlines is a transport that notes whether a list of pods has a deadline.
-type deadlines struct{ unlimited atomic.Bool }
-
-func (d *deadlines) RoundTrip(r *http.Request) (*http.Response, error) {
-	if _, limited := r.Context().Deadline(); strings.HasSuffix(r.URL.Path, "/pods") {
-		d.unlimited.Store(!limited)
-	}
-	return http.DefaultTransport.RoundTrip(r)
-}
-
-func TestOverviewOfThePageWaitsAsLongAsThatOfTheTerminal(t *testing.T) {
+func TestOverviewWaitsForAllPagesOfASlowList(t *testing.T) {
+	const parts, each = 10, 19 * time.Second
 	c := clustertest.New(t, Command)
-	c.Replay("edited-database")
-	d := dataOf(c, "shop")
-	var seen deadlines
-	d.Core = kubernetes.NewForConfigOrDie(&rest.Config{Host: c.HTTP.URL, Transport: &seen})
-	if p := d.Present(t.Context(), nil); !seen.unlimited.Load() || len(p.Lines) == 0 {
-		t.Errorf("Present returns %+v, want an overview that has no deadline of its own", p)
+	pod := c.Pod("cache", time.Hour, false)
+	c.Serve = func(w http.ResponseWriter, r *http.Request) bool {
+		if !strings.HasSuffix(r.URL.Path, "/pods") {
+			return false
+		}
+		list := &corev1.PodList{Continue: r.FormValue("continue") + "x"}
+		if len(list.Continue) == parts {
+			list = &corev1.PodList{Items: []corev1.Pod{*pod}}
+		}
+		clustertest.Reply(w, list)
+		return true
+	}
+	var page string
+	took := c.Slowly(t, clustertest.Delay(each, "/pods"), func(*testing.T) { page = firstPage(c) })
+	if took != parts*each || cards(page) != "pod/cache" {
+		t.Errorf("the page takes %v, want %v and the card of the last pod:\n%s", took, parts*each, page)
 	}
 }
 
