@@ -12,10 +12,19 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"example.io/coredump/pkg/plugin/apierror"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/objects"
+)
+
+const (
+	// PageTimeout limits an answer's wait for each page of a list of Kubernetes. The whole list has
+	// no limit, because a large cluster needs many pages.
+	PageTimeout = 20 * time.Second
+	// hurriedTimeout replaces DetailTimeout in a session from Hurried.
+	hurriedTimeout = 3 * time.Second
 )
 
 // reading is what the parts of one answer share.
@@ -61,9 +70,36 @@ func (s *Session) WithoutStacks() *Session {
 	return &small
 }
 
-// Objects returns the lists of a namespace, or of all if it is empty.
+// At returns a copy of the session in which Now always returns a time.
+func (s *Session) At(now time.Time) *Session {
+	fixed := *s
+	fixed.clock = &serverClock{local: func() time.Time { return now }}
+	return &fixed
+}
+
+// Hurried returns a copy of the session for an answer that has already waited for DetailTimeout.
+func (s *Session) Hurried() *Session {
+	hurried := *s
+	hurried.hurried = true
+	return &hurried
+}
+
+// Patience returns the time for which the description of a crash waits for a log or for Events.
+func (s *Session) Patience() time.Duration {
+	if s.hurried {
+		return hurriedTimeout
+	}
+	return DetailTimeout
+}
+
+// Objects returns the lists of a namespace, or of all if it is empty. PageTimeout applies if the
+// session is from ForAnswer.
 func (s *Session) Objects(namespace string) objects.Lists {
-	return objects.Lists{Client: s.Core, Namespace: namespace, Memo: s.memo()}
+	l := objects.Lists{Client: s.Core, Namespace: namespace, Memo: s.memo()}
+	if s.reading != nil {
+		l.PageTimeout = PageTimeout
+	}
+	return l
 }
 
 func (s *Session) memo() *objects.Memo {

@@ -7,8 +7,10 @@ package objects
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -38,6 +40,9 @@ type Lists struct {
 	Client    kubernetes.Interface
 	Namespace string
 	Memo      *Memo
+	// PageTimeout limits the wait for each page of a list, unless it is 0. The error then wraps
+	// context.DeadlineExceeded.
+	PageTimeout time.Duration
 }
 
 const (
@@ -116,7 +121,19 @@ func list[T metav1.Object, L runtime.Object](
 	ctx context.Context, l Lists, page func(context.Context, metav1.ListOptions) (L, error), size int64, selector string,
 ) ([]T, error) {
 	return l.Memo.Once(fmt.Sprintf("%T %s %s", page, l.Namespace, selector), func() (all []T, err error) {
-		p := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return page(ctx, o) })
+		p := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			if l.PageTimeout == 0 {
+				return page(ctx, o)
+			}
+			late := fmt.Errorf("no answer for %v: %w", l.PageTimeout, context.DeadlineExceeded)
+			ctx, cancel := context.WithTimeoutCause(ctx, l.PageTimeout, late)
+			defer cancel()
+			items, err := page(ctx, o)
+			if err != nil && errors.Is(context.Cause(ctx), late) {
+				err = late
+			}
+			return items, err
+		})
 		p.PageSize = size
 		p.PageBufferSize = 1
 		err = p.EachListItem(ctx, metav1.ListOptions{FieldSelector: selector}, func(item runtime.Object) error {

@@ -101,6 +101,30 @@ func (r *reader) load(ctx context.Context, scope string) error {
 	return nil
 }
 
+// readAhead requests the logs and the Events of some workloads at once, while it calls meanwhile.
+// The session keeps the results and their errors, so requests that hang cost one wait. After such a
+// wait, the reader is hurried.
+func (r *reader) readAhead(ctx context.Context, workloads []*workload, meanwhile func()) {
+	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, w := range workloads {
+		switch run := w.finding.run; {
+		case run == nil:
+		case run.Running != nil:
+			wg.Go(func() { _, _ = r.RunLog(ctx, run, time.Time{}) })
+		case run.Terminated != nil && !run.Lost():
+			wg.Go(func() { _, _ = r.RunLog(ctx, run, run.EndTime()) })
+			wg.Go(func() { _, _ = r.PodEvents(ctx, run.Pod.Namespace, string(run.Pod.UID)) })
+		}
+	}
+	meanwhile()
+	wg.Wait()
+	if deadline, _ := ctx.Deadline(); !time.Now().Before(deadline) {
+		r.Session = r.Hurried()
+	}
+}
+
 // list is the result of a request for a part of an answer.
 type list struct {
 	part    string
