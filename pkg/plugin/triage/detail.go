@@ -55,7 +55,6 @@ func (r *reader) investigate(ctx context.Context, all []*workload, starting bool
 		lost := filter(all, (*workload).lacksFailedPod)
 		inParallel(lost[:min(len(lost), maxDetails)], func(w *workload) { r.recallJob(ctx, w) })
 	}
-	inParallel(all, func(w *workload) { r.quoteEvent(ctx, w, starting) })
 
 	batch := filter(all, func(w *workload) bool {
 		fails := w.Status == Failing && !w.abandoned
@@ -66,6 +65,7 @@ func (r *reader) investigate(ctx context.Context, all []*workload, starting bool
 	slices.SortStableFunc(batch, func(a, b *workload) int { return a.finding.since.Compare(b.finding.since) })
 	left := batch[min(len(batch), maxDetails):]
 	batch = batch[:len(batch)-len(left)]
+	r.readAhead(ctx, batch, func() { inParallel(all, func(w *workload) { r.quoteEvent(ctx, w, starting) }) })
 	for budget := maxCauses; len(batch) > 0; {
 		inParallel(batch, func(w *workload) { r.readDetails(ctx, w) })
 		var causes []*workload
@@ -262,7 +262,7 @@ func (r *reader) explainWait(ctx context.Context, w *workload) {
 
 // currentLog returns the last lines of a container that runs.
 func (r *reader) currentLog(ctx context.Context, run *podstate.Run) []entry {
-	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.Patience())
 	defer cancel()
 	text, err := r.RunLog(ctx, run, time.Time{})
 	r.noteLogError(ctx, err)

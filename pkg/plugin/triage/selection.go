@@ -5,6 +5,7 @@ package triage
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,7 +17,8 @@ import (
 
 // Selection limits an overview to some workloads and their causes. The zero value selects all.
 type Selection struct {
-	// Name has the form deployment/pay, and can also name a ReplicaSet. Labels is a selector.
+	// Name has the form deployment/pay, and can also name a ReplicaSet or a pod. Labels is a
+	// selector.
 	Name, Labels string
 }
 
@@ -25,6 +27,9 @@ func (s Selection) of(n *namespace, now time.Time) []*workload {
 	selector, err := labels.Parse(s.Labels)
 	if err != nil {
 		return nil
+	}
+	if strings.HasPrefix(s.Name, "pod/") {
+		return n.named(s.Name, selector, now)
 	}
 	inReplicaSet := func(p *corev1.Pod) bool {
 		owner := metav1.GetControllerOf(p)

@@ -177,6 +177,7 @@ func wasEvicted(p *corev1.Pod) bool { return podexit.Failure(p) == v1alpha1.Endi
 // set makes a finding the state of a workload.
 func (w *workload) set(f finding) {
 	w.finding = f
+	w.of = w
 	w.Status = f.status
 	w.Reason = f.reason + f.detail
 	w.Crashes = f.ended() || f.record != nil

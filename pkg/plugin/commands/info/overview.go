@@ -44,6 +44,9 @@ func (o *options) overview(ctx context.Context, s *cluster.Session) error {
 	}
 	overview, err := triage.Read(ctx, s, namespace)
 	if err != nil {
+		if overview != nil && overview.LastDay != nil && overview.LastDay.Groups > 0 {
+			fmt.Fprint(s.App.ErrOut, lastDay(s.App, overview))
+		}
 		if code := cli.ExitCode(ctx, err); code != cli.ExitForbidden && code != cli.ExitInterrupted {
 			return cli.Errorf(cli.ExitIncomplete, "%w", err)
 		}
