@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/util/words"
@@ -21,22 +22,32 @@ type Total struct {
 	Namespace           string
 	groups, active, new int
 	crashes             int64
+	// mark follows the number of crashes.
+	mark string
 }
 
 func (t Total) String() string {
 	return fmt.Sprintf("%s in %s, %s active, %s new",
-		words.Count(t.crashes, "crash"), words.Count(t.groups, "group"), words.Number(t.active), words.Number(t.new))
+		MarkedCount(t.crashes, t.mark), words.Count(t.groups, "group"), words.Number(t.active), words.Number(t.new))
+}
+
+// MarkedCount returns a number of crashes with a mark, such as "11+ crashes".
+func MarkedCount(n int64, mark string) string {
+	return strings.Replace(words.Count(n, "crash"), " ", mark+" ", 1)
 }
 
 // Totals contains a Total for each namespace.
 type Totals map[string]Total
 
-// Add counts a group with its assessment.
-func (totals Totals) Add(g group, a crashgroup.Assessment) {
+// Add counts a group with its assessment. lags is true if further crashes can wait on a node.
+func (totals Totals) Add(g group, a crashgroup.Assessment, lags bool) {
 	t := totals[g.Namespace]
 	t.Namespace = g.Namespace
 	t.groups++
 	t.crashes += g.Status.Count
+	if lags {
+		t.mark = "+"
+	}
 	if a.Active {
 		t.active++
 	}

@@ -46,6 +46,8 @@ type withPresent struct {
 	present Present
 }
 
+func (c withPresent) At(time.Time) Cluster { return c }
+
 func (c withPresent) Present(context.Context, []v1alpha1.CrashGroup) Present { return c.present }
 
 func TestBadgeHasTheSameColorOnBothPages(t *testing.T) {

@@ -5,21 +5,26 @@ package pages
 
 import (
 	"slices"
-	"strings"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/crashgroup"
-	"example.io/coredump/pkg/util/words"
+	"example.io/coredump/pkg/crash/table"
 )
 
 // waitingLegend explains the mark of a count.
 const waitingLegend = "+ marks a crash loop. Further crashes can wait on its node for up to 30 minutes."
 
 // mark returns the suffix for the count of some groups. It is + in the same cases as in the command
-// list, and also if a card shows more restarts than its group has counted.
+// list, and also if the pods have more restarts than a group has counted.
 func (v View) mark(groups ...assessedGroup) string {
 	for _, g := range groups {
-		lags := func(l PresentLine) bool { return l.Restarts > g.Status.Count && g.explains(l) }
+		lags := func(l PresentLine) bool {
+			if g.explains(l) {
+				return l.Restarts > g.Status.Count
+			}
+			// A group does not name its container, so any other one can belong to the second loop.
+			return l.Namespace == g.Namespace && l.RecordedAs == g.Spec.Workload && l.OtherRestarts > g.Status.Count
+		}
 		waits := crashgroup.RepeatsWait(g.Status.RepeatsDueTime, v.Now)
 		if waits || g.assessment.Active && slices.ContainsFunc(v.current.Lines, lags) {
 			return "+"
@@ -34,17 +39,13 @@ func (v View) crashCount(groups ...assessedGroup) string {
 	for _, g := range groups {
 		n += g.Status.Count
 	}
-	return markedCount(n, v.mark(groups...))
+	return table.MarkedCount(n, v.mark(groups...))
 }
 
 // recordCount is like crashCount, for a record.
 func (v View) recordCount(c *v1alpha1.PodCrash) string {
 	if crashgroup.RepeatsWait(c.Status.RepeatsDueTime, v.Now) {
-		return markedCount(c.Count(), "+")
+		return table.MarkedCount(c.Count(), "+")
 	}
-	return markedCount(c.Count(), "")
-}
-
-func markedCount(n int64, mark string) string {
-	return strings.Replace(words.Count(n, "crash"), " ", mark+" ", 1)
+	return table.MarkedCount(c.Count(), "")
 }

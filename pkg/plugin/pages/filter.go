@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 	"example.io/coredump/pkg/crash/cause"
 	"example.io/coredump/pkg/crash/crashgroup"
 	"example.io/coredump/pkg/util/safetext"
@@ -55,6 +57,13 @@ func (f filter) matches(describe func() entry) bool {
 	})
 }
 
+// hasText reports whether a word of the filter selects by a text.
+func (f filter) hasText() bool {
+	return slices.ContainsFunc(strings.Fields(strings.ToLower(string(f))), func(word string) bool {
+		return word != onlyActive && word != onlyNew && !strings.HasPrefix(word, inNamespace)
+	})
+}
+
 // with returns the filter with a further word.
 func (f filter) with(word string) filter {
 	if slices.Contains(strings.Fields(strings.ToLower(string(f))), word) {
@@ -73,6 +82,9 @@ func (v View) addGroup(e *entry, g *assessedGroup) {
 		g.details, g.assessment.Label, titles[g.state], v.logLines[GroupPath(g.Namespace, g.Name)])
 	if holder := v.holders[GroupPath(g.Namespace, g.Name)]; holder != "" {
 		e.fields = append(e.fields, cause.FullJavaHeap, holder)
+	}
+	if crash.GroupExitKind(g.CrashGroup) == v1alpha1.ErrorOutOfMemory {
+		e.fields = append(e.fields, crash.OOMKilled)
 	}
 	for _, f := range s.Frames {
 		e.fields = append(e.fields, f.Function, f.File)

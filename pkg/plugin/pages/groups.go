@@ -51,7 +51,7 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, f filter) [
 		v.age = max(v.age, v.Now.Sub(g.Status.FirstTime.Time))
 		found = append(found, g)
 		namespaces = append(namespaces, g.Namespace)
-		totals.Add(g.CrashGroup, g.assessment)
+		totals.Add(g.CrashGroup, g.assessment, v.mark(g) != "")
 		if slices.Contains(inOverview, g.CrashGroup) {
 			continue
 		}
@@ -82,17 +82,21 @@ func (v View) firstPage(groups []assessedGroup, snapshots Snapshots, f filter) [
 		v.namespace = namespaces[0]
 		summary += " (namespace " + v.namespace + ")"
 	}
-	var crashTable, legend node
+	var crashTable, unsearched, legend node
+	if v.lacksLogLines && f.hasText() {
+		unsearched = class("p", "warning", text("Warning: The filter has not searched all log lines, because some logs "+
+			"have not arrived in time. "), v.waitLink(f, "Wait for them"))
+	}
 	if len(found) > len(inOverview) {
 		crashTable = v.sections(sections)
-	} else if len(found)+len(snapshots.Items) == 0 && !selected {
+	} else if len(found)+len(snapshots.Items) == 0 && !selected && unsearched == nil {
 		crashTable = v.noCrashes(f)
 	}
 	if v.mark(found...) != "" {
 		legend = class("p", "dim", text(waitingLegend))
 	}
 	return v.page("Crashes", el("h1", attributes{"class", "hidden"}, text("Crashes")), overview,
-		v.filterForm(f, summary), crashTable, legend, v.snapshots(snapshots, f), v.namespaces(totals, f))
+		v.filterForm(f, summary), unsearched, crashTable, legend, v.snapshots(snapshots, f), v.namespaces(totals, f))
 }
 
 // onlyPresent returns the first page after Cluster.Groups has failed with err.

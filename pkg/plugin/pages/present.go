@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/crash/cause"
@@ -39,11 +40,17 @@ type PresentLine struct {
 	Section string
 	// Gap is true if Text says what the overview lacks. No filter hides it.
 	Gap bool
-	// Workload is the name with which Text begins, or "". Restarts are those that Text counts.
+	// Workload is the name with which Text begins, or "".
 	Namespace, Workload string
-	Restarts            int64
-	// Pod is its newest failing pod, which a filter finds.
-	Pod string
+	// Restarts are those of the container in Text, in all failing pods. OtherRestarts are the most
+	// restarts of a further container that keeps crashing.
+	Restarts, OtherRestarts int64
+	// Began is the beginning of the failure, or zero.
+	Began time.Time
+	// Pod is its newest failing pod, and Statuses are the words of kubectl get pods for the failure.
+	// A filter finds both.
+	Pod      string
+	Statuses []string
 	// RecordedAs is the workload of its crash groups. It is empty unless it crashes and has groups.
 	RecordedAs string
 	// Group is the name of the crash group with which it fails, or "". In a line without Workload,
@@ -63,17 +70,20 @@ func (v View) present(p Present, groups []assessedGroup, f filter) (
 	overview node, shown []*v1alpha1.CrashGroup, selected bool,
 ) {
 	if p.Problem != "" {
-		return class("p", "dim", text(p.Problem)), nil, false
+		return class("p", "warning", text("Warning: "+p.Problem)), nil, false
 	} else if len(p.Lines) == 0 {
 		return nil, nil, false
 	}
 	title := heading(p.Lines[0].Text)
 	items := v.items(p.Lines[1:])
 	if f != "" {
-		title = nil
+		isCard := func(i item) bool { return i.workloads() > 0 }
+		hasCards := slices.ContainsFunc(items, isCard)
 		v.filtered = true
-		if items, selected = v.matchingItems(items, groups, f); selected {
+		if items, selected = v.matchingItems(items, groups, f); slices.ContainsFunc(items, isCard) {
 			title = heading("Failures that match the filter")
+		} else if hasCards || !selected {
+			title = nil
 		}
 	}
 	var content []node
@@ -158,12 +168,14 @@ func (v View) itemEntry(i item, groups []assessedGroup) entry {
 	e.shown, _ = v.box(i, groups)
 	for _, l := range i {
 		e.namespaces = append(e.namespaces, l.Section, l.Namespace)
-		e.fields = append(e.fields, l.Pod, l.RecordedAs)
-		if l.Group == "" {
+		e.fields = append(append(e.fields, l.Pod, l.RecordedAs), l.Statuses...)
+		if l.Workload+l.Group == "" {
 			continue
 		}
 		if g := slices.IndexFunc(groups, func(g assessedGroup) bool { return g.explains(l) }); g >= 0 {
 			v.addGroup(&e, &groups[g])
+		} else if crashgroup.BeganRecently(l.Began, v.Now) {
+			e.isNew = true
 		}
 	}
 	return e
@@ -184,6 +196,8 @@ func (v View) box(i item, groups []assessedGroup) (box node, linked []*v1alpha1.
 		content := text(l.Text)
 		g := l.group(groups)
 		switch {
+		case l.Gap:
+			style = "warning"
 		case l.Workload == "" && g == nil:
 			style = "dim " + style
 		case l.Workload == "":

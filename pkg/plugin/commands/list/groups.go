@@ -110,7 +110,7 @@ func (l *lister) printTotals(groups []v1alpha1.CrashGroup) {
 	}
 	totals := table.Totals{}
 	for _, g := range groups {
-		totals.Add(&g, crashgroup.Assess(&g, l.Now()))
+		totals.Add(&g, crashgroup.Assess(&g, l.Now()), crashgroup.RepeatsWait(g.Status.RepeatsDueTime, l.Now()))
 	}
 	first, others := totals.MostUrgent()
 	if len(first) > 0 {

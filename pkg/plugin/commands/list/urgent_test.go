@@ -44,6 +44,6 @@ func TestGroupsThatCrashNowComeFirst(t *testing.T) {
 	c.Expect(2, []string{"add --group"}, "list", "--new")
 
 	c.Groups[1].Namespace = "bank"
-	const totals = "  shop: 6 crashes in 3 groups, 3 active, 1 new\n  bank: 2 crashes in 1 group, 0 active, 1 new\n"
+	const totals = "  shop: 6+ crashes in 3 groups, 3 active, 1 new\n  bank: 2 crashes in 1 group, 0 active, 1 new\n"
 	c.Expect(0, []string{totals}, "list", "--group", "-A")
 }

@@ -45,14 +45,23 @@ type data struct {
 
 var _ pages.Cluster = (*data)(nil)
 
+// At implements pages.Cluster.
+func (d *data) At(now time.Time) pages.Cluster {
+	fixed := *d
+	fixed.Session = d.Session.At(now)
+	return &fixed
+}
+
 // Groups implements pages.Cluster.
 func (d *data) Groups(ctx context.Context, wait bool) (pages.Groups, error) {
 	limited, cancel := context.WithTimeout(ctx, groupsTimeout)
 	defer cancel()
+	logTimeout := cluster.LogLinesTimeout
 	if wait {
 		limited = ctx
+		logTimeout = cluster.DetailTimeout
 	}
-	s, gaps := d.WithGaps()
+	s, gaps := d.ForAnswer().WithGaps()
 	groups, err := s.WithoutStacks().FindGroups(limited, d.scope, d.target)
 	if err != nil {
 		return pages.Groups{}, cmp.Or(limited.Err(), err)
@@ -62,12 +71,15 @@ func (d *data) Groups(ctx context.Context, wait bool) (pages.Groups, error) {
 	d.symbols.Warn()
 	holders := make(chan map[string]string, 1)
 	go func() { holders <- d.holders(ctx, groups) }()
-	logLines := d.logLines(ctx, groups)
-	return pages.Groups{Items: groups, Warnings: gaps.Warnings(), LogLines: logLines, Holders: <-holders}, nil
+	logLines, late := d.logLines(ctx, groups, logTimeout)
+	return pages.Groups{
+		Items: groups, Warnings: gaps.Warnings(), LogLines: logLines, LacksLogLines: late, Holders: <-holders,
+	}, nil
 }
 
-// logLines returns pages.Groups.LogLines, for the groups that have crashed last.
-func (d *data) logLines(ctx context.Context, groups []v1alpha1.CrashGroup) map[string]string {
+// logLines returns pages.Groups.LogLines, for the groups that have crashed last. late is true if
+// the timeout has ended the wait.
+func (d *data) logLines(ctx context.Context, groups []v1alpha1.CrashGroup, timeout time.Duration) (_ map[string]string, late bool) {
 	rows := make([]runtime.Object, len(groups))
 	for i := range groups {
 		rows[i] = &groups[i]
@@ -75,10 +87,11 @@ func (d *data) logLines(ctx context.Context, groups []v1alpha1.CrashGroup) map[s
 	group := func(row runtime.Object) *v1alpha1.CrashGroup { return row.(*v1alpha1.CrashGroup) }
 	slices.SortFunc(rows, func(a, b runtime.Object) int { return crashgroup.NewestFirst(group(a), group(b)) })
 	lines := map[string]string{}
-	for row, line := range d.LogLines(ctx, rows, cluster.LogLinesTimeout) {
+	start := time.Now()
+	for row, line := range d.LogLines(ctx, rows, timeout) {
 		lines[pages.GroupPath(group(row).Namespace, group(row).Name)] = line
 	}
-	return lines
+	return lines, time.Since(start) >= timeout
 }
 
 // showsAll is false if the first page is about one workload or selector.
@@ -86,22 +99,29 @@ func (d *data) showsAll() bool { return d.target.Name()+d.target.Labels == "" }
 
 // Present implements pages.Cluster.
 func (d *data) Present(ctx context.Context, groups []v1alpha1.CrashGroup) pages.Present {
-	only := triage.Selection{Name: d.target.Name(), Labels: d.target.Labels}
+	only := triage.Selection{Name: cmp.Or(cli.Enclose("pod/", d.target.Pod, ""), d.target.Name()), Labels: d.target.Labels}
 	o, err := triage.ReadWithGroups(ctx, d.Session, d.scope, only, groups)
 	if err != nil {
-		return pages.Present{Problem: "What fails now is unknown: " + cli.Message(err)}
+		problem := "What fails now is unknown: " + cli.Message(err) + "."
+		if apierrors.IsForbidden(err) {
+			problem += " An administrator can grant the permission with the role view."
+		}
+		return pages.Present{Problem: problem}
 	}
 	readAt := d.Now()
 	p := pages.Present{
 		AllNamespaces: d.scope == "", Recovered: func(g *v1alpha1.CrashGroup) bool { return o.RecoveredFrom(g, readAt) },
 	}
+	var symptoms triage.Symptoms // of the last workload
 	for _, l := range o.AllLines(readAt) {
 		line := pages.PresentLine{Depth: l.Depth, Text: l.Text, Section: l.Namespace, Gap: l.Gap}
 		if s := l.State; s != nil {
 			line.Namespace = s.Namespace
 			line.Workload = s.Workload
 			line.Pod = s.Pod
-			line.Restarts = int64(s.Restarts)
+			symptoms = s.Symptoms(readAt)
+			line.Restarts, line.OtherRestarts = symptoms.Restarts, symptoms.OtherRestarts
+			line.Began, line.Statuses = symptoms.Began, symptoms.Statuses
 			if s.Crashes {
 				line.RecordedAs = s.RecordedAs()
 			}
@@ -110,6 +130,7 @@ func (d *data) Present(ctx context.Context, groups []v1alpha1.CrashGroup) pages.
 		} else if g := l.Group; g != nil {
 			line.Namespace = g.Namespace
 			line.Group = g.Name
+			line.Restarts = symptoms.Restarts
 		}
 		p.Lines = append(p.Lines, line)
 	}
@@ -133,7 +154,7 @@ func (d *data) Snapshots(ctx context.Context) (snapshots []v1alpha1.PodCrash, er
 
 // Group implements pages.Cluster.
 func (d *data) Group(ctx context.Context, namespace, name string) (*v1alpha1.CrashGroup, error) {
-	g, err := d.FindGroup(ctx, namespace, d.WithGroup(ctx, namespace, cluster.Target{}, name))
+	g, err := d.ForAnswer().FindGroup(ctx, namespace, d.WithGroup(ctx, namespace, cluster.Target{}, name))
 	if err == nil {
 		d.symbols.Group(ctx, d.Session, g)
 		d.symbols.Warn()
@@ -151,8 +172,6 @@ func (d *data) Crashes(ctx context.Context, g *v1alpha1.CrashGroup) ([]v1alpha1.
 
 // Siblings implements pages.Cluster.
 func (d *data) Siblings(ctx context.Context, c *v1alpha1.PodCrash) ([]v1alpha1.PodCrash, error) {
-	ctx, cancel := context.WithTimeout(ctx, extraTimeout)
-	defer cancel()
 	s := d.WithoutStacks()
 	g, err := s.Dumps.CoredumpV1alpha1().CrashGroups(c.Namespace).Get(ctx, crashgroup.Name(c), metav1.GetOptions{})
 	if err != nil {

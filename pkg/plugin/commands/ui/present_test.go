@@ -19,15 +19,22 @@ import (
 
 func firstPage(c *clustertest.Cluster) string { return pageAt(c, "") }
 
+// replay serves a recorded incident, and sets the clock of the pages to its time.
+func replay(c *clustertest.Cluster, name string) *clustertest.Incident {
+	incident := c.Replay(name)
+	c.Elapsed = incident.Time.Sub(clustertest.Now)
+	return incident
+}
+
 func activeGroup(c *clustertest.Cluster, deployment string) {
-	g := c.Group(deployment+"-0123456789", "open", 3, time.Minute)
+	g := c.Group(deployment+"-0123456789", "open", 3, time.Minute-c.Elapsed)
 	g.Spec.Workload = "deployment/" + deployment
 	g.Status.Versions = nil
 }
 
 func TestFirstPageBeginsWithWhatFailsNow(t *testing.T) {
 	c := clustertest.New(t, Command)
-	c.Replay("edited-database")
+	replay(c, "edited-database")
 	activeGroup(c, "billing")
 	page := firstPage(c)
 	rest := page
@@ -43,8 +50,9 @@ func TestFirstPageBeginsWithWhatFailsNow(t *testing.T) {
 
 func TestSectionRecentOmitsAWorkloadThatHasRecovered(t *testing.T) {
 	c := clustertest.New(t, Command)
-	c.Replay("over")
+	replay(c, "over")
 	activeGroup(c, "cart")
+	c.Groups[0].Status.LastTime.Time = clustertest.Now.Add(c.Elapsed - 5*time.Minute)
 	if page := firstPage(c); strings.Contains(page, ">Recent<") || !strings.Contains(page, "cart-0123456789") {
 		t.Errorf("the page must have the group in another section than Recent:\n%s", page)
 	}
@@ -56,7 +64,7 @@ func TestSectionRecentOmitsAWorkloadThatHasRecovered(t *testing.T) {
 
 func TestSectionRecentHasARecentCrashOfAWorkloadThatLooksHealthy(t *testing.T) {
 	c := clustertest.New(t, Command)
-	incident := c.Replay("over")
+	incident := replay(c, "over")
 	activeGroup(c, "cart")
 	c.Groups[0].Status.LastTime.Time = incident.Time.Add(-18 * time.Second)
 	if page := firstPage(c); !strings.Contains(page, ">Recent<") {
@@ -66,9 +74,10 @@ func TestSectionRecentHasARecentCrashOfAWorkloadThatLooksHealthy(t *testing.T) {
 
 func TestOverviewShowsNoRecoveryFromALaterCrash(t *testing.T) {
 	c := clustertest.New(t, Command)
-	incident := c.Replay("over")
+	incident := replay(c, "over")
 	activeGroup(c, "cart")
 	g := &c.Groups[0]
+	g.Status.LastTime.Time = incident.Time.Add(-5 * time.Minute)
 	p := dataOf(c, "shop").Present(t.Context(), c.Groups)
 	if !p.Recovered(g) {
 		t.Fatal("Recovered is false for a crash before the overview, want true")
@@ -104,7 +113,7 @@ func TestOverviewWaitsForAllPagesOfASlowList(t *testing.T) {
 
 func TestFirstPageShowsAFailureOnce(t *testing.T) {
 	c := clustertest.New(t, Command)
-	c.Replay("edited-database")
+	replay(c, "edited-database")
 	activeGroup(c, "billing")
 	c.Groups[0].Status.Frames = nil
 	c.Groups[0].Status.Text = "exit code 1: connection refused"

@@ -87,7 +87,7 @@ func TestSelectedWorkloadKeepsItsCard(t *testing.T) {
 
 func TestSelectedWorkloadKeepsItsCause(t *testing.T) {
 	c := clustertest.New(t, Command)
-	c.Replay("edited-database")
+	replay(c, "edited-database")
 	_, page := browse(c, "deployment/billing")
 	expectTexts(t, page, "statefulset/warehouse", "These fail to reach it", "deployment/billing :")
 }
@@ -156,7 +156,7 @@ func TestFilterFindsWhatThePageShows(t *testing.T) {
 		texts []string
 	}{
 		"is:active":             {allCards, []string{"import-7"}},
-		"IS:NEW":                {"statefulset/pay", []string{"!import-7"}},
+		"IS:NEW":                {allCards, []string{"!import-7"}},
 		"SMTP":                  {"statefulset/mail", []string{"!No crash matches"}},
 		"mail":                  {"statefulset/mail", []string{"!No crash matches"}},
 		"statefulset/mail:":     {"statefulset/mail", nil},
@@ -177,7 +177,7 @@ func TestFilterFindsWhatThePageShows(t *testing.T) {
 
 func TestNoFilterHidesWhatCouldNotBeRead(t *testing.T) {
 	c := clustertest.New(t, Command)
-	c.Replay("edited-database")
+	replay(c, "edited-database")
 	c.Denied["services"] = true
 	for _, filter := range []string{"is:new", "is:active", "zebra"} {
 		expectTexts(t, pageAt(c, pages.FilterPath(filter)), "Could not read: Services")

@@ -23,6 +23,7 @@ import (
 	"example.io/coredump/pkg/plugin/cluster"
 	"example.io/coredump/pkg/plugin/pages"
 	"example.io/coredump/pkg/plugin/symbolize"
+	"example.io/coredump/pkg/plugin/triage"
 )
 
 // options are the flags of the command ui.
@@ -42,6 +43,7 @@ func Command(a *cli.App) *cobra.Command {
 			"The pages show what fails now, what is new or gets worse, the stacks, and what the crashes have in common.\n\n" +
 			"NAME selects the first page: a crash, the newest crash of a pod, or a crash group. " +
 			"A workload or a selector limits the first page to those workloads. " +
+			"So does a pod that has no recorded crash, but fails or is not ready yet. " +
 			"If the coredump API is missing or unavailable, that page still shows what fails now.\n\n" +
 			"Only your browser can read the pages: ui listens on 127.0.0.1, and the address contains a secret. " +
 			"It reads the cluster with your kubeconfig and changes nothing. " +
@@ -90,8 +92,8 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	return serve(ctx, d, path, !o.noBrowser)
 }
 
-// selectPage returns the path of the page that the argument and the flags select. For a workload or
-// a selector, that is the first page, and selectPage limits it.
+// selectPage returns the path of the page that the argument and the flags select. For a workload, a
+// selector, or a pod that fails without a crash, that is the first page, and selectPage limits it.
 func (d *data) selectPage(ctx context.Context, filter cluster.Filter, args []string) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, groupsTimeout)
 	defer cancel()
@@ -104,9 +106,15 @@ func (d *data) selectPage(ctx context.Context, filter cluster.Filter, args []str
 	case err != nil:
 		return "", err
 	case t.Pod != "":
-		return pagePath(limited, d.Session, t)
+		path, err := pagePath(limited, d.Session, t)
+		if cli.ExitCode(ctx, err) != cli.ExitNotFound {
+			return path, err
+		}
+		if state := triage.Workload(ctx, d.Session, "pod/"+t.Pod, ""); state == nil || state.Status == triage.Running {
+			return "", err
+		}
 	case t.Crash+t.Group != "": // without the API, these have no page
-		return pagePath(ctx, d.Session, t)
+		return pagePath(ctx, d.ForAnswer(), t)
 	}
 	d.target = t
 	if d.scope != "" && d.IsUnknown(ctx, t) {
