@@ -50,8 +50,8 @@ func (s distantServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// Slowly calls f with the clock of package synctest, and returns the time that it takes. The clients
-// that f creates get their responses after a delay. f must not use the network itself.
+// Slowly calls f with the clock of package synctest, and returns the time that it takes. The
+// clients that f creates get their responses after a delay. f must not use the network itself.
 func (c *Cluster) Slowly(t *testing.T, delay Delays, f func(*testing.T)) (took time.Duration) {
 	t.Helper()
 	// client-go uses this transport without TLS. New has made sure that the test is not parallel.

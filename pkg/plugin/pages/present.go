@@ -47,8 +47,8 @@ type PresentLine struct {
 	Restarts, OtherRestarts int64
 	// Began is the beginning of the failure, or zero.
 	Began time.Time
-	// Pod is its newest failing pod, and Statuses are the words of kubectl get pods for the failure.
-	// A filter finds both.
+	// Pod is its newest failing pod, and Statuses are the words of kubectl get pods for the
+	// failure. A filter finds both.
 	Pod      string
 	Statuses []string
 	// RecordedAs is the workload of its crash groups. It is empty unless it crashes and has groups.

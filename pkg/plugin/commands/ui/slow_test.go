@@ -115,7 +115,7 @@ func TestLogsAndEventsThatHangCostOneWait(t *testing.T) {
 	expectWait(t, took, 15*time.Second)
 	expectTexts(t, page, "Could not read: Events, logs (no answer in time)", missingSecret, "log: FATAL no rates", "pod/worker-19")
 
-	// The stored log, and the log and the Events of a pod that has failed, get some further seconds.
+	// The stored log, and the log and the Events of a failed pod, get some further seconds.
 	page, took = slowPage(t, outage(t), clustertest.Delay(clustertest.Never, "/log", "/events"), "")
 	expectWait(t, took, 26*time.Second)
 	expectTexts(t, page, "Could not read: Events, logs (no answer in time)", missingSecret, "import-7")
