@@ -78,7 +78,9 @@ func TestSymbolsOfProgramThatPatchelfHasChanged(t *testing.T) {
 	got := []v1alpha1.CrashFrame{main, jumped}
 	file := &module{m, map[uint64][]stacktrace.Frame{}}
 	file.addFunctions([]*[]v1alpha1.CrashFrame{&got}, v1alpha1.CrashModule{Path: "/app/server", Start: "0x3ff000"})
-	if len(got) != 2 || got[0].Function != "main" || got[1] != got[0] {
-		t.Errorf("got %+v, want main twice", got)
+	jumped = got[0]
+	jumped.Line = 0
+	if len(got) != 2 || got[0].Function != "main" || got[0].Line != 1 || got[1] != jumped {
+		t.Errorf("got %+v, want main twice, and no line after the jump", got)
 	}
 }
