@@ -70,7 +70,7 @@ func Debugger(ctx context.Context) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	modules, err := PythonModules(ctx, "gdb", "-nx", "-batch", "-ex", "python ")
+	modules, err := PythonModules(ctx, "gdb", "-nx", "-batch", "-ex", "python import gdb.unwinder, json; ")
 	if err != nil && !strings.Contains(err.Error(), "Python scripting is not supported") {
 		return nil, err
 	}
