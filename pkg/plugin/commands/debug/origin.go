@@ -51,7 +51,7 @@ func canRunCommands(args []string) bool {
 
 // findOrigin prints the thread and the frame with the probable bug, and sets o.named. It returns
 // them if the debugger opens there. It returns the zero value for a script, which expects the frame
-// that the debugger selects.
+// that the debugger selects. It adds the functions of the user's symbols to the dump's summary.
 func (o *options) findOrigin(ctx context.Context, d *dumpfiles.Downloader, dump *v1alpha1.CoreDump) crash.Origin {
 	w := d.App.ErrOut
 	c := dump.PodCrash().DeepCopy()
@@ -65,6 +65,7 @@ func (o *options) findOrigin(ctx context.Context, d *dumpfiles.Downloader, dump 
 		defer resolver.Close()
 		resolver.Crash(ctx, c)
 	}
+	dump.Status.Summary = c.Status.Summary
 	origin := crash.OriginOf(c.Status.Summary)
 	o.named = origin
 	isScript := canRunCommands(o.debuggerArgs)
