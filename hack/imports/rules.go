@@ -181,7 +181,7 @@ var rules = slices.Concat(driverRules(), folderRules(), commandRules(), []rule{
 		except:    testHelpers,
 		forbidden: standalone,
 		allowed: []string{
-			"./pkg/stacktrace/...", "./pkg/corefile/...", "./pkg/util/safetext", "./pkg/util/version",
+			"./pkg/stacktrace/...", "./pkg/corefile/...", "./pkg/util/debugid", "./pkg/util/safetext", "./pkg/util/version",
 			"./cmd/corestack", "./pkg/plugin/gdbremote", "./pkg/plugin/variables",
 		},
 		because: "these packages read data of attackers, and their code must be easy to review",

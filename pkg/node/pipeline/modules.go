@@ -43,8 +43,8 @@ func (m matchedFiles) sort(files []modules.File, digests map[uint64]string) {
 }
 
 // maxFiles returns the number of mapped files that the node handler keeps open for one crash. All
-// crashes together must not use up its descriptors: up to 64 are being captured, and 32 wait for
-// the upload of their modules.
+// crashes together must not use up its descriptors: up to 64 are being captured, and 32 each wait
+// for the upload of their programs and of their debug files.
 func maxFiles() int {
 	const crashes, minFiles = 128, 250
 	var limit unix.Rlimit

@@ -4,15 +4,14 @@
 package debuginfod
 
 import (
-	"bytes"
 	"context"
 	"debug/elf"
-	"encoding/hex"
 	"errors"
 	"io"
 	"path/filepath"
 
 	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/stacktrace/symbols"
 )
 
 // SharedID returns the build ID of the file to which dwz -m has moved a part of the debug
@@ -23,30 +22,14 @@ func SharedID(path string) string {
 		return ""
 	}
 	defer f.Close()
-	_, id := sharedLink(f)
+	_, id := symbols.SharedLink(f)
 	return id
-}
-
-// sharedLink returns the path and the build ID of the file in .gnu_debugaltlink. The path can be
-// relative to that of f.
-func sharedLink(f *elf.File) (path, buildID string) {
-	const maxSize = 8 << 10
-	s := f.Section(".gnu_debugaltlink")
-	if s == nil || s.Size > maxSize {
-		return "", ""
-	}
-	b, err := s.Data()
-	name, id, ok := bytes.Cut(b, []byte{0})
-	if err != nil || !ok || len(id) < 2 {
-		return "", ""
-	}
-	return string(name), hex.EncodeToString(id)
 }
 
 // addShared sets m.Shared if the debug information of m has a shared part that is available. The
 // result closes it.
 func (f *Finder) addShared(ctx context.Context, m *stacktrace.Module) io.Closer {
-	path, id := sharedLink(m.File)
+	path, id := symbols.SharedLink(m.File)
 	if id == "" {
 		return closers{}
 	}
