@@ -41,7 +41,9 @@ func (p *ProgramFiles) ToMinimalFile(ctx context.Context, dir string) (string, e
 		return "", err
 	}
 	pages, err := minimalcore.Select(r, p.Dump.Status.Size, func(core *corefile.Core) []stacktrace.File {
-		return p.Collect(ctx, core.CrashInfo())
+		defer p.cache.trim()
+		_, opened := p.openModules(ctx, core.CrashInfo())
+		return opened
 	})
 	if err != nil {
 		return "", p.Explain(ctx, fmt.Errorf("select the memory for stack traces: %w", err), "", false)

@@ -52,9 +52,9 @@ type ProgramFiles struct {
 	hasSymbolPaths bool
 	// These are results of the last Collect.
 	layout       layout
-	withoutLines []foundFile // without debug information
-	unchecked    []module    // found in Sysroot, without a build ID or a digest
-	spaceErr     error       // the first lack of space that has left a file out
+	withoutLines []strippedFile
+	unchecked    []module // found in Sysroot, without a build ID or a digest
+	spaceErr     error    // the first lack of space that has left a file out
 }
 
 // NewProgramFiles creates the temporary directory for the files of a dump. The caller closes the
@@ -118,7 +118,22 @@ func (p *ProgramFiles) CollectExecutable(ctx context.Context) {
 	p.Collect(ctx, corefile.CrashInfo{Executable: m.Path, Modules: []corefile.Module{m}})
 }
 
-func (p *ProgramFiles) collect(ctx context.Context, info corefile.CrashInfo, loaded map[string]string) (opened []stacktrace.File) {
+func (p *ProgramFiles) collect(ctx context.Context, info corefile.CrashInfo, loaded map[string]string) []stacktrace.File {
+	defer p.cache.trim()
+	found, opened := p.openModules(ctx, info)
+	p.layout = p.arrange(ctx, info, found, loaded)
+	if p.ForSharing { // SavePrograms copies the files from their sources
+		return opened
+	}
+	if err := p.layout.link(p.Links); err != nil {
+		fmt.Fprintf(p.App.ErrOut, "warning: the debugger can lack libraries, because they cannot be linked or copied to %s: %s\n", p.Links, cli.Message(err))
+	}
+	return opened
+}
+
+// openModules finds and opens the modules of a process, without their debug files. The caller trims
+// the cache.
+func (p *ProgramFiles) openModules(ctx context.Context, info corefile.CrashInfo) (found []foundFile, opened []stacktrace.File) {
 	if p.searchAgain {
 		p.Executable = ""
 	}
@@ -137,11 +152,9 @@ func (p *ProgramFiles) collect(ctx context.Context, info corefile.CrashInfo, loa
 	}
 	_ = searches.Wait()
 	stop()
-	p.cache.trim()
 	p.Missing = nil
 	p.unchecked = nil
 	p.spaceErr = nil
-	var found []foundFile
 	for i, m := range modules {
 		if m.id() != "" && !m.executable { // a process can name one file in many ways
 			paths[i] = cmp.Or(p.known[m.id()], paths[i])
@@ -164,14 +177,7 @@ func (p *ProgramFiles) collect(ctx context.Context, info corefile.CrashInfo, loa
 		opened = append(opened, stacktrace.File{Address: m.Start, Content: file})
 		found = append(found, foundFile{m, paths[i]})
 	}
-	p.layout = p.arrange(ctx, info, found, loaded)
-	if p.ForSharing { // SavePrograms copies the files from their sources
-		return opened
-	}
-	if err := p.layout.link(p.Links); err != nil {
-		fmt.Fprintf(p.App.ErrOut, "warning: the debugger can lack libraries, because they cannot be linked or copied to %s: %s\n", p.Links, cli.Message(err))
-	}
-	return opened
+	return found, opened
 }
 
 // noteLackOfSpace saves the error for which a file is left out, if it is the first lack of space.

@@ -73,7 +73,8 @@ By default, the debugger runs on your machine and reads only the parts of the co
 uses the executable and the libraries with the build IDs of the crash. debug searches for them in
 --symbol-path, at their paths on your machine, also below --sysroot, on the servers in
 DEBUGINFOD_URLS, and in the cluster, if the node handler has stored them. The debug information of
-stripped files comes from --symbol-path or from these servers.
+stripped files comes from --symbol-path, from these servers, or last from the cluster, which has the
+debug files of the image that the node has used.
 --executable specifies the executable; debug warns if its build ID differs.
 
 A file without a build ID comes from the cluster or from its path on your machine, and must have the
@@ -86,11 +87,15 @@ $XDG_CACHE_HOME or ~/.cache on Linux. Each run removes those that are older than
 The session continues after an interruption of the network or of the servers, and leaves no part of
 the core on your disk. "info threads" in gdb and "thread list" in lldb print the names of the threads.
 
-gdb starts without startup files and scripts, except for the printers of libstdc++ that are
-installed with it, which need Python. On Debian and Ubuntu, dumps of another architecture need
-gdb-multiarch. delve reads commands from standard input, or on your machine also from a file (--
---init FILE), and settings from its config.yml. It shows Go code, but no C libraries. If it finds no
-source, as after go build -trimpath, enter "config substitute-path MODULE-PATH DIRECTORY".
+gdb starts without startup files and scripts. With Python, it loads the printers of libstdc++ that
+are installed with it. For a crash in Rust, it also loads those of a toolchain of rustup, preferably
+stable, or else those of rust-gdb. In the callers of a Go function, variables that were in registers
+are "<optimized out>". For that, gdb reads the stacks of all threads at its start.
+
+On Debian and Ubuntu, dumps of another architecture need gdb-multiarch. delve reads commands from
+standard input, or on your machine also from a file (-- --init FILE), and settings from its
+config.yml. It shows Go code, but no C libraries. If it finds no source, as after go build
+-trimpath, enter "config substitute-path MODULE-PATH DIRECTORY".
 
 In a stripped Go program, gdb prints only addresses; info has the names. In code without unwind
 tables, gdb can print "corrupt stack?" after the last frame of info, even if the stack is intact.
