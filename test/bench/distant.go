@@ -16,8 +16,9 @@ import (
 )
 
 // distantDebuggers measures gdb with all stacks, over a link with a round trip of 100 ms and 100
-// Mbit/s. The peer downloads the core first. Only the core of the JVM has more than 100 MB in the
-// store. The programs are on this machine, so the plugin does not download them.
+// Mbit/s. The peer downloads the core first. Only the cores of the JVM and of sessions have more
+// than 100 MB in the store. The programs are on this machine, so the plugin does not download
+// them.
 var distantDebuggers = benchmark{
 	results: []result{
 		{name: "distant_python_stored_mib", Unit: "MiB"},
@@ -32,6 +33,10 @@ var distantDebuggers = benchmark{
 		{name: "distant_threads_fetched_mib", Unit: "MiB", most: 1},
 		{name: "distant_threads_s", Unit: "s"},
 		{name: "distant_threads_time_vs_download", Unit: "ratio", Peer: "debug --download", most: 1.5},
+		{name: "distant_sessions_stored_mib", Unit: "MiB", least: 200e6 / (1 << 20)},
+		{name: "distant_sessions_fetched_mib", Unit: "MiB"},
+		{name: "distant_sessions_s", Unit: "s"},
+		{name: "distant_sessions_time_vs_download", Unit: "ratio", Peer: "debug --download", most: 0.6},
 	},
 	runs:   3,
 	onNode: debugDistantCores,
@@ -40,7 +45,9 @@ var distantDebuggers = benchmark{
 func debugDistantCores(ctx context.Context, n *node) (values, error) {
 	sources := filepath.Join(n.bench.repo, "test/bench/testdata")
 	threads := filepath.Join(n.dir, "threads")
-	if _, _, err := n.bench.shell(ctx, fmt.Sprintf("gcc -g -pthread -o %s %s/threads.c", threads, sources)); err != nil {
+	sessions := filepath.Join(n.dir, "sessions")
+	build := fmt.Sprintf("gcc -g -pthread -o %[2]s %[1]s/threads.c && g++ -O2 -g -pthread -o %[3]s %[1]s/sessions.cc", sources, threads, sessions)
+	if _, _, err := n.bench.shell(ctx, build); err != nil {
 		return nil, err
 	}
 	v := values{}
@@ -52,6 +59,7 @@ func debugDistantCores(ctx context.Context, n *node) (values, error) {
 		{"python", 50, []string{"/usr/bin/python3", sources + "/pool.py"}},
 		{"jvm", 200, []string{"java", "-Xmx512m", sources + "/Pool.java"}},
 		{"threads", 1000, []string{threads, "1000"}},
+		{"sessions", 200, []string{sessions, "200", "800"}},
 	} {
 		if err := n.crashProgram(ctx, p.command...); err != nil {
 			return nil, err

@@ -43,7 +43,7 @@ var network = benchmark{
 		{name: "network_dump_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
 		{name: "network_plugin_s", Unit: "s"},
 		{name: "network_plugin_time_vs_connection", Unit: "ratio", Peer: "one connection", most: 0.666},
-		{name: "network_plugin_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the stored object"},
+		{name: "network_plugin_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp - | zstd -d"},
 		{name: "network_upload_s", Unit: "s"},
 		{name: "network_upload_time_vs_awscli", Unit: "ratio", Peer: "aws s3 cp of the core"},
 		{name: "network_rss_apiserver_mib", Unit: "MiB", most: 300},
@@ -120,14 +120,17 @@ func (r *remote) compareDownloads(ctx context.Context, dump string) error {
 	}
 	env := "KUBECONFIG=" + r.Admin
 	seconds := map[string][]float64{}
+	var unpacking []float64 // the plugin writes the core itself, so its peer must do that too
 	for range networkRounds {
 		_, aws, err1 := r.bench.awsS3(ctx, r.system.Store, "cp --only-show-errors "+object+" object")
+		_, unpacked, err5 := r.bench.awsS3(ctx, r.system.Store, "cp --only-show-errors "+object+" - | zstd -d -q -f -o unpacked")
 		_, zst, err2 := r.bench.shell(ctx, rawDownload(dump, "proxy", "tar.zst")+" >archive", env)
 		_, gzip, err3 := r.bench.shell(ctx, rawDownload(dump, "dump", "tar.gz")+" >archive", env)
 		plugin, err4 := r.bench.download(ctx, pluginDownload(dump), r.core, env)
-		if err := errors.Join(err1, err2, err3, err4); err != nil {
+		if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
 			return err
 		}
+		unpacking = append(unpacking, unpacked.Seconds())
 		for name, took := range map[string]time.Duration{"awscli": aws, "zst": zst, "dump": gzip, "plugin": plugin} {
 			seconds[name] = append(seconds[name], took.Seconds())
 		}
@@ -138,6 +141,7 @@ func (r *remote) compareDownloads(ctx context.Context, dump string) error {
 		r.values["network_"+name+"_time_vs_connection"] = median(all) / one.Seconds()
 		r.values["network_"+name+"_time_vs_awscli"] = median(all) / median(seconds["awscli"])
 	}
+	r.values["network_plugin_time_vs_awscli"] = median(seconds["plugin"]) / median(unpacking)
 	return nil
 }
 
