@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 
 	reference "github.com/google/go-containerregistry/pkg/name"
 
@@ -55,6 +56,31 @@ func (n *Node) load(ctx context.Context, name string, i image.Image) error {
 	}
 	n.images = append(n.images, name)
 	return nil
+}
+
+// RemoveImage removes an image that LoadImage has loaded, under all its names.
+func (n *Node) RemoveImage(ctx context.Context, name string) error {
+	n.importing.Lock()
+	defer n.importing.Unlock()
+	list, err := output(n.ctr(ctx, "--namespace=k8s.io", "images", "list"))
+	if err != nil {
+		return err
+	}
+	digests := map[string]string{} // by name
+	for line := range strings.Lines(string(list)) {
+		if columns := strings.Fields(line); len(columns) > 2 {
+			digests[columns[0]] = columns[2]
+		}
+	}
+	args := []string{"--namespace=k8s.io", "images", "remove", "--sync"}
+	for other, digest := range digests {
+		if digest == digests[name] {
+			args = append(args, other)
+		}
+	}
+	n.images = slices.DeleteFunc(n.images, func(loaded string) bool { return loaded == name })
+	_, err = output(n.ctr(ctx, args...))
+	return err
 }
 
 // LoadPrograms builds and loads the images of the project in a version, from the programs in bin.
