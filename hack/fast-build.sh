@@ -29,7 +29,9 @@ GOFLAGS+=" '-toolexec=env $runtime'"
 # the tests spend much of their time there. Intrinsics would hide atomic operations from the
 # detector, also those of sync.Map, whose generic code the linker takes from any package.
 unchecked='-race=false -d=ssa/intrinsics/off -dwarf=false'
-COREDUMP_RACE_FLAGS="-gcflags='all=$unchecked -N -l' -gcflags=std=-dwarf=false -gcflags=work=-dwarf=false"
+COREDUMP_RACE_FLAGS=-gcflags=all=-dwarf=false
+for domain in com dev in io org; do COREDUMP_RACE_FLAGS+=" -gcflags='....$domain/...=$unchecked -N -l'"; done
+COREDUMP_RACE_FLAGS+=" -gcflags=example.io/coredump/...=-dwarf=false -gcflags=std=-dwarf=false"
 COREDUMP_RACE_FLAGS+=" -gcflags='github.com/klauspost/...=$unchecked'"
 
 unset domain runtime unchecked
