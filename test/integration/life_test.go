@@ -248,8 +248,8 @@ func TestHoldOfHelmOutlivesItsNamespaceAndItsEntry(t *testing.T) {
 	gc(nil, "exitCode=0", " removed=1 ", " kept=0 ")
 }
 
-// killAtWrite runs gc, and kills it with SIGKILL when the store has executed a number of its writes.
-// It reports whether gc has got that far.
+// killAtWrite runs gc, and kills it with SIGKILL when the store has executed a number of its
+// writes. It reports whether gc has got that far.
 func (f *fixture) killAtWrite(t *testing.T, writes int32, flag string) bool {
 	t.Helper()
 	ctx, kill := context.WithCancel(t.Context())

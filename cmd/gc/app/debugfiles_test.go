@@ -85,7 +85,8 @@ func TestDebugFilesHaveTheirOwnTenth(t *testing.T) {
 	})
 }
 
-// The total is 15 MiB, of which the hold takes 3. The loop and the debug files alone exceed the rest.
+// The total is 15 MiB, of which the hold takes 3. The loop and the debug files alone exceed the
+// rest.
 func TestHoldRestoreLoopAndDebugFilesShareAFullStore(t *testing.T) {
 	l := newLife(t).after(-20*day).crashed("bank/1").core("bank/1", "db-1", mebibyte).create("bank/2").restore(0, "bank/1").create("forensics/3")
 	for i := range 3 {

@@ -23,7 +23,8 @@ var (
 )
 
 // tenantNotes returns what the newest finished run of gc knew about holds and hidden data, whatever
-// its exit code. It skips the runs that could not list the store. jobs are sorted, the newest first.
+// its exit code. It skips the runs that could not list the store. jobs are sorted, the newest
+// first.
 func (in *installation) tenantNotes(ctx context.Context, jobs []*batchv1.Job) (notes []string) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
