@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/clustertest"
@@ -99,6 +100,18 @@ func TestFaultInCKeepsItsArgumentsWithCgo(t *testing.T) {
 	c := typing(t, kerneltest.Core(t, []string{"GOTRACEBACK=crash"}, build(t, "cgo.go", "go", "build")), "bt")
 	open(c, []string{"total (price=0x0)", " in main.main ("})
 	expectNo(c, "wrong values", "Python Exception")
+}
+
+func TestDebugSaysWhereGDBStopsForGoOnARM64(t *testing.T) {
+	for architecture, want := range map[string]string{"arm64": "callers of Go's signal handler", "amd64": "For goroutines"} {
+		var dump v1alpha1.CoreDump
+		dump.Status.Summary = &v1alpha1.CrashSummary{Architecture: architecture, Frames: []v1alpha1.CrashFrame{{Language: string(stacktrace.Go)}}}
+		var out strings.Builder
+		(&options{debugger: "gdb"}).selectDebugger(&out, &dump)
+		if !strings.Contains(out.String(), want) || !strings.Contains(out.String(), "--debugger=delve") {
+			t.Errorf("on %s, debug prints %q, want %q and delve", architecture, &out, want)
+		}
+	}
 }
 
 func TestGDBWithoutPythonSaysThatValuesOfGoAreWrong(t *testing.T) {
