@@ -50,6 +50,9 @@ func (h *Handler) Ended(crash *ipc.Request) {
 		}
 		h.copy(s, o)
 		s.collecting.Wait()
+		if s.debugFiles != nil {
+			h.opts.StoreModules(s.debugFiles)
+		}
 	})
 }
 

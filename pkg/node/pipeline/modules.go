@@ -85,10 +85,18 @@ func (h *Handler) moduleOwner(s *session) (identity.Container, bool) {
 
 // releaseFiles closes the mapped files of the process, because open files keep the file systems of
 // the container active. If store is true, the executable and the libraries may be stored first.
-// That can take seconds.
+// That can take seconds. It leaves the debug files to Ended.
 func (h *Handler) releaseFiles(s *session, store bool) {
-	if found := h.takeModules(s, store); found != nil {
-		h.opts.StoreModules(found)
+	var programs []modules.File
+	for _, f := range h.takeModules(s, store) {
+		if storage.IsDebugID(f.BuildID) {
+			s.debugFiles = append(s.debugFiles, f)
+		} else {
+			programs = append(programs, f)
+		}
+	}
+	if programs != nil {
+		h.opts.StoreModules(programs)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"example.io/coredump/pkg/node/capture/podcopy"
 	"example.io/coredump/pkg/node/pod/admission"
 	"example.io/coredump/pkg/node/pod/identity"
+	"example.io/coredump/pkg/node/publish/modules"
 	"example.io/coredump/pkg/node/spool"
 )
 
@@ -36,6 +37,9 @@ type session struct {
 	cancel context.CancelFunc
 	// files are the mapped files of the process, which Opened adds. Handler.mu protects it.
 	files []corestack.File
+	// debugFiles are stored only after the capture, because their compression would take CPU time
+	// from the copy of the core. The field is valid after collecting.
+	debugFiles []modules.File
 	// target is the destination of the copy that the pod requests, or nil. It is valid after
 	// preparing.
 	target *podcopy.Target
