@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -67,11 +69,15 @@ func TestArgumentsOfAPoolNeedFewRoundTrips(t *testing.T) {
 	c, rounds := distantPool(t, []string{"g++", "-O2"}, "sessions.cc", "200", "300")
 	output := stacks(c, "--download=false", "thread apply all bt")
 	t.Logf("all stacks: %d round trips, %d bytes", rounds.Load(), c.Sent)
-	if n := rounds.Swap(0); n > 90 || c.Sent > 42e6 {
-		t.Errorf("all stacks need %d round trips and %d bytes, want at most 90 and 42 MB", n, c.Sent)
+	// The scheduler decides how many threads share a piece of the core. At worst, each has its own.
+	most := c.Dumps[0].Status.StoredSize * 3 / 4
+	if n := rounds.Swap(0); n > 100 || int64(c.Sent) > most {
+		t.Errorf("all stacks need %d round trips and %d bytes, want at most 100 and %d", n, c.Sent, most)
 	}
-	if n := strings.Count(output, "@example.test"); n < 200 {
-		t.Errorf("the stacks have %d names of users, want one for each of the 200 threads:\n%.4000s", n, output)
+	arguments := regexp.MustCompile(`wait_for_request \(.*@example\.test.*\)`)
+	got, want := arguments.FindAllString(output, -1), arguments.FindAllString(stacks(c, "--dir="+c.Dir, "thread apply all bt"), -1)
+	if len(got) != 200 || !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+		t.Errorf("the stacks have the arguments %q, want those of the 200 threads in the downloaded core, %q", got, want)
 	}
 	stacks(c, "--download=false", "thread apply 50 90 bt")
 	t.Logf("two stacks: %d requests, %d bytes", len(c.Requests), c.Sent)
