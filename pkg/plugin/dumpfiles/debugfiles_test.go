@@ -20,7 +20,7 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// storing returns a cluster with a core whose node stores programs.
+// storing returns a cluster with a core from a node that stores programs.
 func storing(t *testing.T, core string) *clustertest.Cluster {
 	c := newCluster(t)
 	d := c.Dump("checkout", time.Hour, clustertest.Read(t, core))

@@ -37,8 +37,8 @@ const (
 	splitOrders = "objcopy --only-keep-debug orders orders.debug; objcopy --strip-all --add-gnu-debuglink=orders.debug orders; "
 )
 
-// crashInImage runs a script that builds the program orders, lets that crash, and deletes all files.
-// The cluster has the program, and the debug files that its trace has used.
+// crashInImage runs a script that builds the program orders, lets that crash, and deletes all
+// files. The cluster has the program, and the debug files that its trace has used.
 func crashInImage(t *testing.T, script string) *clustertest.Cluster {
 	t.Helper()
 	image := t.TempDir()

@@ -12,14 +12,14 @@ import (
 	"example.io/coredump/pkg/stacktrace"
 )
 
-// rustScript loads the printers of the Rust that is installed beside gdb, if there is one.
+// rustScript loads the printers of the Rust that is installed where gdb runs, if there is one.
 //
 //go:embed rust.py
 var rustScript string
 
-// rustOptions returns the options that load the printers of Rust, if the crashing thread has a frame
-// of that language. They raise an exception for each anonymous struct of C. They are optional, so
-// the command is silent in an image that lacks the library of Python. s can be nil.
+// rustOptions returns the options that load the printers of Rust, if the crashing thread has a
+// frame of that language. They raise an exception for each anonymous struct of C. They are
+// optional, so the command is silent in an image that lacks the library of Python. s can be nil.
 func rustOptions(s *v1alpha1.CrashSummary) []string {
 	isRust := func(f v1alpha1.CrashFrame) bool { return f.Language == string(stacktrace.Rust) }
 	if s == nil || !slices.ContainsFunc(s.Frames, isRust) {
