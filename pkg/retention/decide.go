@@ -45,8 +45,9 @@ type Difference struct {
 	LastRun    time.Time
 }
 
-// IsConfigured reports whether the configured limits and holds apply, and no others that matter.
-func (d *Decision) IsConfigured() bool {
+// MatchesConfiguration reports whether the configured limits and holds apply, and no others that
+// matter.
+func (d *Decision) MatchesConfiguration() bool {
 	return len(d.Lowered)+len(d.Overruled) == 0 && !d.Holds.Exist()
 }
 

@@ -19,7 +19,7 @@ const canRemainOfNamespace = `These can remain:
 - unidentified dumps below _unknown/, and stacks in the logs of the node handlers
 - old versions of the objects, backups and downloads`
 
-// removeNamespaces removes the values of --remove-namespace; see eachTenant.
+// removeNamespaces removes the values of --remove-namespace; see eachNamespace.
 func (a *App) removeNamespaces(ctx context.Context, opts *options, code *int) error {
 	var p problems
 	holds := opts.holds(&p)
@@ -27,12 +27,12 @@ func (a *App) removeNamespaces(ctx context.Context, opts *options, code *int) er
 		return err
 	}
 	removed := false
-	err := a.eachTenant(ctx, opts, "--remove-namespace", opts.removeNamespace, code, func(ctx context.Context, t *tenant) error {
+	err := a.eachNamespace(ctx, opts, "--remove-namespace", opts.removeNamespace, code, func(ctx context.Context, t *target) error {
 		if err := checkHold(ctx, t.bucket, holds, t.name); err != nil {
 			return err
 		}
 		removed = true
-		pending, err := a.removeTenant(ctx, t, opts.dryRun)
+		pending, err := a.removeData(ctx, t, opts.dryRun)
 		if err != nil {
 			return err
 		}
@@ -44,8 +44,8 @@ func (a *App) removeNamespaces(ctx context.Context, opts *options, code *int) er
 	return err
 }
 
-// removeTenant removes and prints the objects of t.uid, and returns the number of pending cores.
-func (a *App) removeTenant(ctx context.Context, t *tenant, dryRun bool) (pending int, _ error) {
+// removeData removes and prints the objects of t.uid, and returns the number of pending cores.
+func (a *App) removeData(ctx context.Context, t *target, dryRun bool) (pending int, _ error) {
 	objects := 0
 	for batch, err := range t.data.Batches(ctx, t.uid) {
 		if err != nil {
@@ -64,7 +64,7 @@ func (a *App) removeTenant(ctx context.Context, t *tenant, dryRun bool) (pending
 	return pending, nil
 }
 
-func (a *App) removeBatch(ctx context.Context, t *tenant, batch retention.Batch, dryRun bool) error {
+func (a *App) removeBatch(ctx context.Context, t *target, batch retention.Batch, dryRun bool) error {
 	if !dryRun {
 		if _, err := t.bucket.Delete(ctx, batch.Keys...); err != nil {
 			return err
@@ -76,8 +76,8 @@ func (a *App) removeBatch(ctx context.Context, t *tenant, batch retention.Batch,
 	return nil
 }
 
-// checkRemoved returns a refusal if the store has, or can get, other data of the same tenant.
-func (t *tenant) checkRemoved(pending int) error {
+// checkRemoved returns a valueError if the store has, or can get, other data of the same tenant.
+func (t *target) checkRemoved(pending int) error {
 	var left []string
 	if n := t.data.Dumps(""); n > 0 {
 		left = append(left, fmt.Sprintf("dumps or cores without a UID below %s/ (%d)", t.name, n))
@@ -96,7 +96,7 @@ func (t *tenant) checkRemoved(pending int) error {
 		left = append(left, fmt.Sprintf("cores that wait on nodes (%d)", pending))
 	}
 	if len(left) > 0 {
-		return refusal("data stays that can be the same tenant's: " + strings.Join(left, "; "))
+		return valueError("data stays that can be the same tenant's: " + strings.Join(left, "; "))
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ type Session struct {
 	gaps          *Gaps    // nil if lists must be complete
 	reading       *reading // nil unless the session is from ForAnswer
 	withoutStacks bool
-	hurried       bool
+	shortened     bool
 	command       string // such as debug
 	Namespace     string
 	Dumps         versioned.Interface

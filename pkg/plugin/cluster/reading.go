@@ -23,8 +23,8 @@ const (
 	// PageTimeout limits an answer's wait for each page of a list of Kubernetes. The whole list has
 	// no limit, because a large cluster needs many pages.
 	PageTimeout = 20 * time.Second
-	// hurriedTimeout replaces DetailTimeout in a session from Hurried.
-	hurriedTimeout = 3 * time.Second
+	// shortTimeout replaces DetailTimeout in a session from WithShortTimeouts.
+	shortTimeout = 3 * time.Second
 )
 
 // reading is what the parts of one answer share.
@@ -77,17 +77,18 @@ func (s *Session) At(now time.Time) *Session {
 	return &fixed
 }
 
-// Hurried returns a copy of the session for an answer that has already waited for DetailTimeout.
-func (s *Session) Hurried() *Session {
-	hurried := *s
-	hurried.hurried = true
-	return &hurried
+// WithShortTimeouts returns a copy of the session for an answer that has already waited for
+// DetailTimeout.
+func (s *Session) WithShortTimeouts() *Session {
+	shortened := *s
+	shortened.shortened = true
+	return &shortened
 }
 
-// Patience returns the time for which the description of a crash waits for a log or for Events.
-func (s *Session) Patience() time.Duration {
-	if s.hurried {
-		return hurriedTimeout
+// DetailWait returns the time for which the description of a crash waits for a log or for Events.
+func (s *Session) DetailWait() time.Duration {
+	if s.shortened {
+		return shortTimeout
 	}
 	return DetailTimeout
 }

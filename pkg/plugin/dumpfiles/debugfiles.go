@@ -8,7 +8,6 @@ import (
 	"errors"
 	"path/filepath"
 
-	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/crash/frames"
 	"example.io/coredump/pkg/plugin/debuginfod"
 	"example.io/coredump/pkg/plugin/fetch"
@@ -127,7 +126,7 @@ func (s *debugSearch) inCluster(ctx context.Context, id, buildID string) (string
 	if !s.stored {
 		return "", errNotStored
 	}
-	m := module{Module: corefile.Module{Path: s.file.Path + ".debug", BuildID: buildID}, debugID: id}
+	m := module{Path: s.file.Path + ".debug", BuildID: buildID, debugID: id}
 	path, err := s.fromCluster(ctx, m, s.meter)
 	s.noteLackOfSpace(err)
 	s.known[id] = path

@@ -262,7 +262,7 @@ func (r *reader) explainWait(ctx context.Context, w *workload) {
 
 // currentLog returns the last lines of a container that runs.
 func (r *reader) currentLog(ctx context.Context, run *podstate.Run) []entry {
-	ctx, cancel := context.WithTimeout(ctx, r.Patience())
+	ctx, cancel := context.WithTimeout(ctx, r.DetailWait())
 	defer cancel()
 	text, err := r.RunLog(ctx, run, time.Time{})
 	r.noteLogError(ctx, err)

@@ -75,7 +75,7 @@ func (r *reader) withAge(source string, t time.Time) string {
 // namespace for any selector, so one request serves all its objects.
 func (r *reader) warning(ctx context.Context, n *namespace, uid types.UID) *corev1.Event {
 	n.readWarnings.Do(func() {
-		ctx, cancel := context.WithTimeout(ctx, r.Patience())
+		ctx, cancel := context.WithTimeout(ctx, r.DetailWait())
 		defer cancel()
 		n.warnings = map[types.UID]*corev1.Event{}
 		events, err := r.Objects(n.name).Warnings(ctx)
@@ -117,7 +117,7 @@ func isComplaint(e *corev1.Event) bool {
 
 // newestEvent returns the newest Event of an object that matches, or nil.
 func (r *reader) newestEvent(ctx context.Context, o metav1.Object, match func(*corev1.Event) bool) (*corev1.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, r.Patience())
+	ctx, cancel := context.WithTimeout(ctx, r.DetailWait())
 	defer cancel()
 	events, err := r.Objects(o.GetNamespace()).Events(ctx, podexit.EventSelector(string(o.GetUID())))
 	if events = filter(events, match); len(events) == 0 {

@@ -103,7 +103,7 @@ func (r *reader) load(ctx context.Context, scope string) error {
 
 // readAhead requests the logs and the Events of some workloads at once, while it calls meanwhile.
 // The session keeps the results and their errors, so requests that hang cost one wait. After such a
-// wait, the reader is hurried.
+// wait, the reader is shortened.
 func (r *reader) readAhead(ctx context.Context, workloads []*workload, meanwhile func()) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
@@ -121,7 +121,7 @@ func (r *reader) readAhead(ctx context.Context, workloads []*workload, meanwhile
 	meanwhile()
 	wg.Wait()
 	if deadline, _ := ctx.Deadline(); !time.Now().Before(deadline) {
-		r.Session = r.Hurried()
+		r.Session = r.WithShortTimeouts()
 	}
 }
 

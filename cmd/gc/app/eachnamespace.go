@@ -16,25 +16,25 @@ import (
 	"example.io/coredump/pkg/util/safetext"
 )
 
-// refusal is an error that concerns only one value of a flag.
-type refusal string
+// valueError is an error that concerns only one value of a flag, so gc continues with the others.
+type valueError string
 
-func (r refusal) Error() string { return string(r) }
+func (e valueError) Error() string { return string(e) }
 
-// tenantID is a value of --restore-namespace or --remove-namespace.
-type tenantID struct{ name, uid string }
+// namespaceID is a value of --restore-namespace or --remove-namespace.
+type namespaceID struct{ name, uid string }
 
-func (id tenantID) String() string { return id.name + "/" + id.uid }
+func (id namespaceID) String() string { return id.name + "/" + id.uid }
 
-// tenantIDs parses the values of a flag, and omits repeated ones.
-func tenantIDs(flag string, values []string) (ids []tenantID, _ error) {
+// namespaceIDs parses the values of a flag, and omits repeated ones.
+func namespaceIDs(flag string, values []string) (ids []namespaceID, _ error) {
 	for _, list := range values {
 		for value := range strings.SplitSeq(strings.TrimSuffix(strings.TrimSpace(list), ","), ",") {
 			name, uid, _ := strings.Cut(strings.TrimSpace(value), "/")
 			if !storage.ValidNamespace(name) || !storage.ValidUID(uid) {
 				return nil, fmt.Errorf("%s %.200q: must be NAME/UID of a namespace, as in the field data of gc's log", flag, value)
 			}
-			if id := (tenantID{name, uid}); !slices.Contains(ids, id) {
+			if id := (namespaceID{name, uid}); !slices.Contains(ids, id) {
 				ids = append(ids, id)
 			}
 		}
@@ -42,9 +42,9 @@ func tenantIDs(flag string, values []string) (ids []tenantID, _ error) {
 	return ids, nil
 }
 
-// tenant is a tenantID with its data.
-type tenant struct {
-	tenantID
+// target is a namespaceID with its data.
+type target struct {
+	namespaceID
 	bucket storage.Bucket
 	// data is that of all namespaces with the name.
 	data   *retention.NamedData
@@ -54,17 +54,17 @@ type tenant struct {
 }
 
 // hasData reports whether a namespace with the name has objects, or has inherited some.
-func (t *tenant) hasData(uid string) bool {
+func (t *target) hasData(uid string) bool {
 	return t.data.Has(uid) || slices.ContainsFunc(slices.Collect(t.grants.Inherited(t.name, uid).All()), t.data.Has)
 }
 
-// eachTenant calls do for each value of a flag that has data, and sets the exit code. It continues
-// after a refusal. It returns an error if the command line is invalid. It applies no rule, and
-// delivers no metrics.
-func (a *App) eachTenant(
-	ctx context.Context, opts *options, flag string, values []string, code *int, do func(context.Context, *tenant) error,
+// eachNamespace calls do for each value of a flag that has data, and sets the exit code. It
+// continues after a valueError. It returns an error if the command line is invalid. It applies no
+// rule, and delivers no metrics.
+func (a *App) eachNamespace(
+	ctx context.Context, opts *options, flag string, values []string, code *int, do func(context.Context, *target) error,
 ) error {
-	ids, err := tenantIDs(flag, values)
+	ids, err := namespaceIDs(flag, values)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (a *App) eachTenant(
 	}
 	empty := 0
 	for i := 0; i < len(ids) && err == nil; i++ {
-		t := &tenant{tenantID: ids[i], bucket: bucket, grants: grants}
+		t := &target{namespaceID: ids[i], bucket: bucket, grants: grants}
 		if t.data, err = retention.FindNamespace(ctx, bucket, t.name); err != nil {
 			break
 		}
@@ -95,7 +95,7 @@ func (a *App) eachTenant(
 			}
 		}
 		err = do(ctx, t)
-		if _, refused := errors.AsType[refusal](err); refused {
+		if _, refused := errors.AsType[valueError](err); refused {
 			fmt.Fprintf(a.Err, "%s: %s.\n", t, safetext.Line(err.Error(), 1000))
 			*code, err = exitIncomplete, nil
 		}

@@ -22,10 +22,10 @@ var (
 	hiddenField = regexp.MustCompile(`[ "]namespacesWithHiddenData(?:=|":)(\d+)`)
 )
 
-// tenantNotes returns what the newest finished run of gc knew about holds and hidden data, whatever
-// its exit code. It skips the runs that could not list the store. jobs are sorted, the newest
-// first.
-func (in *installation) tenantNotes(ctx context.Context, jobs []*batchv1.Job) (notes []string) {
+// retentionNotes returns what the newest finished run of gc knew about holds and hidden data,
+// whatever its exit code. It skips the runs that could not list the store. jobs are sorted, the
+// newest first.
+func (in *installation) retentionNotes(ctx context.Context, jobs []*batchv1.Job) (notes []string) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
 	for _, job := range jobs {
