@@ -175,3 +175,18 @@ func TestHeldLogsDisplaceOthersOnlyUpToHalfOfTheTotal(t *testing.T) {
 	e.contains(e.log, "removedLogs=1 ")
 	e.contains(e.log, "keptLogs=4 ")
 }
+
+func TestHoldDoesNotHideTheRemovalOfMostOtherData(t *testing.T) {
+	e := newEnvironment(t, "shop", "bank")
+	for namespace, n := range map[string]int{"shop": 40, "bank": 30} {
+		for i := range n {
+			e.dump(fmt.Sprintf("%s/pod%d/app", namespace, i), 9*day, 1)
+			e.exits(namespace, 1, time.Duration(9+i%20))
+			e.podCrash(namespace, 40*day+time.Duration(i)*time.Hour)
+		}
+	}
+	pods := e.pods()
+	e.want(e.runWithPolicy("namespaces: {"+held+"}", "--max-age=7h", "--max-crash-age=35d"), exitIncomplete, pods...)
+	e.contains(e.log, "dumps=30 ")
+	e.contains(e.log, "crashRecords=30 logs=20 ")
+}
