@@ -70,7 +70,7 @@ func (s *State) Decide(
 	}
 	var held map[string]bool
 	held, d.Holds = s.updateHolds(ctx, configured.Holds, inv, cluster, mode, d.OtherClusters)
-	configured = configured.withHolds(held)
+	configured = s.withHolds(configured, held, inv)
 
 	confirmed := mode.Force && !mode.DryRun
 	var earlier lowered

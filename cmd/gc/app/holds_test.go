@@ -115,6 +115,16 @@ func TestHoldEndsWithForce(t *testing.T) {
 		"in another cluster, after its own has stopped": func(l *life) {
 			l.heldShop().in(green).after(3*day).gc(0, unheld, "--force").days(2, 0, "").wantRecords("shop", 0)
 		},
+		"in two clusters": func(l *life) {
+			l.heldShop().in(green).gc(0, held).gc(1, unheld, "--force").logs(`otherClusters=["blue"]`).gc(1, unheld).kept("shop/1").
+				in(blue).gc(0, unheld, "--force").in(green).gc(0, unheld).in(blue).gc(0, "")
+		},
+		"after the state of a replaced cluster is deleted": func(l *life) {
+			l.heldShop().in(green).gc(1, unheld, "--force").logs("first delete _gc/CLUSTER-UID.json")
+			_, err := l.objects.Delete(l.t.Context(), retention.StateKey(blue))
+			required.NoError(l.t, err)
+			l.gc(0, unheld, "--force").logs(` holds=""`)
+		},
 		"and the seven days begin again": func(l *life) {
 			l.crashed("shop/1").gc(0, "").delete("shop").days(6, 0, "").gc(0, held).after(10*day).gc(0, unheld, "--force").
 				days(6, 0, "").kept("shop/1").days(2, 0, "").removed("shop/1")
@@ -127,6 +137,9 @@ func TestNewHold(t *testing.T) {
 		"with a misspelled name": func(l *life) {
 			l.crashed("shop/1").days(2, 1, "sohp: {hold: true}").logs("correct the name", `namespaces=["sohp"]`, "!hold=").
 				gc(0, held).logs(` holds="shop"`)
+		},
+		"with a misspelled name, and without the cluster": func(l *life) {
+			l.crashed("shop/1").in(unknown).gc(1, "sohp: {hold: true}").logs("!hold=").in(blue).gc(1, "sohp: {hold: true}").gc(0, held)
 		},
 		"without data":          func(l *life) { l.create("shop/1").gc(0, held).delete("shop").gc(0, held).logs(`hold="shop"`) },
 		"without a namespace":   func(l *life) { l.crashed("shop/1").in(green).gc(0, held).logs(`hold="shop"`) },
