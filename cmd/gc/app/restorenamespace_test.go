@@ -99,6 +99,10 @@ func TestRestoredDataFollowsItsHeir(t *testing.T) {
 			l.crashed("shop/1").delete("shop").days(6, 0, ageless).crashed("shop/2").restore(0, "shop/1").days(9, 0, ageless).
 				delete("shop").days(7, 0, ageless).kept("shop/1", "shop/2").days(2, 0, ageless).removed("shop/1", "shop/2")
 		},
+		"that is deleted before the next run": func(l *life) {
+			l.crashed("shop/1").create("shop/2").days(10, 0, "").restore(0, "shop/1").delete("shop").days(7, 0, "").kept("shop/1").
+				days(3, 0, "").removed("shop/1")
+		},
 		"blue deletes its namespace": func(l *life) {
 			l.crashed("shop/1").gc(0, "").in(green).create("shop/2").restore(0, "shop/1").in(blue).delete("shop").days(10, 0, "").kept("shop/1")
 		},
