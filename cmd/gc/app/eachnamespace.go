@@ -53,9 +53,20 @@ type target struct {
 	named []string
 }
 
-// hasData reports whether a namespace with the name has objects, or has inherited some.
+// linked returns the sorted UIDs that a restore links to a UID of the name, in either direction.
+func (t *target) linked(uid string) []string {
+	uids := slices.Collect(t.grants.Inherited(t.name, uid).All())
+	for _, g := range t.grants.Of(t.name, uid) {
+		uids = append(uids, g.HeirUID)
+	}
+	slices.Sort(uids)
+	return slices.Compact(uids)
+}
+
+// hasData reports whether a UID of the name has objects, or a linked one has. The history of an
+// heir contains the crashes of the earlier UID.
 func (t *target) hasData(uid string) bool {
-	return t.data.Has(uid) || slices.ContainsFunc(slices.Collect(t.grants.Inherited(t.name, uid).All()), t.data.Has)
+	return t.data.Has(uid) || slices.ContainsFunc(t.linked(uid), t.data.Has)
 }
 
 // eachNamespace calls do for each value of a flag that has data, and sets the exit code. It

@@ -82,12 +82,7 @@ func (t *target) checkRemoved(pending int) error {
 	if n := t.data.Dumps(""); n > 0 {
 		left = append(left, fmt.Sprintf("dumps or cores without a UID below %s/ (%d)", t.name, n))
 	}
-	linked := slices.Collect(t.grants.Inherited(t.name, t.uid).All())
-	for _, g := range t.grants.Of(t.name, t.uid) {
-		linked = append(linked, g.HeirUID)
-	}
-	slices.Sort(linked)
-	for _, uid := range slices.Compact(linked) {
+	for _, uid := range t.linked(t.uid) {
 		if t.data.Has(uid) && !slices.Contains(t.named, uid) {
 			left = append(left, fmt.Sprintf("%s/%s, which a restore has linked to it", t.name, uid))
 		}

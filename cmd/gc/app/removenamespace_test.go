@@ -45,7 +45,8 @@ func TestErasureRemovesExactlyTheNamedUIDs(t *testing.T) {
 		},
 		"an earlier namespace with an heir": func(l *life) {
 			l.crashed("shop/1").create("shop/2").restore(0, "shop/1").
-				erase(1, "shop/1").prints("shop/2, which a restore has linked to it").removed("shop/1").erase(0, "shop/2").removed("shop/2")
+				erase(1, "shop/1").prints("shop/2, which a restore has linked to it").removed("shop/1").
+				crashed("bank/3").erase(1, "shop/1,bank/3").prints("shop/2, which").erase(0, "shop/2").removed("shop/2")
 		},
 		"both": func(l *life) {
 			l.crashed("shop/1").crashed("shop/2").restore(0, "shop/1").erase(0, "shop/1,shop/2").removed("shop/1", "shop/2")
