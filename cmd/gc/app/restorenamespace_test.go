@@ -27,6 +27,19 @@ func TestRestoreCountsEachCrashOnce(t *testing.T) {
 			l.crashed("shop/1").crashed("shop/2").restore(0, "shop/1").unchanged(func() { l.restore(0, "shop/1") }).
 				gc(0, "").after(70*day).days(3, 0, "").restore(0, "shop/1").counts("shop/2", 4)
 		},
+		"of two earlier UIDs, long ago": func(l *life) {
+			l.crashed("shop/1").gc(0, "").crashed("shop/2").exit("shop/2").gc(0, "").after(70*day).days(2, 0, "shop: {maxAge: 0}", "--force").
+				create("shop/3").restore(0, "shop/1").restore(0, "shop/2").counts("shop/3", 5)
+		},
+		"if the heir had the same bug first": func(l *life) {
+			l.in(green).create("shop/2").exit("shop/2").gc(0, "").in(blue).create("shop/1").exit("shop/1").exit("shop/1").gc(0, "").
+				after(70*day).days(2, 0, "").in(green).days(2, 0, "").restore(0, "shop/1").counts("shop/2", 3).
+				days(2, 0, "").restore(0, "shop/1").counts("shop/2", 3)
+		},
+		"there and back after weeks": func(l *life) {
+			l.create("shop/1").exit("shop/1").gc(0, "").in(green).create("shop/2").restore(0, "shop/1").exit("shop/2").exit("shop/2").gc(0, "").
+				in(blue).exit("shop/1").days(20, 0, "").restore(0, "shop/2").counts("shop/1", 4)
+		},
 		"after a late upload and a repeat": func(l *life) {
 			l.crashed("shop/1").create("shop/2").restore(0, "shop/1").exit("shop/1").restore(0, "shop/1").counts("shop/2", 3)
 		},

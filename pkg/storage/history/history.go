@@ -36,6 +36,9 @@ type History struct {
 	others map[string]string
 	// newErrors contains the IDs of the records with status.newError.
 	newErrors map[string]bool
+	// inherited contains the sorted UIDs of the earlier namespaces whose crashes count; see
+	// Inherit.
+	inherited []string
 	// irregular is the time of the last record that readers could have missed; see noteIrregular.
 	irregular time.Time
 }
@@ -83,6 +86,7 @@ func Read(ctx context.Context, b storage.Bucket, namespace, uid string, last sto
 	h.saved = last.LastModified
 	h.ClusterUID = o.ClusterUID
 	h.irregular = o.Irregular
+	h.inherited = strings.Fields(o.Inherited)
 	h.groups.Grow(o.crashes())
 	for _, g := range o.Groups {
 		h.groups.AddGroup(g)

@@ -47,6 +47,8 @@ type object struct {
 	// NewErrors contains the sorted IDs of the stored records with status.newError, separated by
 	// spaces. It is text for the same reason. Release 6252763b and earlier ones drop it.
 	NewErrors string `json:"newErrors,omitempty"`
+	// Inherited is History.inherited, separated by spaces. Release 0.12.0 drops it.
+	Inherited string `json:"inherited,omitempty"`
 }
 
 // crashes returns the number of IDs in the groups.

@@ -56,6 +56,7 @@ func (h *History) Save(ctx context.Context, b storage.Bucket, clusterUID string,
 		limits.Now = h.saved
 	}
 	o := object{Version: formatVersion, ClusterUID: clusterUID, Groups: limits.apply(crashgroup.Limit(h.groups.Groups(), crashgroup.MaxGroups))}
+	o.Inherited = strings.Join(h.inherited, " ")
 	if limits.Complete.Sub(h.irregular) > distrustTime {
 		o.Complete = limits.Complete.UTC().Truncate(time.Second)
 	} else {
