@@ -25,7 +25,7 @@ var (
 // retentionNotes returns what the newest finished run of gc knew about holds and hidden data,
 // whatever its exit code. It skips the runs that could not list the store. jobs are sorted, the
 // newest first.
-func (in *installation) retentionNotes(ctx context.Context, jobs []*batchv1.Job) (notes []string) {
+func (in *installation) retentionNotes(ctx context.Context, jobs []*batchv1.Job, suspended bool) (notes []string) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
 	defer cancel()
 	for _, job := range jobs {
@@ -43,9 +43,12 @@ func (in *installation) retentionNotes(ctx context.Context, jobs []*batchv1.Job)
 		if hidden := hiddenField.FindStringSubmatch(summary); hidden != nil && hidden[1] != "0" {
 			notes = append(notes, "namespaces with earlier data that their users cannot see: "+hidden[1], see("dumps-are-missing-after-a-restore"))
 		}
-		break
+		return notes
 	}
-	return notes
+	if suspended { // its Jobs expire
+		return []string{"holds are unknown until gc runs again"}
+	}
+	return nil
 }
 
 // lastLogLine returns the last line in the log of a Job, or "" if no container of it has ended.

@@ -34,6 +34,10 @@ func TestHoldsAndHiddenData(t *testing.T) {
 			f.addFailedJob(5*time.Minute, summary+`holds="bank,shop"`)
 			f.expect(1, "holds in force: bank, shop$")
 		},
+		"no Job is left": func(f *fixture) {
+			f.cronJob.Spec.Suspend = new(true)
+			f.expect(0, "holds are unknown")
+		},
 		"the newest runs know nothing": func(f *fixture) {
 			succeed(f, "older", time.Hour, summary+`holds="shop"`)
 			f.addFailedJob(5*time.Minute, `"[coredump] Failed to finish garbage collection" err="list: access denied"`)
