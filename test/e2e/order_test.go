@@ -37,7 +37,8 @@ var collectingTests = []string{
 // lastTests run in this order, after all other tests. They must not depend on those tests, because
 // E2E=NAME and SHORT=1 can leave them out.
 var lastTests = []string{
-	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
+	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestJobsOfTheManualHoldRestoreAndEraseANamespace",
+	"TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestKustomizeRestoresThePatternOfFileMode",
 	"TestHelmChart", "TestRelease", "TestTemporaryStore",
 	"TestUpgradeFromReleaseWithKustomize", "TestUpgradeFromReleaseWithHelm",
