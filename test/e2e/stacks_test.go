@@ -128,7 +128,12 @@ func testStacks(t *testing.T, m mode) {
 		f.awaitCount(t, before, fmt.Sprintf(`coredump_nodehandler_suppressed_total{namespace=%q,reason="repeated"}`, ns), 1)
 		var blamed []string
 		for _, d := range f.awaitDumps(t, user, created, 9) {
-			i := slices.IndexFunc(bugs, func(bug string) bool { return strings.Contains(d.Status.Summary.Text, bug+" (bugs.c:") })
+			i := slices.IndexFunc(bugs, func(bug string) bool {
+				if strings.HasPrefix(bug, "drop_") { // ends with a jump to free, so it has no line
+					return strings.Contains(d.Status.Summary.Text, bug+" (bugs.c)")
+				}
+				return strings.Contains(d.Status.Summary.Text, bug+" (bugs.c:")
+			})
 			if i < 0 {
 				t.Fatalf("summary = %q, want one of the functions %q in bugs.c", d.Status.Summary.Text, bugs)
 			}
