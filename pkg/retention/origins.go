@@ -13,14 +13,12 @@ import (
 	"example.io/coredump/pkg/storage"
 )
 
-// ReadOrigins reads the grants, and sets the origins of the data in inv that may not belong to an
-// existing namespace. These are the dumps of deleted namespaces and of namespaces that are newer
-// than one of their dumps, and the crash records and modules with another UID. It reads them from
-// the records. inv must be the result of Scan.
-func (c *Cluster) ReadOrigins(ctx context.Context, b storage.Bucket, inv *Inventory) (err error) {
-	if c.grants, err = storage.ReadGrants(ctx, b); err != nil {
-		return err
-	}
+// ReadOrigins sets the origins of the data in inv that may not belong to an existing namespace.
+// These are the dumps of deleted namespaces and of namespaces that are newer than one of their
+// dumps, and the crash records and modules with another UID. It reads them from the records. It
+// also takes the grants from inv, which must be the result of Scan.
+func (c *Cluster) ReadOrigins(ctx context.Context, b storage.Bucket, inv *Inventory) error {
+	c.grants = inv.grants
 	dumps := storage.NewDumps(b)
 	known := map[Origin]*Origin{}
 	for ns := range groups(inv.Dumps, func(a, b *Dump) bool { return a.Namespace == b.Namespace }) {
