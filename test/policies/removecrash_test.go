@@ -103,7 +103,7 @@ func checkRemoval(t *testing.T, node, b storage.Bucket) {
 	putCrashWithDump(t, node)
 	var out bytes.Buffer
 	a := &app.App{Out: &out, Err: &out, OpenBucket: func(context.Context, string) (storage.Bucket, error) { return b, nil }}
-	uid := storagetest.Record(storage.Key{}, 0).Spec.NamespaceUID
+	uid := storagetest.Record(storage.Key{ID: other.ID}, 0).Spec.NamespaceUID
 	for _, want := range []int{0, 1} { // then they have no data
 		if code := a.Run(t.Context(), []string{"--remove-namespace=shop/1,shop/" + uid}); code != want || len(keys()) > 0 {
 			t.Errorf("gc exits with %d and leaves %q, want %d and nothing:\n%s", code, keys(), want, &out)
