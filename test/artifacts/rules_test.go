@@ -294,7 +294,7 @@ func TestEachAlertHasASectionInTheRunbook(t *testing.T) {
 	}
 	var sections, names []string
 	for line := range strings.Lines(string(runbook)) {
-		if name, ok := strings.CutPrefix(line, "## "); ok {
+		if name, ok := strings.CutPrefix(line, "## "); ok && strings.HasPrefix(name, "Coredump") {
 			sections = append(sections, strings.TrimSpace(name))
 		}
 	}
