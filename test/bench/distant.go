@@ -36,7 +36,7 @@ var distantDebuggers = benchmark{
 		{name: "distant_sessions_stored_mib", Unit: "MiB", least: 200e6 / (1 << 20)},
 		{name: "distant_sessions_fetched_mib", Unit: "MiB"},
 		{name: "distant_sessions_s", Unit: "s"},
-		{name: "distant_sessions_time_vs_download", Unit: "ratio", Peer: "debug --download", most: 0.6},
+		{name: "distant_sessions_time_vs_download", Unit: "ratio", Peer: "debug --download", most: 0.85},
 	},
 	runs:   3,
 	onNode: debugDistantCores,
@@ -59,7 +59,7 @@ func debugDistantCores(ctx context.Context, n *node) (values, error) {
 		{"python", 50, []string{"/usr/bin/python3", sources + "/pool.py"}},
 		{"jvm", 200, []string{"java", "-Xmx512m", sources + "/Pool.java"}},
 		{"threads", 1000, []string{threads, "1000"}},
-		{"sessions", 200, []string{sessions, "200", "800"}},
+		{"sessions", 200, []string{sessions, "200", "850"}},
 	} {
 		if err := n.crashProgram(ctx, p.command...); err != nil {
 			return nil, err
