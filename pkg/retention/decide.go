@@ -77,12 +77,13 @@ func (s *State) Decide(
 	if !confirmed && !mode.NoWait {
 		earlier = s.lower(configured, inv, now)
 	}
-	d.Policy = configured
-	if !mode.DryRun {
-		d.Policy = earlier.apply(configured)
+	raised := earlier.apply(configured)
+	d.Policy = raised
+	if mode.DryRun {
+		d.Policy = configured
 	}
 	hasLeft := cluster.hasLeft(inv)
-	for _, diff := range differences(configured, earlier.apply(configured), hasLeft) {
+	for _, diff := range differences(configured, raised, hasLeft) {
 		diff.Until = earlier[diff.Namespace].until()
 		d.Lowered = append(d.Lowered, diff)
 	}
