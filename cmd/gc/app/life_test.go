@@ -229,7 +229,7 @@ func (l *life) counts(tenant string, want int) *life {
 	return l
 }
 
-// inherits checks the UIDs whose data the API shows to a tenant.
+// inherits checks the earlier UIDs that the API shows to a tenant.
 func (l *life) inherits(tenant string, want storage.UIDs) *life {
 	l.t.Helper()
 	grants, err := storage.ReadGrants(l.t.Context(), &l.objects)
@@ -282,10 +282,10 @@ func TestDataLeavesWithItsNamespace(t *testing.T) {
 			l.crashed("shop/1").create("shop/2").gc(0, "shop: {maxAge: 0}").after(300*day).gc(0, "shop: {maxAge: 0}").
 				kept("shop/1").hidden("shop/1 blue true true").logs("!earliestRemoval")
 		},
-		"programs whose dumps have gone": func(l *life) {
+		"programs without dumps": func(l *life) {
 			l.create("shop/1").exit("shop/1").program("shop/1", "00ff", 10).gc(0, "").delete("shop").days(10, 0, "").removed("shop/1")
 		},
-		"programs whose removal has waited": func(l *life) {
+		"programs after a postponed removal": func(l *life) {
 			l.create("b/1").store("b", 25, -5*day, 1)
 			l.create("shop/1").exit("shop/1").program("shop/1", "00ff", mebibyte).gc(0, "").delete("shop").
 				days(7, 0, "").days(3, 1, "").days(2, 0, "").removed("shop/1")

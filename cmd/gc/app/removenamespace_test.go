@@ -14,7 +14,7 @@ import (
 
 func TestErasureRemovesExactlyTheNamedUIDs(t *testing.T) {
 	runLives(t, map[string]func(*life){
-		"beside other tenants and programs": func(l *life) {
+		"in a store with other tenants and programs": func(l *life) {
 			l.crashed("shop/1").gc(0, "").crashed("shop/11").crashed("shopping/1").gc(0, "")
 			l.writes("other/program", func(_, _ string, b storage.Bucket) {
 				for _, key := range []string{"shop/report.json", "_crashes/shop/1/notes.txt", "_modules/shop/1/README"} {
