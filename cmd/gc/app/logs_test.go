@@ -79,6 +79,7 @@ func TestLogExpiresLikeADumpOfItsNamespace(t *testing.T) {
 		flags := []string{"--max-age=7d", "--keep-last=5", policyFile(t, "namespaces: {bank: {maxAge: 20d}}")}
 		e.want(e.run(append(flags, "--dry-run")...), exitDone)
 		e.contains(e.out, "_crashlogs/shop/shop/  1 ")
+		e.contains(e.log, "removedLogs=2 ")
 		e.storeTime = now.Add(day)
 		e.want(e.run(flags...), exitIncomplete)
 		e.wantLogs(2, 8, 9, 21)
