@@ -167,7 +167,7 @@ func TestHelpContainsImportantTopics(t *testing.T) {
 func TestSizesWithoutUnitAreRefused(t *testing.T) {
 	for _, flag := range []string{"--max-size", "--truncated-size", "--min-free"} {
 		for value, example := range map[string]string{"2": "2Mi", "512": "512Mi", "1023": "1023Mi"} {
-			want := flag + ` "` + value + `": must be 1 or at least 1Ki; add a unit, as in ` + example
+			want := flag + ` "` + value + `": must be 1 or at least 1Ki; add a unit, as in ` + example + " or " + value + "Gi"
 			if _, err := parse(t, "--store=file:///x", flag+"="+value, "/d"); err == nil || err.Error() != want {
 				t.Errorf("parse(%s=%s) = %v, want %q", flag, value, err, want)
 			}

@@ -122,7 +122,7 @@ func (o *options) parseTexts(p *problems) {
 	limit := func(flag, text string) int64 {
 		n := size(flag, text)
 		if n > 1 && n < 1<<10 {
-			p.add("%s %.80q: must be 1 or at least 1Ki; add a unit, as in %dMi", flag, text, n)
+			p.add("%s %.80q: must be 1 or at least 1Ki; add a unit, as in %dMi or %[3]dGi", flag, text, n)
 		}
 		return n
 	}
