@@ -81,7 +81,7 @@ func (f *fixture) testDebugPackage(t *testing.T, m mode) {
 		required.Missing(t, "the image needs packages of Debian")
 	}
 	id := dumpfiles.BuildID(root + "/usr/bin/tftp")
-	debugFile := fmt.Sprintf("/usr/lib/debug/.build-id/%s/%s.debug", id[:2], id[2:])
+	debugFile := "/usr/lib/debug/" + debugid.Path(id)
 	name := "registry.example.com/tftp:" + string(m.mode)
 	i := imageWith(t, "sh", "chmod", "cp", "rm")
 	for _, file := range []string{"/usr/bin/tftp", debugFile} {

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/stacktrace"
+	"example.io/coredump/pkg/util/debugid"
 )
 
 // defaultTimeout is the default of DEBUGINFOD_TIMEOUT.
@@ -121,7 +122,7 @@ func (f *Finder) Find(ctx context.Context, buildID string) (*stacktrace.Module, 
 func (f *Finder) local(buildID string) []string {
 	var paths []string
 	for _, dir := range f.Directories {
-		paths = append(paths, filepath.Join(dir, ".build-id", buildID[:2], buildID[2:]+".debug"))
+		paths = append(paths, filepath.Join(dir, debugid.Path(buildID)))
 	}
 	for _, file := range f.added(buildID) {
 		paths = append(paths, file.path)

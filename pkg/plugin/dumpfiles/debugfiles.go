@@ -72,7 +72,7 @@ func (s *debugSearch) addByBuildID(ctx context.Context, buildID string) (source 
 	if len(buildID) < 3 {
 		return "", errNotStored
 	}
-	name := filepath.Join(".build-id", buildID[:2], buildID[2:]+".debug")
+	name := filepath.FromSlash(debugid.Path(buildID))
 	if source = s.outsideCluster(ctx, buildID, name); source == "" {
 		source, err = s.inCluster(ctx, debugid.File(buildID), buildID)
 	}
