@@ -301,3 +301,44 @@ func TestCrashLoopKeepsTheOnlyCoreOfABug(t *testing.T) {
 		}},
 	})
 }
+
+func TestTotalLimitSparesTheOldDumpsOfAHold(t *testing.T) {
+	const forensics = `namespaces: {forensics: {maxAge: "0", maxPerContainer: 0, maxBytes: "0"}}`
+	month := func(s *story, policy string) {
+		s.policy = policy
+		s.series("held", 12, 100, 2000, 900, "forensics/svc?-0/app")
+		s.series("month", 30, 60, 700, 200, teams)
+		s.fresh()
+	}
+	stormAfter := func(policy string, n, size int, container string) func(*story) {
+		return func(s *story) {
+			month(s, policy)
+			s.threeDays()
+			s.series("storm", n, size, .9, .1, container, ownGroup)
+		}
+	}
+	runStories(t, []storyTest{
+		{name: "70 jobs crash", kept: kept{"held": 12, "month": 0, "fresh": 6}, steps: stormAfter(forensics, 70, 256, tekton)},
+		{name: "before the limit is trusted", kept: kept{"held": 12, "fresh": 6}, steps: func(s *story) {
+			month(s, forensics)
+			s.series("storm", 70, 256, .9, .1, tekton)
+		}},
+		{name: "a rollout", kept: kept{"held": 12, "month": 0, "fresh": 6}, steps: stormAfter(forensics, 19, 1024, rollout)},
+		{name: "the held namespace has the storm", kept: kept{"held": 12, "month": 0, "fresh": 6},
+			steps: stormAfter(`namespaces: {forensics: {maxAge: "0"}}`, 70, 256, "forensics/test-run-?-unit-pod/step-test")},
+		{name: "without a default age, nothing is held", flags: "--max-age=0", kept: kept{"held": 0}, steps: func(s *story) {
+			month(s, forensics)
+			s.series("storm", 70, 256, .9, .1, tekton)
+		}},
+		{name: "the total still applies", kept: kept{"held": 14, "fresh": 6}, steps: func(s *story) {
+			s.policy = forensics
+			s.series("held", 16, 1024, 2000, 900, "forensics/svc?-0/app")
+			s.fresh()
+		}},
+		{name: "the limit of the namespace removes its oldest dumps", kept: kept{"held": 0, "new": 9}, steps: func(s *story) {
+			s.policy = `namespaces: {forensics: {maxAge: "0", maxBytes: 1Mi}}`
+			s.series("held", 2, 110, 2000, 900, "forensics/svc?-0/app")
+			s.series("new", 9, 110, 9, 1, "forensics/svc?-0/app")
+		}},
+	})
+}
