@@ -28,6 +28,8 @@ func main() {
 		}
 	}
 	fmt.Print("# Metrics\n\n<!-- Generated from the help texts of the metrics. Change them and run \"make update-docs\". -->\n")
+	fmt.Print("\nPrometheus gets the metrics of gc only if gc runs with [`--push-gateway` or\n" +
+		"`--metrics-textfile`](chart.md#your-own-prometheus).\n")
 	section := ""
 	for _, name := range slices.Sorted(maps.Keys(metrics)) {
 		if program := strings.Split(name, "_")[1]; program != section {

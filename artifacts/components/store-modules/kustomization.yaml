@@ -1,4 +1,4 @@
-# Stores the executables and libraries of crashed processes, which debuggers need.
+# Stores the executables, libraries and debug files of crashed processes, which debuggers need.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 

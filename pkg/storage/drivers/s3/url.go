@@ -21,9 +21,9 @@ The credentials come from the sources of the AWS SDKs: the environment variables
 AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, shared files, web identity (IRSA), and the role of the
 container or the machine. If AWS_ACCESS_KEY_ID is not set, files with the names of these variables,
 or a shared file with the name "credentials", in the directory COREDUMP_S3_CREDENTIALS take
-precedence. The programs read the files again when the store rejects the credentials. Files with the
-names of other variables that begin with AWS_, such as AWS_REGION, replace variables that are not
-set.
+precedence. The programs read that directory again after a minute, and all files when the store
+rejects the credentials. Files with the names of other variables that begin with AWS_, such as
+AWS_REGION, replace variables that are not set.
 
 An upload needs part-size × (concurrency + 1) bytes of memory, 24 MiB by default. An upload that may
 be longer than part-size × 10,000 uses larger parts, and needs memory for at least two of them.`,
@@ -58,6 +58,7 @@ func (o *urlOptions) parameters() (p storeurl.Parameters) {
 			"Default: the store's setting.", o.setStorageClass)
 	p.Enum(&o.Checksum, "checksum",
 		"Checksum that the store verifies and returns. All stores support `md5`, which is sent as Content-MD5. "+
+			"Do not set `md5` for versitygw. "+
 			"Default: `crc64nvme`, or `md5` if the store does not support that.", Checksums()...)
 	o.Transfer.Parameters(&p, MinPartSize, MaxPartSize)
 	return p
