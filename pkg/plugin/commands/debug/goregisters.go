@@ -9,8 +9,9 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
-// goRegistersScript keeps gdb from printing stale registers as the variables of Go. It sets
-// $coredump_go to 1 if it has succeeded, or if the program has no such variables.
+// goRegistersScript keeps gdb from printing stale registers as the variables of Go, and of Rust
+// if $coredump_rust is set. It sets $coredump_go to 1 if it has succeeded, or if the program has no
+// such variables.
 //
 //go:embed goregisters.py
 var goRegistersScript string

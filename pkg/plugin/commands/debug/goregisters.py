@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # No register survives a call in Go, but its unwind tables do not say so. gdb then prints the
-# registers of the innermost frame as the variables of its callers.
+# registers of the innermost frame as the variables of its callers. The same happens in Rust, with
+# the registers that a function does not have to save.
 
 import collections
 
@@ -12,11 +13,12 @@ import gdb.unwinder
 FRAMES = 64  # a register that is unknown in one frame is unknown in its callers
 
 FrameId = collections.namedtuple('FrameId', 'sp pc')
-# The instruction, stack and frame pointers, and a register that no function saves.
-Registers = collections.namedtuple('Registers', 'pc sp fp scratch')
+# The instruction, stack and frame pointers, a register that no function saves, and the others that
+# survive a call in Rust.
+Registers = collections.namedtuple('Registers', 'pc sp fp scratch saved')
 REGISTERS = {
-    'i386:x86-64': Registers('rip', 'rsp', 'rbp', 'rax'),
-    'aarch64': Registers('pc', 'sp', 'x29', 'x0'),
+    'i386:x86-64': Registers('rip', 'rsp', 'rbp', 'rax', ('rbx', 'r12', 'r13', 'r14', 'r15')),
+    'aarch64': Registers('pc', 'sp', 'x29', 'x0', tuple('x%d' % n for n in range(19, 29))),
 }
 
 
@@ -26,6 +28,7 @@ class Forgetful(gdb.unwinder.Unwinder):
     def __init__(self, names):
         super().__init__('coredump-go')
         self.names = names
+        self.surviving = {'.go': names[:3], '.rs': names[:3] + names.saved}  # by the end of the source's name
         self.callers = {}  # the registers by their names, for the place of each callee
 
     def place(self, frame):
@@ -41,15 +44,15 @@ class Forgetful(gdb.unwinder.Unwinder):
         return info
 
     def add_stack(self, frame):
-        """Notes the callers in Go that have inherited registers."""
+        """Notes the callers in Go and Rust that have inherited registers."""
         for _ in range(FRAMES):
             caller = frame.older()
             if not caller:
                 return
             source = caller.find_sal().symtab
-            is_go = source and source.filename.endswith('.go')
-            if is_go and frame.type() == gdb.NORMAL_FRAME and not caller.read_register(self.names.scratch).is_optimized_out:
-                values = {name: caller.read_register(name) for name in self.names[:3]}
+            surviving = source and self.surviving.get(source.filename[-3:])
+            if surviving and frame.type() == gdb.NORMAL_FRAME and not caller.read_register(self.names.scratch).is_optimized_out:
+                values = {name: caller.read_register(name) for name in surviving}
                 self.callers[self.place(frame)] = {  # copies, which outlive the frame
                     name: gdb.Value(int(v)).cast(v.type) for name, v in values.items() if not v.is_optimized_out
                 }
@@ -59,7 +62,8 @@ class Forgetful(gdb.unwinder.Unwinder):
 def register():
     """Reads all stacks. It returns False if gdb can still print stale registers."""
     selected = gdb.selected_thread()
-    if not selected or not gdb.lookup_global_symbol('runtime.main'):  # gdb knows no variable of Go
+    is_rust = gdb.convenience_variable('coredump_rust') is not None
+    if not selected or not (is_rust or gdb.lookup_global_symbol('runtime.main')):
         return True
     names = REGISTERS.get(gdb.newest_frame().architecture().name())
     if not names:

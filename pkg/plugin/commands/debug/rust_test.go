@@ -65,3 +65,21 @@ int main() { order o{{4711}}; return ship(&o); }`, "-g"))
 	open(c, []string{"{key = {id = 4711}}", "False"})
 	expectNo(c, "Exception")
 }
+
+// The compiler says that id is in its register until the call returns, but fail overwrites that.
+// kept is in a register that functions save.
+func TestGDBPrintsNoStaleRegisterOfRust(t *testing.T) {
+	core, _ := stacktest.Crash(t, stacktest.Compile(t, "stale.rs", `use std::hint::black_box;
+#[inline(never)]
+fn store(value: u64, rate: *mut u64) { unsafe { rate.write_volatile(value) } }
+#[inline(never)]
+fn fail(id: u64) { store(id + 1000, black_box(8 as *mut u64)); black_box(0); }
+#[inline(never)]
+fn ship(id: u64) { fail(id); black_box(0); }
+#[inline(never)]
+fn pause() { black_box(0); }
+#[inline(never)]
+fn order(kept: u64) { pause(); ship(black_box(7)); black_box(kept); }
+fn main() { order(black_box(4711)); black_box(0); }`, "-g", "-O"))
+	open(typing(t, core, "bt"), []string{"store (value=1007,", "ship (id=<optimized out>)", "order (kept=4711)", "stale::main"})
+}
