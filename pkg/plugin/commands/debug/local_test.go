@@ -31,7 +31,7 @@ func TestDebugLocally(t *testing.T) {
 	core := filepath.Join(c.Dir, "app-server-"+d.Name[strings.LastIndexByte(d.Name, '.')+1:]+".core")
 	for debugger, want := range map[string][]string{
 		"gdb": {"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set osabi GNU/Linux", "-iex", "set pagination off", "-iex", loadPrinters,
-			"-ex", python(goRegistersScript), "-batch", "-ex", "bt", executable, core},
+			"-ex", python(registersScript), "-batch", "-ex", "bt", executable, core},
 		"lldb":  {"lldb", "--no-lldbinit", "-O", "settings set target.preload-symbols false", "-batch", "-ex", "bt", "--core", core, executable},
 		"dlv":   {"dlv", "core", "--allow-non-terminal-interactive", "-batch", "-ex", "bt", executable, core},
 		"delve": {"dlv", "core", "--allow-non-terminal-interactive", "-batch", "-ex", "bt", executable, core},

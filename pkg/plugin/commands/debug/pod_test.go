@@ -60,7 +60,7 @@ func TestDebugInAPod(t *testing.T) {
 			t.Errorf("received %d bytes", len(received))
 		}
 		want := []string{"gdb", "-nx", "-iex", "set auto-load off", "-iex", "set osabi GNU/Linux", "-iex", "set pagination off", "-iex", loadPrinters,
-			"-iex", "set sysroot @ROOT@", "-ex", python(goRegistersScript), "-batch", "@ROOT@/app/server", "/coredump/core"}
+			"-iex", "set sysroot @ROOT@", "-ex", python(registersScript), "-batch", "@ROOT@/app/server", "/coredump/core"}
 		if i := slices.Index(debugger, "sh"); i < 0 || !slices.Equal(debugger[i+4:], want) {
 			t.Errorf("the debugger is %q", debugger)
 		}

@@ -20,7 +20,7 @@ var rustScript string
 // rustOptions returns the options that load the printers of Rust, if the crashing thread has a
 // frame of that language. They raise an exception for each anonymous struct of C. They are
 // optional, so the command is silent in an image that lacks the library of Python. The options
-// also make goRegistersScript read the stacks. s can be nil.
+// also make registersScript read the stacks. s can be nil.
 func rustOptions(s *v1alpha1.CrashSummary) []string {
 	isRust := func(f v1alpha1.CrashFrame) bool { return f.Language == string(stacktrace.Rust) }
 	if s == nil || !slices.ContainsFunc(s.Frames, isRust) {

@@ -9,12 +9,12 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 )
 
-// goRegistersScript keeps gdb from printing stale registers as the variables of Go, and of Rust
+// registersScript keeps gdb from printing stale registers as the variables of Go, and of Rust
 // if $coredump_rust is set. It sets $coredump_go to 1 if it has succeeded, or if the program has no
 // such variables.
 //
-//go:embed goregisters.py
-var goRegistersScript string
+//go:embed registers.py
+var registersScript string
 
 // goRegistersCheck contains commands of gdb that need no Python.
 const goRegistersCheck = `init-if-undefined $coredump_go = 0
@@ -27,7 +27,7 @@ end
 // script runs for each core, because a summary has no language if the node could not read the
 // program. s can be nil.
 func goOptions(s *v1alpha1.CrashSummary, write WriteFunc) ([]string, error) {
-	options := []string{"-ex", python(goRegistersScript)}
+	options := []string{"-ex", python(registersScript)}
 	if !IsGo(s) {
 		return options, nil
 	}
