@@ -30,6 +30,7 @@ bsdtar      libarchive-tools test   reads archives, as on macOS and BSD
 busybox     busybox         test    reads archives, as in small images
 python3     python3-zstandard test  reads archives, as scripts do
 chromium    chromium        test    opens the pages about crashes
+jq          jq              test    runs commands of the manual
 curl        curl            test    resumes downloads
 promtool    prometheus      test    tests the alerts and the dashboard
 prometheus-alertmanager prometheus-alertmanager test delivers the alerts of notify

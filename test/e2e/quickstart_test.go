@@ -134,9 +134,9 @@ func (f *fixture) runPrinted(t *testing.T, message string) {
 }
 
 // runSteps runs shell commands as the administrator, with Helm and kubectl.
-func (f *fixture) runSteps(t *testing.T, steps string) {
+func (f *fixture) runSteps(t *testing.T, steps string) (output string) {
 	t.Helper()
-	mustRun(t, "env", "PATH="+filepath.Dir(f.helm)+":"+f.path(), "KUBECONFIG="+f.cluster.Admin, "HOME="+t.TempDir(), "sh", "-ec", steps)
+	return mustRun(t, "env", "PATH="+filepath.Dir(f.helm)+":"+f.path(), "KUBECONFIG="+f.cluster.Admin, "HOME="+t.TempDir(), "sh", "-ec", steps)
 }
 
 // storeAsReleased fills a volume as the store of release 21d51f4 did, with the object shop/earlier

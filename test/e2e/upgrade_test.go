@@ -18,6 +18,7 @@ import (
 
 	"example.io/coredump/hack/images/image"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash/optout"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
@@ -29,35 +30,66 @@ import (
 // The images have their own tags, as after "make push". No manifest has these as defaults.
 const releaseTag, currentTag = "v0.0.0-release", "v0.0.0-current"
 
-func TestUpgradeFromReleaseWithHelm(t *testing.T) {
-	u := newUpgrade(t)
+// overrideFlag keeps the opt-outs of namespaces in release 0.12.0.
+const overrideFlag = "--namespace-overrides-pod"
+
+// inUpgradeModes runs a test for each mode. pipe is last, because the next test may deploy over it.
+func inUpgradeModes(t *testing.T, test func(*testing.T, *upgrade)) {
+	t.Helper()
+	for _, m := range []mode{file, pipe} {
+		t.Run(string(m.mode), func(t *testing.T) { test(t, newUpgrade(t, m)) })
+	}
+}
+
+func TestUpgradeFromReleaseWithHelm(t *testing.T) { inUpgradeModes(t, testUpgradeWithHelm) }
+
+func testUpgradeWithHelm(t *testing.T, u *upgrade) {
 	f := u.fixture
-	volume := filepath.Join(dir, "upgrade")
+	volume := filepath.Join(dir, "upgrade-"+string(u.mode.mode))
 	f.quickStartVolume(t, volume, "")
 	t.Cleanup(func() {
 		_, _ = f.cluster.Helm(context.WithoutCancel(t.Context()), f.helm, "uninstall", "coredump", "--wait")
 	})
 	u.stopUploads = func() (resume func()) { // Helm would start a stopped store again
-		dumps := filepath.Join(volume, cluster.Bucket, u.ns)
-		required.NoError(t, os.Chmod(dumps, 0o555))
-		return func() { required.NoError(t, os.Chmod(dumps, 0o755)) }
+		chmod := func(mode os.FileMode) {
+			for _, ns := range []string{u.ns, u.optedOut, u.annotated} {
+				required.NoError(t, os.Chmod(filepath.Join(volume, cluster.Bucket, ns), mode))
+			}
+		}
+		chmod(0o555)
+		return func() { chmod(0o755) }
 	}
-	f.mustHelm(t, "upgrade", "--install", "coredump", filepath.Join(released.Programs(t), "chart"), "--wait",
+	oldChart := filepath.Join(released.Programs(t), "chart")
+	f.mustHelm(t, "upgrade", "--install", "coredump", oldChart, "--wait",
 		"--create-namespace", "--set=image.registry="+image.Registry+",image.tag="+releaseTag,
 		"--set=quickStart.enabled=true,retention.maxBytes=15Gi,recommended=true,inspectCluster=true,clusterName=test",
+		fmt.Sprintf("--set=capture.mode=%s,capture.nodeSetup=%t", u.mode.mode, u.mode.mode == file.mode),
 		"--set=nodehandler.extraArgs={"+minFree+"}")
 	u.checkInstallation(t, releaseTag)
 
 	upgrade := []string{"upgrade", "--install", "coredump", filepath.Join(f.repo, "artifacts/helm/coredump"), "--wait"}
-	u.changeTo(t, currentTag, func() {
-		work := t.TempDir()
+	work := t.TempDir()
+	values := filepath.Join(work, "my-values.yaml")
+	u.upgradeWith(t, func() {
 		f.runSteps(t, "cd "+work+"; "+u.documented(t, "helm get values[^`]+"))
-		values := filepath.Join(work, "my-values.yaml")
 		replaceIn(t, values, releaseTag, currentTag)
 		f.mustHelm(t, append(upgrade, "-f", values)...)
 	})
-	f.checkHelmTest(t)
-	u.changeTo(t, releaseTag, func() {
+	if u.mode.mode == pipe.mode {
+		f.checkHelmTest(t)
+	}
+	hold := "--set=retention.namespaces." + u.ns + ".hold=true"
+	f.mustHelm(t, append(upgrade, "-f", values, hold)...)
+	if u.mode.mode == file.mode { // each mode tests one of the two commands
+		u.downgradeWith(t, func() {
+			replaceIn(t, values, currentTag, releaseTag)
+			f.mustHelm(t, "upgrade", "coredump", oldChart, "--wait", "-f", values,
+				"--set=nodehandler.extraArgs={"+minFree+","+overrideFlag+"}")
+		})
+		u.checkOptOut(t, u.crashAnnotated(t, u.optedOut, "after-downgrade"))
+		return
+	}
+	u.downgradeWith(t, func() {
 		f.runSteps(t, strings.Replace(u.documented(t, "helm rollback[^`]+"), "REVISION", "1", 1))
 	})
 
@@ -69,13 +101,15 @@ func TestUpgradeFromReleaseWithHelm(t *testing.T) {
 	}
 	f.mustHelm(t, append(upgrade, reset, "--set=image.tag="+currentTag)...)
 	u.awaitImages(t, currentTag, allPrograms)
+	u.runGC(t, "Failed", `holds="`+u.ns+`"`) // only the store still has the hold
+	f.mustHelm(t, append(upgrade, reset, hold)...)
 	f.checkPodSecurity(t)
 	u.checkDump(t, u.crash(t))
 }
 
 // upgradeOverlay is like artifacts/examples/my-cluster.yaml, with the credentials of the store.
 const upgradeOverlay = `resources: [../artifacts/overlays/self-signed]
-components: [../artifacts/components/recommended]
+components: [%[4]s]
 configMapGenerator:
 - {name: coredump, namespace: coredump-system, behavior: merge, literals: ["COREDUMP_STORE=%[1]s", CLUSTER_NAME=test]}
 images:
@@ -89,8 +123,9 @@ generatorOptions: {disableNameSuffixHash: true}
 secretGenerator:
 `
 
-func TestUpgradeFromReleaseWithKustomize(t *testing.T) {
-	u := newUpgrade(t)
+func TestUpgradeFromReleaseWithKustomize(t *testing.T) { inUpgradeModes(t, testUpgradeWithKustomize) }
+
+func testUpgradeWithKustomize(t *testing.T, u *upgrade) {
 	f := u.fixture
 	work := t.TempDir()
 	// useManifests replaces the manifests as "git checkout" does, which keeps the certificate.
@@ -103,7 +138,8 @@ func TestUpgradeFromReleaseWithKustomize(t *testing.T) {
 	f.runSteps(t, fmt.Sprintf("git -C %s archive %s artifacts | tar -xC %s", f.repo, commit, old))
 	mustRun(t, filepath.Join(old, "artifacts/make-certs.sh"), filepath.Join(work, "certs"))
 	// The shared store has the limits of other tests' gc.
-	store, err := cluster.StartStoreAt(t.Context(), cluster.NodeAddress, filepath.Join(dir, "upgrade-s3"), f.s3,
+	data := filepath.Join(dir, "upgrade-s3-"+string(u.mode.mode))
+	store, err := cluster.StartStoreAt(t.Context(), cluster.NodeAddress, data, f.s3,
 		filepath.Join(old, "artifacts/s3/bucket-policy.json"))
 	required.NoError(t, err)
 	t.Cleanup(store.Kill)
@@ -111,7 +147,11 @@ func TestUpgradeFromReleaseWithKustomize(t *testing.T) {
 		store.Kill()
 		return func() { required.NoError(t, store.Start(t.Context())) }
 	}
-	text := fmt.Sprintf(upgradeOverlay, store.URL(), releaseTag, minFree)
+	components := "../artifacts/components/recommended"
+	if u.mode.mode == file.mode {
+		components += ", ../artifacts/components/capture-file, ../artifacts/components/node-setup"
+	}
+	text := fmt.Sprintf(upgradeOverlay, store.URL(), releaseTag, minFree, components)
 	for _, account := range []string{"coredump-nodehandler", "coredump-apiserver", "coredump-gc"} {
 		text += fmt.Sprintf("- {name: %s-s3, namespace: coredump-system, literals: [%s]}\n",
 			account, strings.Join(store.Env(account), ", "))
@@ -129,16 +169,27 @@ func TestUpgradeFromReleaseWithKustomize(t *testing.T) {
 		replaceIn(t, kustomization, "newTag: "+formerTag, "newTag: "+tag)
 		f.admin(t, "apply", "-k", overlay)
 	}
-	u.changeTo(t, currentTag, func() { apply(f.repo, releaseTag, currentTag) })
-	u.changeTo(t, releaseTag, func() { apply(old, currentTag, releaseTag) })
+	u.upgradeWith(t, func() { apply(f.repo, releaseTag, currentTag) })
+	f.runSteps(t, fmt.Sprintf("echo 'namespaces: {%s: {hold: true}}' >>%s/artifacts/base/gc-policy.yaml", u.ns, work))
+	f.admin(t, "apply", "-k", overlay)
+	u.downgradeWith(t, func() {
+		const add = `{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "` + overrideFlag + `"}`
+		replaceIn(t, kustomization, "}]'", "}, "+add+"]'")
+		apply(old, currentTag, releaseTag)
+	})
+	u.checkOptOut(t, u.crashAnnotated(t, u.optedOut, "after-downgrade"))
 	f.awaitUploads(t) // the next installation has another store
 }
 
 // upgrade is an installation that changes its version, with a tenant whose pods crash.
 type upgrade struct {
 	*fixture
+	mode     mode
 	ns, user string
-	// stopUploads lets the tenant's dumps wait on the node.
+	// optedOut and annotated are namespaces that have opted out under the release. They have pods
+	// with capture=enabled. Only the owner of annotated wants their dumps.
+	optedOut, annotated string
+	// stopUploads lets the dumps of the three namespaces wait on the node.
 	stopUploads func() (resume func())
 	// crashed has the pods. Each has filled one MiB more than the one before it.
 	crashed []*corev1.Pod
@@ -148,19 +199,74 @@ type upgrade struct {
 }
 
 // newUpgrade removes the installation, and loads the images of both versions.
-func newUpgrade(t *testing.T) *upgrade {
+func newUpgrade(t *testing.T, m mode) *upgrade {
 	t.Helper()
 	programs := released.Programs(t)
-	u := &upgrade{fixture: &shared, downloads: map[*corev1.Pod]string{}, step: stopwatch(t)}
+	u := &upgrade{fixture: &shared, mode: m, downloads: map[*corev1.Pod]string{}, step: stopwatch(t)}
+	required.Programs(t, "jq", "busybox")
 	u.removeDeployment(t)
+	u.loadBusybox(t)
+	t.Cleanup(func() { mustRun(t, "sh", "-c", "rm -rf "+watched+"/upgrade-*") }) // the mounts of pods
 	required.NoError(t, u.node.LoadPrograms(t.Context(), programs, releaseTag))
 	required.NoError(t, u.node.LoadPrograms(t.Context(), u.bin, currentTag))
 	u.step("load the images")
 	return u
 }
 
-// changeTo lets two dumps wait on the node while change installs the images with a tag. It then
-// runs their gc, and checks the installation.
+// upgradeWith takes the steps for opt-outs from release 0.12.0, and upgrades with change.
+// Meanwhile, a dump of each annotated pod waits on the node.
+func (u *upgrade) upgradeWith(t *testing.T, change func()) {
+	t.Helper()
+	u.optedOut, u.annotated = u.namespace(t, "upgrade-vault"), u.namespace(t, "upgrade-lab")
+	for _, ns := range []string{u.optedOut, u.annotated} {
+		u.admin(t, "label", "namespace", ns, optout.Key+"="+optout.Disabled)
+		u.awaitDumps(t, u.cluster.Admin, u.crashAnnotated(t, ns, "first"), 1)
+	}
+	u.create(t, u.mode, crashing(u.optedOut, "not-annotated", "/crash"))
+	u.crashAnnotated(t, u.ns, "not-opted-out")
+	list := u.commandIn(t, "docs/reference/earlier-releases.md", `(?s)kubectl get namespaces,pods .*?"'\n`)
+	want := []string{u.annotated + "/first", u.optedOut + "/first"}
+	if got := strings.Fields(u.runSteps(t, list)); !slices.Equal(got, want) {
+		t.Errorf("the documented command lists %q, want %q", got, want)
+	}
+	u.admin(t, "label", "namespace", u.annotated, "--overwrite", optout.Key+"="+optout.AnnotatedPods)
+	var unwanted, wanted *corev1.Pod
+	u.changeTo(t, currentTag, func() {
+		unwanted, wanted = u.crashAnnotated(t, u.optedOut, "waits"), u.crashAnnotated(t, u.annotated, "waits")
+		u.awaitSpooled(t, []*corev1.Pod{unwanted, wanted})
+		change()
+	})
+	u.runGC(t, "Complete")
+	u.checkInstallation(t, currentTag)
+	if u.mode.mode == file.mode {
+		u.checkOptOut(t, unwanted)
+	} else { // the release has decided at the time of the crash
+		u.awaitDumps(t, u.cluster.Admin, unwanted, 1)
+	}
+	u.checkOptOut(t, u.crashAnnotated(t, u.optedOut, "after-upgrade"))
+	for _, pod := range []*corev1.Pod{wanted, u.crashAnnotated(t, u.annotated, "after-upgrade")} {
+		checkCore(t, u.download(t, u.cluster.Admin, u.awaitDump(t, u.mode, u.cluster.Admin, pod)), 1, 1)
+	}
+}
+
+// downgradeWith takes the steps before a downgrade with a hold, and returns to the release with
+// change. Its gc must stay suspended, and even a run by hand must wait.
+func (u *upgrade) downgradeWith(t *testing.T, change func()) {
+	t.Helper()
+	u.runGC(t, "Complete")
+	u.awaitStatus(t, 0, "holds in force: "+u.ns)
+	u.inSystem(t, `patch cronjob coredump-gc -p {"spec":{"suspend":true}}`)
+	u.changeTo(t, releaseTag, change)
+	got := u.admin(t, "get", "cronjob/coredump-gc", "-n", cluster.SystemNamespace, "-o=jsonpath={.spec.suspend}")
+	if got != "true" {
+		t.Errorf("after the downgrade, the CronJob has suspend=%q, want true", got)
+	}
+	u.runGC(t, "Failed", "A lowered limit waits", u.ns) // that is how 0.12.0 sees the hold
+	u.inSystem(t, "delete job gc", `patch cronjob coredump-gc -p {"spec":{"suspend":false}}`)
+	u.checkInstallation(t, releaseTag)
+}
+
+// changeTo lets two dumps wait on the node while change installs the images with a tag.
 func (u *upgrade) changeTo(t *testing.T, tag string, change func()) {
 	t.Helper()
 	resume := u.stopUploads()
@@ -171,10 +277,42 @@ func (u *upgrade) changeTo(t *testing.T, tag string, change func()) {
 	u.awaitSpooled(t, waiting)
 	u.step("change to " + tag + " with waiting dumps")
 	resume()
-	u.inSystem(t, "create job gc --from=cronjob/coredump-gc", "wait job/gc --for=condition=Complete --timeout=2m",
-		"delete job gc")
+}
+
+// runGC replaces the Job gc by a new run. That must reach a condition, and log the texts.
+func (u *upgrade) runGC(t *testing.T, condition string, texts ...string) {
+	t.Helper()
+	u.inSystem(t, "delete job gc --ignore-not-found", "create job gc --from=cronjob/coredump-gc",
+		"wait job/gc --timeout=2m --for=condition="+condition)
+	log := u.admin(t, "logs", "job/gc", "-n", cluster.SystemNamespace)
+	if slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(log, text) }) {
+		t.Errorf("gc logs this, want %q:\n%s", texts, log)
+	}
 	u.step("run gc")
-	u.checkInstallation(t, tag)
+}
+
+// crashAnnotated creates a pod with capture=enabled, and waits for its crash.
+func (u *upgrade) crashAnnotated(t *testing.T, ns, name string) *corev1.Pod {
+	t.Helper()
+	pod := crashing(ns, name, "/crash", "-m", "1")
+	pod.Annotations = map[string]string{optout.Key: optout.Enabled}
+	pod = u.create(t, u.mode, pod)
+	u.awaitEnd(t, pod)
+	return pod
+}
+
+// checkOptOut checks that the core of a pod leaves the node without an upload.
+func (u *upgrade) checkOptOut(t *testing.T, pod *corev1.Pod) {
+	t.Helper()
+	await(t, func(context.Context) error {
+		if u.findSpooled(pod) == nil {
+			return fmt.Errorf("the core of %s is still on the node", pod.Name)
+		}
+		return nil
+	})
+	u.awaitDumps(t, u.user, u.crash(t), 1) // the node handles crashes in order
+	u.awaitUploads(t)
+	u.awaitDumps(t, u.cluster.Admin, pod, 0)
 }
 
 // checkInstallation checks the status and a new crash, as in docs/install.md. It also checks the
@@ -183,7 +321,11 @@ func (u *upgrade) checkInstallation(t *testing.T, tag string) {
 	t.Helper()
 	u.awaitImages(t, tag, allPrograms)
 	u.awaitReady(t)
-	u.awaitStatus(t, 0, "1 of 1 store cores and exits")
+	stored := "1 of 1 store cores and exits"
+	if u.mode.mode == file.mode {
+		stored = "1 of 1 upload the core files"
+	}
+	u.awaitStatus(t, 0, stored)
 	if u.ns == "" { // the role of the user is part of the installation
 		u.ns = u.namespace(t, "upgrade")
 		u.user = u.fixture.user(t, u.ns)
@@ -200,7 +342,7 @@ func (u *upgrade) checkInstallation(t *testing.T, tag string) {
 // download must be equal to the first.
 func (u *upgrade) checkDump(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
-	d := u.awaitDump(t, pipe, u.user, pod)
+	d := u.awaitDump(t, u.mode, u.user, pod)
 	u.awaitCrashes(t, u.user, pod, v1alpha1.CoreStored, 1)
 	files := u.extract(t, u.user, d)
 	if first, ok := u.downloads[pod]; ok {
@@ -208,7 +350,7 @@ func (u *upgrade) checkDump(t *testing.T, pod *corev1.Pod) {
 		return
 	}
 	u.downloads[pod] = files
-	checkStack(t, pipe, d)
+	checkStack(t, u.mode, d)
 	checkCore(t, core{path: findCore(t, files)}, slices.Index(u.crashed, pod)+1, 1)
 }
 
@@ -216,23 +358,28 @@ func (u *upgrade) checkDump(t *testing.T, pod *corev1.Pod) {
 func (u *upgrade) crash(t *testing.T) *corev1.Pod {
 	t.Helper()
 	mib := fmt.Sprint(len(u.crashed) + 1)
-	pod := u.create(t, pipe, crashing(u.ns, "fills-"+mib+"mib", "/crash", "-m", mib))
+	pod := u.create(t, u.mode, crashing(u.ns, "fills-"+mib+"mib", "/crash", "-m", mib))
 	u.crashed = append(u.crashed, pod)
 	return pod
 }
 
-// awaitSpooled waits until the spool has a finished core of each pod.
+// awaitSpooled waits until the node has a finished core of each pod.
 func (u *upgrade) awaitSpooled(t *testing.T, pods []*corev1.Pod) {
 	t.Helper()
-	const script = `meta=$(grep -l "$2" "$1"/.spool/ready/*/meta.json) && ls "${meta%/*}/core"`
 	for _, pod := range pods {
-		await(t, func(context.Context) error {
-			if _, err := onNode(script, watched, pod.UID); err != nil {
-				return fmt.Errorf("no core of %s waits on the node: %w", pod.Name, err)
-			}
-			return nil
-		})
+		u.awaitEnd(t, pod)
+		await(t, func(context.Context) error { return u.findSpooled(pod) })
 	}
+}
+
+// findSpooled returns an error unless the node has a core of a pod.
+func (u *upgrade) findSpooled(pod *corev1.Pod) error {
+	const script = `ls "$1/$3/$4"/*/core-* ||
+		{ meta=$(grep -l "$2" "$1"/.spool/ready/*/meta.json) && ls "${meta%/*}/core"; }`
+	if _, err := onNode(script, watched, pod.UID, pod.Namespace, pod.Name); err != nil {
+		return fmt.Errorf("no core of %s waits on the node: %w", pod.Name, err)
+	}
+	return nil
 }
 
 const allPrograms = "coredump-nodehandler, coredump-apiserver, coredump-gc"
