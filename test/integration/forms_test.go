@@ -61,12 +61,7 @@ func (r *recording) storeCallback(t *testing.T) {
 	shell(t, dir, "", buildCallback)
 	process, pidfd := r.process(t, "checkout", exec.Command(filepath.Join(dir, "server")))
 	required.NoError(t, unix.Prlimit(process.Pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil))
-	thread := pausedThread(t, process.Pid)
-	corepipe := r.corepipe(t, process, pidfd, simulated{})
-	corepipe.Stdin = bytes.NewReader(corefiletest.Build(corefiletest.Process{
-		Machine: elf.EM_X86_64, Signal: 11, Threads: []corefiletest.Thread{thread}, Mappings: mappings(t, process.Pid),
-	}))
-	required.NoError(t, corepipe.Run())
+	r.crashPaused(t, process, pidfd)
 
 	const records, reason = "bucket/_crashes/*/*/*.json", `"reason":"ulimit"`
 	h := r.start(t, "file://"+filepath.Join(r.data, "bucket"))
@@ -80,6 +75,27 @@ func (r *recording) storeCallback(t *testing.T) {
 	if !slices.Contains(c.Status.Summary.Group.EarlierSignatures, alias) {
 		t.Errorf("the record lacks %s, the alias of its group by the fourth rule:\n%s", alias, record)
 	}
+}
+
+// crashPaused runs corepipe for a process that calls pause. The core lacks the content of large
+// mappings, so that the data of a release stays small.
+func (r *recording) crashPaused(t *testing.T, process *os.Process, pidfd *os.File) {
+	t.Helper()
+	thread := pausedThread(t, process.Pid)
+	memory := mappings(t, process.Pid)
+	root, err := os.Readlink(fmt.Sprintf("/proc/%d/root", process.Pid))
+	required.NoError(t, err)
+	for i, m := range memory {
+		memory[i].Path = strings.TrimPrefix(m.Path, strings.TrimSuffix(root, "/")) // as the kernel writes it
+		if m.Size > 1<<20 {
+			memory[i].Bytes = nil
+		}
+	}
+	corepipe := r.corepipe(t, process, pidfd, simulated{})
+	corepipe.Stdin = bytes.NewReader(corefiletest.Build(corefiletest.Process{
+		Machine: elf.EM_X86_64, Signal: 11, Threads: []corefiletest.Thread{thread}, Mappings: memory,
+	}))
+	required.NoError(t, corepipe.Run())
 }
 
 // pausedThread waits until a process has called pause, and returns its registers; see

@@ -91,6 +91,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	r.crash(t, "web-0", simulated{cut: 80_000, kill: true})
 	r.replaceSpools(t)
 	r.setUpNode(t)
+	r.storeTenant(t)
 	for pattern, want := range map[string]int{
 		"node/.spool/ready/*/core": 3, "node/.spool/incoming/*/core": 1, "node/" + r.namespace + "/web-0/app/core-*": 1,
 		"node/.spool/ready/*/stored": 1, "node/.spool/ready/*/nospace": 1,
@@ -110,7 +111,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	} {
 		contains(t, shell(t, data, "", "cat "+files), fields...)
 	}
-	shell(t, data, "", "find host unsafe/host -type f ! -name '*.json' -delete") // the programs
+	shell(t, data, "", "find host unsafe/host tenant/host -type f ! -name '*.json' -delete") // the programs
 	released.Record(t, data, served)
 }
 

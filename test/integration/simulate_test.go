@@ -112,11 +112,14 @@ func (r *recording) begun(t *testing.T) {
 	t.Fatal("corepipe has not written any part of the dump")
 }
 
-// tiny returns a command that waits. In its own root directory, its crash context does not list the
-// mounts of this machine.
-func (r *recording) tiny() *exec.Cmd {
-	cmd := exec.Command("/"+filepath.Base(r.program), "wait")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: filepath.Dir(r.program)}
+// tiny returns a command that waits.
+func (r *recording) tiny() *exec.Cmd { return rooted(r.program, "wait") }
+
+// rooted returns the command of a static program. In its own root directory, its crash context does
+// not list the mounts of this machine.
+func rooted(program string, args ...string) *exec.Cmd {
+	cmd := exec.Command("/"+filepath.Base(program), args...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: filepath.Dir(program)}
 	return cmd
 }
 
@@ -186,7 +189,8 @@ func (h *held) end(t *testing.T) {
 	required.NoError(t, h.corepipe.Wait())
 }
 
-// mappings returns the mappings of a process. Only the writable ones have their content.
+// mappings returns the mappings of a process. As in a core of the kernel, only the writable ones have
+// their content, and files their first page.
 func mappings(t *testing.T, pid int) (all []corefiletest.Mapping) {
 	t.Helper()
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
@@ -207,6 +211,10 @@ func mappings(t *testing.T, pid int) (all []corefiletest.Mapping) {
 		}
 		if strings.HasPrefix(permissions, "rw") {
 			m.Bytes = make([]byte, m.Size)
+		} else if m.Path != "" && m.Offset == 0 {
+			m.Bytes = make([]byte, os.Getpagesize())
+		}
+		if m.Bytes != nil {
 			_, err = memory.ReadAt(m.Bytes, int64(m.Start))
 			required.NoError(t, err)
 		}
