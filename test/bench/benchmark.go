@@ -36,7 +36,8 @@ type values map[string]float64
 
 var benchmarks = append([]benchmark{
 	uploads, heapDumps, downloads, network, sparseGzip, ordinaryGzip, remoteCores, plantedBugs, watches,
-	holds, untouchedHolds, directHolds, directMemory, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
+	holds, debugHolds("pipe"), debugHolds("socket"), untouchedHolds,
+	directHolds, directMemory, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
 	snapshots, largeSnapshots, idleExits, demo, pythonHeaps, holders, largeHolders, overviews,
 	idleVolumes, completedPods, distantDebuggers,
 	listBenchmark(1_000, "1k", false), listBenchmark(10_000, "10k", false), listBenchmark(100_000, "100k", true),
