@@ -189,8 +189,8 @@ func (h *held) end(t *testing.T) {
 	required.NoError(t, h.corepipe.Wait())
 }
 
-// mappings returns the mappings of a process. As in a core of the kernel, only the writable ones have
-// their content, and files their first page.
+// mappings returns the mappings of a process. As in a core of the kernel, only the writable ones
+// have their content, and files their first page.
 func mappings(t *testing.T, pid int) (all []corefiletest.Mapping) {
 	t.Helper()
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
