@@ -117,6 +117,7 @@ func measure(ctx context.Context, b *bench, chosen []benchmark) (all []result, e
 		}
 		for _, r := range c.results {
 			r.summarize(measured[r.name])
+			progress("%s is %.4g %s (%.4g to %.4g)", r.name, r.Value, r.Unit, r.Min, r.Max)
 			all = append(all, r)
 			err = errors.Join(err, r.check())
 		}

@@ -36,7 +36,8 @@ func debugHolds(mode string) benchmark {
 			if err := n.stopHandler(); err != nil {
 				return nil, err
 			}
-			err := n.startHandler(ctx, n.dir, "--store-modules", "--capture="+mode, "--core-socket="+n.dir+"/s")
+			socket := n.dir + "/run/s" // the node handler closes its directory to other users
+			err := n.startHandler(ctx, n.dir, "--store-modules", "--capture="+mode, "--core-socket="+socket)
 			if err != nil {
 				return nil, err
 			}
