@@ -207,8 +207,10 @@ func (r *recording) start(t *testing.T, store string, args ...string) *cluster.N
 	}
 	t.Cleanup(h.Kill)
 	err = h.WaitFor(ctx, func(context.Context) error {
-		if pattern := r.pattern(t); !strings.HasPrefix(pattern, "|") {
-			return fmt.Errorf("core_pattern is %q", pattern)
+		// core_pattern can be that of an earlier node handler, with corepipe's earlier configuration.
+		_, metrics := fetch(t, http.DefaultClient, h.URL+"/metrics", nil)
+		if !strings.Contains(metrics, "\ncoredump_nodehandler_capturing 1\n") {
+			return fmt.Errorf("the node handler does not capture yet; core_pattern is %q", r.pattern(t))
 		}
 		return nil
 	})
