@@ -207,7 +207,7 @@ func (r *recording) start(t *testing.T, store string, args ...string) *cluster.N
 	}
 	t.Cleanup(h.Kill)
 	err = h.WaitFor(ctx, func(context.Context) error {
-		// core_pattern can be that of an earlier node handler, with corepipe's earlier configuration.
+		// core_pattern and corepipe's configuration can be those of an earlier node handler.
 		_, metrics := fetch(t, http.DefaultClient, h.URL+"/metrics", nil)
 		if !strings.Contains(metrics, "\ncoredump_nodehandler_capturing 1\n") {
 			return fmt.Errorf("the node handler does not capture yet; core_pattern is %q", r.pattern(t))

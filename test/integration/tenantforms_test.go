@@ -69,7 +69,7 @@ func (r *recording) storeDebugFile(t *testing.T, store string) {
 	r.drainedEntries(t, h)
 }
 
-// storeUnsupportedGo stores a crash and an OOM kill of a program whose Go the node does not know.
+// storeUnsupportedGo stores a crash and an OOM kill of a program with an unsupported Go.
 // The record of the kill is written here, because it needs a process at its memory limit.
 func (r *recording) storeUnsupportedGo(t *testing.T, store string) {
 	t.Helper()
@@ -122,8 +122,8 @@ func (r *recording) storeUncaughtError(t *testing.T, store string) {
 	r.drainedEntries(t, h)
 }
 
-// restoreAndHold gives the data to a new namespace, and deletes that under a hold. The last run of
-// gc also lowers maxCrashAge.
+// restoreAndHold restores the data into a new namespace, and deletes that under a hold. The last
+// run of gc also lowers maxCrashAge.
 func (r *recording) restoreAndHold(t *testing.T, store string) {
 	t.Helper()
 	gc := func(want string, args ...string) {
