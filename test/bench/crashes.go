@@ -29,7 +29,7 @@ var tinyCrashes = benchmark{
 	},
 	onNode: func(ctx context.Context, n *node) (values, error) {
 		const sum = `coredump_nodehandler_first_byte_seconds_sum{mode="pipe"}`
-		before, err := metric(ctx, n.handler, sum)
+		before, err := n.handler.Metric(ctx, sum)
 		if err != nil {
 			return nil, err
 		}
@@ -37,7 +37,7 @@ var tinyCrashes = benchmark{
 		if err != nil {
 			return nil, err
 		}
-		after, err := metric(ctx, n.handler, sum)
+		after, err := n.handler.Metric(ctx, sum)
 		return values{"corepipe_first_byte_ms": (after - before) * 1000, "hold_tiny_ms": d.held.Seconds() * 1000}, err
 	},
 }

@@ -85,7 +85,7 @@ func (n *node) awaitDirect(ctx context.Context, allowed ...string) error {
 	var got string
 	err := n.handler.WaitFor(ctx, func(ctx context.Context) error {
 		for _, got = range []string{"uploaded", "failed", "busy", "refused"} {
-			if count, err := metric(ctx, n.handler, `coredump_nodehandler_direct_uploads_total{result="`+got+`"}`); count > 0 || err != nil {
+			if count, err := n.handler.Metric(ctx, `coredump_nodehandler_direct_uploads_total{result="`+got+`"}`); count > 0 || err != nil {
 				return err
 			}
 		}

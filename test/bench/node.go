@@ -4,11 +4,9 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -104,7 +102,7 @@ func (n *node) startHandler(ctx context.Context, dir string, args ...string) (er
 	return n.handler.WaitFor(ctx, func(ctx context.Context) error {
 		pattern, err := os.ReadFile(patternFile)
 		n.corepipe = strings.TrimSpace(string(pattern))
-		if capturing, e := metric(ctx, n.handler, "coredump_nodehandler_capturing"); e != nil || capturing != 1 {
+		if capturing, e := n.handler.Metric(ctx, "coredump_nodehandler_capturing"); e != nil || capturing != 1 {
 			err = errors.Join(err, e, fmt.Errorf("core_pattern is %q", pattern))
 		}
 		return err
@@ -130,27 +128,4 @@ func compileProcess(ctx context.Context, dir string) (string, error) {
 func (n *node) awaitUploads(ctx context.Context, count int) error {
 	n.uploads += count
 	return awaitUploads(ctx, n.handler, n.uploads)
-}
-
-// metric returns a metric of the node handler. name contains the labels, if any. It returns 0 if
-// the metric does not exist yet.
-func metric(ctx context.Context, h *cluster.NodeHandler, name string) (value float64, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, h.URL+"/metrics", nil)
-	if err != nil {
-		return 0, err
-	}
-	req.Header.Set("Accept-Encoding", "identity") // gzip would count as CPU time of the dump
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return 0, err
-	}
-	defer resp.Body.Close()
-	lines := bufio.NewScanner(resp.Body)
-	for lines.Scan() {
-		if text, ok := strings.CutPrefix(lines.Text(), name+" "); ok {
-			_, err := fmt.Sscan(text, &value)
-			return value, err
-		}
-	}
-	return 0, lines.Err()
 }

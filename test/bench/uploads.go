@@ -124,7 +124,7 @@ func (b *bench) upload(ctx context.Context, c *control, cores ...string) (took t
 // awaitUploads waits until a node handler has uploaded n dumps since its start.
 func awaitUploads(ctx context.Context, h *cluster.NodeHandler, n int) error {
 	return h.WaitFor(ctx, func(ctx context.Context) error {
-		uploaded, err := metric(ctx, h, `coredump_nodehandler_dumps_total{result="uploaded"}`)
+		uploaded, err := h.Metric(ctx, `coredump_nodehandler_dumps_total{result="uploaded"}`)
 		if err == nil && int(uploaded) < n {
 			err = fmt.Errorf("uploaded %g of %d dumps", uploaded, n)
 		}

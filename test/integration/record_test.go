@@ -206,13 +206,13 @@ func (r *recording) start(t *testing.T, store string, args ...string) *cluster.N
 		t.Fatal(err)
 	}
 	t.Cleanup(h.Kill)
-	err = h.WaitFor(ctx, func(context.Context) error {
+	err = h.WaitFor(ctx, func(ctx context.Context) error {
 		// core_pattern and corepipe's configuration can be those of an earlier node handler.
-		_, metrics := fetch(t, http.DefaultClient, h.URL+"/metrics", nil)
-		if !strings.Contains(metrics, "\ncoredump_nodehandler_capturing 1\n") {
-			return fmt.Errorf("the node handler does not capture yet; core_pattern is %q", r.pattern(t))
+		capturing, err := h.Metric(ctx, "coredump_nodehandler_capturing")
+		if err == nil && capturing != 1 {
+			err = fmt.Errorf("the node handler does not capture yet; core_pattern is %q", r.pattern(t))
 		}
-		return nil
+		return err
 	})
 	if err != nil {
 		t.Fatal(err)
