@@ -99,14 +99,12 @@ func (n *node) startHandler(ctx context.Context, dir string, args ...string) (er
 	if err != nil {
 		return err
 	}
-	return n.handler.WaitFor(ctx, func(ctx context.Context) error {
-		pattern, err := os.ReadFile(patternFile)
-		n.corepipe = strings.TrimSpace(string(pattern))
-		if capturing, e := n.handler.Metric(ctx, "coredump_nodehandler_capturing"); e != nil || capturing != 1 {
-			err = errors.Join(err, e, fmt.Errorf("core_pattern is %q", pattern))
-		}
+	if err := n.handler.WaitUntilCapturing(ctx); err != nil {
 		return err
-	})
+	}
+	pattern, err := os.ReadFile(patternFile)
+	n.corepipe = strings.TrimSpace(string(pattern))
+	return err
 }
 
 func (n *node) stopHandler() error {

@@ -6,6 +6,7 @@ package cluster
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -32,4 +33,16 @@ func (h *NodeHandler) Metric(ctx context.Context, name string) (value float64, e
 		}
 	}
 	return 0, lines.Err()
+}
+
+// WaitUntilCapturing returns when the node handler receives the crashes. core_pattern does not show
+// that, because it and corepipe's configuration can be those of an earlier node handler.
+func (h *NodeHandler) WaitUntilCapturing(ctx context.Context) error {
+	return h.WaitFor(ctx, func(ctx context.Context) error {
+		capturing, err := h.Metric(ctx, "coredump_nodehandler_capturing")
+		if err == nil && capturing != 1 {
+			err = errors.New("it does not capture yet")
+		}
+		return err
+	})
 }

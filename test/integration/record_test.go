@@ -206,15 +206,7 @@ func (r *recording) start(t *testing.T, store string, args ...string) *cluster.N
 		t.Fatal(err)
 	}
 	t.Cleanup(h.Kill)
-	err = h.WaitFor(ctx, func(ctx context.Context) error {
-		// core_pattern and corepipe's configuration can be those of an earlier node handler.
-		capturing, err := h.Metric(ctx, "coredump_nodehandler_capturing")
-		if err == nil && capturing != 1 {
-			err = fmt.Errorf("the node handler does not capture yet; core_pattern is %q", r.pattern(t))
-		}
-		return err
-	})
-	if err != nil {
+	if err := h.WaitUntilCapturing(ctx); err != nil {
 		t.Fatal(err)
 	}
 	return h
