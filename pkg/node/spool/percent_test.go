@@ -18,7 +18,8 @@ func TestPercentageAppliesToThePresentFileSystem(t *testing.T) {
 	defer s.Close()
 	for percent, want := range map[int]bool{0: false, 1: true, 100: false} {
 		free, err := s.FreeSpace(Quota{MinFreeBytes: math.MaxInt64, MinFreePercent: percent})
-		if err != nil || free.Bytes > 0 != want {
+		// PercentOf rounds down, so 100% can leave 99 bytes of an empty file system.
+		if err != nil || free.Bytes > 99 != want {
 			t.Errorf("with %d%%, FreeSpace = %+v, %v, want free bytes: %t", percent, free, err, want)
 		}
 	}
