@@ -5,6 +5,7 @@ package spool
 
 import (
 	"math"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -13,13 +14,15 @@ import (
 
 // MinFreeBytes is that of a far larger disk, over which this file system was mounted.
 func TestPercentageAppliesToThePresentFileSystem(t *testing.T) {
-	s, err := Open(filepath.Join(required.MemoryDir(t), "spool"))
+	dir := required.MemoryDir(t)
+	// PercentOf rounds down, so 100% would leave some bytes of an empty file system.
+	required.NoError(t, os.WriteFile(filepath.Join(dir, "other"), []byte("data"), 0o600))
+	s, err := Open(filepath.Join(dir, "spool"))
 	required.NoError(t, err)
 	defer s.Close()
 	for percent, want := range map[int]bool{0: false, 1: true, 100: false} {
 		free, err := s.FreeSpace(Quota{MinFreeBytes: math.MaxInt64, MinFreePercent: percent})
-		// PercentOf rounds down, so 100% can leave 99 bytes of an empty file system.
-		if err != nil || free.Bytes > 99 != want {
+		if err != nil || free.Bytes > 0 != want {
 			t.Errorf("with %d%%, FreeSpace = %+v, %v, want free bytes: %t", percent, free, err, want)
 		}
 	}
