@@ -15,9 +15,12 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/drivers/file"
+	"example.io/coredump/pkg/util/debugid"
 	"example.io/coredump/test/released"
 )
 
@@ -178,6 +181,11 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			t.Errorf("the log in the crash context is %q, want its invalid bytes unchanged", log)
 		}
 	})
+	t.Run("1d4bd995", func(t *testing.T) { // also has deleted and recreated namespaces, and debug files
+		f := checkCrashesOfRelease(t, "1d4bd995", time.Date(2027, 1, 9, 22, 20, 0, 0, time.UTC))
+		f.checkLogs("shop", map[string]string{"9aae2b21c8": "", "453fe8cc83": "KeyError: 'price'"})
+		f.checkRestoredShop()
+	})
 	t.Run("a62ab79d", func(t *testing.T) { // also has probe, traceSeconds, podMemory, and lines after a crash
 		f := checkCrashesOfRelease(t, "a62ab79d", time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC))
 		f.checkLogs("shop", map[string]string{
@@ -203,6 +211,28 @@ func TestCrashesAndGroupsOfReleasesAreServedUnchanged(t *testing.T) {
 			}
 		}
 	})
+}
+
+// checkRestoredShop checks what tenants read in the bucket of release 1d4bd995. The namespaces shop
+// and office were created again, but only shop was restored.
+func (f *fixture) checkRestoredShop() {
+	f.t.Helper()
+	f.allow(slices.Concat(reader("tenant", "shop"), reader("tenant", "office"))...)
+	const office = api + "/namespaces/office/coredumps"
+	if got, want := f.names("tenant", shopDumps), f.names("admin", shopDumps); len(got) != 7 || !slices.Equal(got, want) {
+		f.t.Errorf("the tenant of shop lists %q, want all 7 dumps: %q", got, want)
+	}
+	f.get("tenant", office+"/print.app.20270109t221359z-803a18a7f9", &v1alpha1.CoreDump{})
+	f.fails("tenant", office+"/mail.app.20270109t221208z-dbbcaf304f", 404)
+	for path, want := range map[string]string{
+		"server.app.20270109t221149z-b75b7a5c65/dump?module=" + debugid.File("17c6d7d05422185784d28067e01a6b4555c78d85"):   "e63bfdc2",
+		"split.app.20270109t221159z-dd546b3472/dump?module=" + debugid.Package("3f15757811d52bcfeb795af20911a8fd58d517f1"): "202a2315",
+	} {
+		code, _, file := f.try("tenant", "GET", shopDumps+"/"+path)
+		if sum := fmt.Sprintf("%.4x", sha256.Sum256(file)); sum != want {
+			f.t.Errorf("the debug file %s has the status %d and the checksum %s, want %s", path, code, sum, want)
+		}
+	}
 }
 
 // downloadContext returns the crash context of a core in the namespace shop, by file name.
@@ -249,11 +279,13 @@ func (f *fixture) checkLogs(namespace string, want map[string]string) {
 	}
 }
 
-// checkCrashesOfRelease compares crashes.json with what the server returns at a time.
+// checkCrashesOfRelease compares crashes.json with what the server returns at a time. Each namespace
+// has the UID of its last dump.
 func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture {
 	t.Helper()
 	var dumps struct {
 		Items []struct {
+			Kind     string
 			Metadata struct{ Namespace string }
 			Spec     struct{ NamespaceUID, ClusterUID string }
 		}
@@ -261,7 +293,16 @@ func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture 
 	if err := json.Unmarshal(released.Read(t, release, "crashes.json"), &dumps); err != nil {
 		t.Fatal(err)
 	}
-	first := dumps.Items[0]
+	uids := map[string]string{"kube-system": dumps.Items[0].Spec.ClusterUID}
+	for _, d := range dumps.Items {
+		if d.Kind == "CoreDump" {
+			uids[d.Metadata.Namespace] = d.Spec.NamespaceUID
+		}
+	}
+	var namespaces []*corev1.Namespace
+	for name, uid := range uids {
+		namespaces = append(namespaces, namespace(name, uid))
+	}
 	bucket, err := file.Open(filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "bucket"), file.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -269,8 +310,7 @@ func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture 
 	f := start(t, func(c *Config) {
 		c.Bucket = bucket
 		c.Now = func() time.Time { return at }
-		c.Namespaces = newNamespaces(t, namespace(first.Metadata.Namespace, first.Spec.NamespaceUID),
-			namespace("kube-system", first.Spec.ClusterUID)).Namespaces()
+		c.Namespaces = newNamespaces(t, namespaces...).Namespaces()
 	})
 	type list struct{ Items []map[string]any }
 	var all list
@@ -284,7 +324,8 @@ func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture 
 			t.Errorf("the server lists %d %s, want %d", len(listed.Items), resource, len(want))
 		}
 		for _, item := range want {
-			path := fmt.Sprintf("%s/namespaces/%s/%s/%s", api, first.Metadata.Namespace, resource, item["metadata"].(map[string]any)["name"])
+			metadata := item["metadata"].(map[string]any)
+			path := fmt.Sprintf("%s/namespaces/%s/%s/%s", api, metadata["namespace"], resource, metadata["name"])
 			var got map[string]any
 			f.get("admin", path, &got)
 			for _, change := range released.Changes("", item, got) {

@@ -16,6 +16,7 @@ func TestConfigOfReleaseIsLoaded(t *testing.T) {
 	for _, release := range []string{
 		"acaf7be7", // has auxv in procFiles
 		"a62ab79d", // also has answerSlots, and an answerTimeout of five seconds
+		"1d4bd995", // also has minFreePercent
 	} {
 		t.Run(release, func(t *testing.T) {
 			file := filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "host", ConfigFile)

@@ -12,7 +12,7 @@ import (
 )
 
 func TestOriginalSettingsOfReleaseAreLoaded(t *testing.T) {
-	for _, release := range []string{"acaf7be7", "a62ab79d"} {
+	for _, release := range []string{"acaf7be7", "a62ab79d", "1d4bd995"} {
 		t.Run(release, func(t *testing.T) {
 			s := &Settings{Dir: filepath.Join(released.ExtractFile(t, release, "crashes.tar.gz"), "host")}
 			original, err := s.load()

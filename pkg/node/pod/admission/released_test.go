@@ -134,3 +134,24 @@ func TestCoresOfContainersOfReleaseAreLoaded(t *testing.T) {
 		}
 	})
 }
+
+// Release 0.13.0 counts the runs of a CronJob together, and the cores of probes on their own.
+func TestCronJobsAndProbesOfReleaseAreLoaded(t *testing.T) {
+	s, err := spool.Open(filepath.Join(released.ExtractFile(t, "1d4bd995", "crashes.tar.gz"), "node", ".spool"))
+	must(t, err)
+	defer s.Close()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2027, 1, 9, 22, 20, 0, 0, time.UTC))) // sets the fake clock
+		dumps := New(config)
+		must(t, dumps.Load(s.State(spool.DumpCounts)))
+		for container, w := range map[string]Workload{
+			"app":            {Namespace: "shop", Kind: "CronJob", Name: "sync"},
+			"app/incidental": {Namespace: "shop", Kind: "Pod", Name: "web/3b4e5666-252b-44e9-a0db-c4d3ca5709ec"},
+		} {
+			own, namespace := dumps.windows(w)
+			if want := map[string]int{container: 1}; !maps.Equal(own.Containers, want) || namespace.Kept != 7 {
+				t.Errorf("%s has %v and its namespace %d, want %v and 7", w.Name, own.Containers, namespace.Kept, want)
+			}
+		}
+	})
+}

@@ -27,6 +27,11 @@ func TestStopsAndPodMemoryOfReleaseAreLoaded(t *testing.T) {
 	checkLedgerAndWaitingExits(t, "a62ab79d", time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC), "queue", "worker")
 }
 
+// The ledger has the bug of the last run of loop.
+func TestBugOfReleaseIsLoaded(t *testing.T) {
+	checkLedgerAndWaitingExits(t, "1d4bd995", time.Date(2027, 1, 9, 22, 20, 0, 0, time.UTC))
+}
+
 // checkLedgerAndWaitingExits loads the files of a release at a time, and compares the result with
 // their content. pods are the sorted names of the pods with an exit that waits.
 func checkLedgerAndWaitingExits(t *testing.T, release string, at time.Time, pods ...string) {
