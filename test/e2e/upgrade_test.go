@@ -30,9 +30,6 @@ import (
 // The images have their own tags, as after "make push". No manifest has these as defaults.
 const releaseTag, currentTag = "v0.0.0-release", "v0.0.0-current"
 
-// overrideFlag keeps the opt-outs of namespaces in release 0.12.0.
-const overrideFlag = "--namespace-overrides-pod"
-
 // inUpgradeModes runs a test for each mode. pipe is last, because the next test may deploy over it.
 func inUpgradeModes(t *testing.T, test func(*testing.T, *upgrade)) {
 	t.Helper()
@@ -52,9 +49,7 @@ func testUpgradeWithHelm(t *testing.T, u *upgrade) {
 	})
 	u.stopUploads = func() (resume func()) { // Helm would start a stopped store again
 		chmod := func(mode os.FileMode) {
-			for _, ns := range []string{u.ns, u.optedOut, u.annotated} {
-				required.NoError(t, os.Chmod(filepath.Join(volume, cluster.Bucket, ns), mode))
-			}
+			required.NoError(t, os.Chmod(filepath.Join(volume, cluster.Bucket, u.ns), mode))
 		}
 		chmod(0o555)
 		return func() { chmod(0o755) }
@@ -83,26 +78,17 @@ func testUpgradeWithHelm(t *testing.T, u *upgrade) {
 	if u.mode.mode == file.mode { // each mode tests one of the two commands
 		u.downgradeWith(t, func() {
 			replaceIn(t, values, currentTag, releaseTag)
-			f.mustHelm(t, "upgrade", "coredump", oldChart, "--wait", "-f", values,
-				"--set=nodehandler.extraArgs={"+minFree+","+overrideFlag+"}")
+			f.mustHelm(t, "upgrade", "coredump", oldChart, "--wait", "-f", values)
 		})
-		u.checkOptOut(t, u.crashAnnotated(t, u.optedOut, "after-downgrade"))
 		return
 	}
 	u.downgradeWith(t, func() {
 		f.runSteps(t, strings.Replace(u.documented(t, "helm rollback[^`]+"), "REVISION", "1", 1))
 	})
 
-	// With recommended=true, the defaults of release 0.12.0 cannot be reused.
-	const reset = "--reset-then-reuse-values"
-	_, err := f.cluster.Helm(t.Context(), f.helm, append(upgrade, "--reuse-values", "--set=image.tag="+currentTag)...)
-	if err == nil || !strings.Contains(err.Error(), reset) {
-		t.Fatalf("the upgrade with --reuse-values returns %v, want a refusal that names %s", err, reset)
-	}
-	f.mustHelm(t, append(upgrade, reset, "--set=image.tag="+currentTag)...)
+	f.mustHelm(t, append(upgrade, "--reset-then-reuse-values", "--set=image.tag="+currentTag, hold)...)
 	u.awaitImages(t, currentTag, allPrograms)
-	u.runGC(t, "Failed", `holds="`+u.ns+`"`) // only the store still has the hold
-	f.mustHelm(t, append(upgrade, reset, hold)...)
+	u.runGC(t, "Complete", `holds="`+u.ns+`"`)
 	f.checkPodSecurity(t)
 	u.checkDump(t, u.crash(t))
 }
@@ -172,12 +158,7 @@ func testUpgradeWithKustomize(t *testing.T, u *upgrade) {
 	u.upgradeWith(t, func() { apply(f.repo, releaseTag, currentTag) })
 	f.runSteps(t, fmt.Sprintf("echo 'namespaces: {%s: {hold: true}}' >>%s/artifacts/base/gc-policy.yaml", u.ns, work))
 	f.admin(t, "apply", "-k", overlay)
-	u.downgradeWith(t, func() {
-		const add = `{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "` + overrideFlag + `"}`
-		replaceIn(t, kustomization, "}]'", "}, "+add+"]'")
-		apply(old, currentTag, releaseTag)
-	})
-	u.checkOptOut(t, u.crashAnnotated(t, u.optedOut, "after-downgrade"))
+	u.downgradeWith(t, func() { apply(old, currentTag, releaseTag) })
 	f.awaitUploads(t) // the next installation has another store
 }
 
@@ -186,10 +167,9 @@ type upgrade struct {
 	*fixture
 	mode     mode
 	ns, user string
-	// optedOut and annotated are namespaces that have opted out under the release. They have pods
-	// with capture=enabled. Only the owner of annotated wants their dumps.
-	optedOut, annotated string
-	// stopUploads lets the dumps of the three namespaces wait on the node.
+	// optedOut is a namespace that has opted out under the release.
+	optedOut string
+	// stopUploads lets the dumps of ns wait on the node.
 	stopUploads func() (resume func())
 	// crashed has the pods. Each has filled one MiB more than the one before it.
 	crashed []*corev1.Pod
@@ -213,57 +193,28 @@ func newUpgrade(t *testing.T, m mode) *upgrade {
 	return u
 }
 
-// upgradeWith takes the steps for opt-outs from release 0.12.0, and upgrades with change.
-// Meanwhile, a dump of each annotated pod waits on the node.
+// upgradeWith lets a namespace opt out, and upgrades with change.
 func (u *upgrade) upgradeWith(t *testing.T, change func()) {
 	t.Helper()
-	u.optedOut, u.annotated = u.namespace(t, "upgrade-vault"), u.namespace(t, "upgrade-lab")
-	for _, ns := range []string{u.optedOut, u.annotated} {
-		u.admin(t, "label", "namespace", ns, optout.Key+"="+optout.Disabled)
-		u.awaitDumps(t, u.cluster.Admin, u.crashAnnotated(t, ns, "first"), 1)
-	}
-	u.create(t, u.mode, crashing(u.optedOut, "not-annotated", "/crash"))
-	u.crashAnnotated(t, u.ns, "not-opted-out")
-	list := u.commandIn(t, "docs/reference/earlier-releases.md", `(?s)kubectl get namespaces,pods .*?"'\n`)
-	want := []string{u.annotated + "/first", u.optedOut + "/first"}
-	if got := strings.Fields(u.runSteps(t, list)); !slices.Equal(got, want) {
-		t.Errorf("the documented command lists %q, want %q", got, want)
-	}
-	u.admin(t, "label", "namespace", u.annotated, "--overwrite", optout.Key+"="+optout.AnnotatedPods)
-	var unwanted, wanted *corev1.Pod
-	u.changeTo(t, currentTag, func() {
-		unwanted, wanted = u.crashAnnotated(t, u.optedOut, "waits"), u.crashAnnotated(t, u.annotated, "waits")
-		u.awaitSpooled(t, []*corev1.Pod{unwanted, wanted})
-		change()
-	})
+	u.optedOut = u.namespace(t, "upgrade-vault")
+	u.admin(t, "label", "namespace", u.optedOut, optout.Key+"="+optout.Disabled)
+	u.changeTo(t, currentTag, change)
 	u.runGC(t, "Complete")
 	u.checkInstallation(t, currentTag)
-	if u.mode.mode == file.mode {
-		u.checkOptOut(t, unwanted)
-	} else { // the release has decided at the time of the crash
-		u.awaitDumps(t, u.cluster.Admin, unwanted, 1)
-	}
-	u.checkOptOut(t, u.crashAnnotated(t, u.optedOut, "after-upgrade"))
-	for _, pod := range []*corev1.Pod{wanted, u.crashAnnotated(t, u.annotated, "after-upgrade")} {
-		checkCore(t, u.download(t, u.cluster.Admin, u.awaitDump(t, u.mode, u.cluster.Admin, pod)), 1, 1)
-	}
+	u.checkOptOut(t, "after-upgrade")
 }
 
-// downgradeWith takes the steps before a downgrade with a hold, and returns to the release with
-// change. Its gc must stay suspended, and even a run by hand must wait.
+// downgradeWith saves the configured hold, and returns to the release with change. That has values
+// without the hold, which must still apply.
 func (u *upgrade) downgradeWith(t *testing.T, change func()) {
 	t.Helper()
 	u.runGC(t, "Complete")
 	u.awaitStatus(t, 0, "holds in force: "+u.ns)
-	u.inSystem(t, `patch cronjob coredump-gc -p {"spec":{"suspend":true}}`)
 	u.changeTo(t, releaseTag, change)
-	got := u.admin(t, "get", "cronjob/coredump-gc", "-n", cluster.SystemNamespace, "-o=jsonpath={.spec.suspend}")
-	if got != "true" {
-		t.Errorf("after the downgrade, the CronJob has suspend=%q, want true", got)
-	}
-	u.runGC(t, "Failed", "A lowered limit waits", u.ns) // that is how 0.12.0 sees the hold
-	u.inSystem(t, "delete job gc", `patch cronjob coredump-gc -p {"spec":{"suspend":false}}`)
+	u.runGC(t, "Failed", "A saved hold still applies", `holds="`+u.ns+`"`)
+	u.inSystem(t, "delete job gc")
 	u.checkInstallation(t, releaseTag)
+	u.checkOptOut(t, "after-downgrade")
 }
 
 // changeTo lets two dumps wait on the node while change installs the images with a tag.
@@ -291,19 +242,14 @@ func (u *upgrade) runGC(t *testing.T, condition string, texts ...string) {
 	u.step("run gc")
 }
 
-// crashAnnotated creates a pod with capture=enabled, and waits for its crash.
-func (u *upgrade) crashAnnotated(t *testing.T, ns, name string) *corev1.Pod {
+// checkOptOut crashes a pod in optedOut. Despite capture=enabled, its core must leave the node
+// without an upload.
+func (u *upgrade) checkOptOut(t *testing.T, name string) {
 	t.Helper()
-	pod := crashing(ns, name, "/crash", "-m", "1")
+	pod := crashing(u.optedOut, name, "/crash", "-m", "1")
 	pod.Annotations = map[string]string{optout.Key: optout.Enabled}
 	pod = u.create(t, u.mode, pod)
 	u.awaitEnd(t, pod)
-	return pod
-}
-
-// checkOptOut checks that the core of a pod leaves the node without an upload.
-func (u *upgrade) checkOptOut(t *testing.T, pod *corev1.Pod) {
-	t.Helper()
 	await(t, func(context.Context) error {
 		if u.findSpooled(pod) == nil {
 			return fmt.Errorf("the core of %s is still on the node", pod.Name)

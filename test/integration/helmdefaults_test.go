@@ -25,7 +25,6 @@ func (f lookups) features(t *testing.T) []string {
 	return slices.DeleteFunc(all, func(text string) bool { return !strings.Contains(specs, text) })
 }
 
-// Release 0.12.0 has false and 0 as defaults, which --reuse-values turns into values.
 func TestHelmUpgradeChangesNoFeatureSilently(t *testing.T) {
 	t.Parallel()
 	f := newLookups(t)
@@ -46,12 +45,12 @@ func TestHelmUpgradeChangesNoFeatureSilently(t *testing.T) {
 		want         string
 	}{
 		{"the same values", store, nil, []string{store}, "HostToContainer"},
-		{"reused values", store, nil, []string{reuse}, ""},
+		{"reused values", store, nil, []string{reuse}, "HostToContainer"},
 		{"reset values", store, nil, []string{reset}, "HostToContainer"},
 		{"recommended with the same values", recommended, nil, []string{recommended}, all},
-		{"recommended with reused values", recommended, []string{reuse}, []string{reset}, all},
-		{"recommended without logs", noLogs, []string{noLogs, reset},
-			[]string{reset, "--set=recommended=false,capture.exits=true,capture.storeModules=true,retention.maxRecordsPerGroup=20"},
+		{"recommended with reused values", recommended, nil, []string{reuse}, all},
+		{"recommended without logs", recommended, []string{noLogs},
+			[]string{noLogs, "--set=recommended=false,capture.exits=true,capture.storeModules=true,retention.maxRecordsPerGroup=20"},
 			strings.Replace(all, " --capture-exit-logs", "", 1)},
 	} {
 		f.step(t, c.name, func(t *testing.T) {

@@ -239,7 +239,7 @@ func TestHoldOfHelmOutlivesItsNamespaceAndItsEntry(t *testing.T) {
 	gc([]string{"--force"}, "exitCode=1", " kept=1 ", "A saved hold still applies")
 
 	f.system.Bin = released.Programs(t) // a rollback
-	gc(nil, "exitCode=1", " kept=1 ", "A lowered limit waits", "maxAge=30d instead of 0")
+	gc(nil, "exitCode=1", " kept=1 ", "A saved hold still applies")
 	f.system.Bin = f.bin
 
 	f.mustHelm(t, "upgrade", "coredump", chart, values, "--set=retention.namespaces.shop.hold=false")
