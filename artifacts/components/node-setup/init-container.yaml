@@ -9,7 +9,7 @@ spec:
       containers:
       - name: nodehandler
         env:
-        - name: COREDUMP_NODE_SETUP # not a flag, which earlier images would refuse
+        - name: COREDUMP_NODE_SETUP
           value: "true"
       initContainers:
       - name: node-setup

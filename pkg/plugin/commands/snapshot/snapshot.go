@@ -98,9 +98,6 @@ func (o *options) run(ctx context.Context, s *cluster.Session, args []string) er
 	if err != nil {
 		return err
 	}
-	if t.Crash != "" && t.Crash == args[0] { // release 21d51f4 took it for the name of a pod
-		return cli.NotFoundf("%s is the name of a crash: specify a running pod or a workload", t.Crash)
-	}
 	if t.Crash != "" {
 		return cli.Usagef("invalid name %q: specify a running pod or a workload, not a crash", args[0])
 	}

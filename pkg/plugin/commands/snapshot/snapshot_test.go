@@ -183,7 +183,7 @@ func TestSnapshotOfAWorkloadSelectsAPodThatIsNotReady(t *testing.T) {
 	}
 	c.Expect(4, []string{"no running pod in namespace shop matches rollout/quotes"}, "snapshot", "rollout/quotes")
 	c.Expect(4, []string{"no pod, workload or stored crash is named sts/quotes"}, "snapshot", "sts/quotes")
-	c.Expect(4, []string{"is the name of a crash"}, "snapshot", c.Crashes[0].Name)
+	c.Expect(2, []string{"not a crash"}, "snapshot", c.Crashes[0].Name)
 	c.Expect(2, []string{"not a crash"}, "snapshot", "coredump/"+c.Crashes[0].Name)
 }
 
