@@ -33,7 +33,7 @@ func StartAzurite(t testing.TB) *Azurite {
 	a.Server = startServer(t, "https", func(addr string) *exec.Cmd {
 		_, port, _ := net.SplitHostPort(addr)
 		cmd := exec.Command(file, "--blobPort", port, "--cert", a.CAFile, "--key", key, "--oauth", "basic",
-			"--inMemoryPersistence", "--disableTelemetry", "--silent", "--skipApiVersionCheck")
+			"--inMemoryPersistence", "--disableTelemetry", "--silent")
 		cmd.Dir = dir
 		cmd.Env = append(os.Environ(), "AZURITE_ACCOUNTS="+a.Account+":"+a.Key)
 		return cmd

@@ -6,10 +6,12 @@ package azblob
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/service"
 
 	"example.io/coredump/pkg/storage"
@@ -20,11 +22,31 @@ import (
 // keyEnv is the environment variable with an access key of the account, as in the Azure CLI.
 const keyEnv = "AZURE_STORAGE_KEY"
 
+// serviceVersion is the version of the API in requests and presigned URLs. The SDK's own version is
+// newer, and accounts that do not know it yet refuse each request. Raise this one only to a version
+// that Microsoft lists as deployed in all regions:
+// https://learn.microsoft.com/rest/api/storageservices/versioning-for-the-azure-storage-services
+//
+// A later SDK can sign other fields than this version has. The tests with Azurite then fail.
+const serviceVersion = "2026-06-06"
+
+func init() { sas.Version = serviceVersion } // GetSASURL has no option for it
+
+// fixedVersion is a policy.Policy that sets serviceVersion.
+type fixedVersion struct{}
+
+func (fixedVersion) Do(req *policy.Request) (*http.Response, error) {
+	// The SDK's key is not canonical, so Header.Set would add a second header.
+	maps.Copy(req.Raw().Header, http.Header{"x-ms-version": {serviceVersion}})
+	return req.Next()
+}
+
 // newClient returns a client that sends its requests with transport.
 func newClient(opts Options, transport stall.Doer) (*service.Client, error) {
 	url := cmp.Or(opts.Endpoint, "https://"+opts.Account+".blob.core.windows.net")
 	options := &service.ClientOptions{
-		Transport: storeClient{transport},
+		Transport:       storeClient{transport},
+		PerCallPolicies: []policy.Policy{fixedVersion{}},
 		Retry: policy.RetryOptions{MaxRetries: retries(opts.Attempts), RetryDelay: opts.FirstPause,
 			MaxRetryDelay: httpstore.MaxPause},
 	}

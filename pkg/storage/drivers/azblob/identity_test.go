@@ -88,6 +88,7 @@ func presign(t *testing.T, a *storagetest.Azurite) {
 				t.Fatal(err)
 			}
 			storagetest.RunPresign(t, b, client.Do)
+			checkVersionOfURL(t, b)
 		})
 	}
 }
