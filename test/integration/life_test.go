@@ -9,8 +9,6 @@ import (
 	"context"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -254,9 +252,7 @@ func (f *fixture) killAtWrite(t *testing.T, writes int32, flag string) bool {
 	t.Helper()
 	ctx, kill := context.WithCancel(t.Context())
 	defer kill()
-	endpoint, err := url.Parse(f.store.Endpoint)
-	required.NoError(t, err)
-	proxy := httputil.NewSingleHostReverseProxy(endpoint)
+	proxy := f.storeProxy(t)
 	var executed atomic.Int32
 	ended := make(chan struct{})
 	proxy.ModifyResponse = func(r *http.Response) error {
@@ -269,8 +265,7 @@ func (f *fixture) killAtWrite(t *testing.T, writes int32, flag string) bool {
 	server := httptest.NewServer(proxy)
 	defer server.Close()
 	defer close(ended)
-	store := strings.Replace(f.store.URL(), url.QueryEscape(f.store.Endpoint), url.QueryEscape(server.URL), 1)
-	out, err := f.system.GC(ctx, "--store="+store, flag)
+	out, err := f.system.GC(ctx, f.storeFlag(server), flag)
 	if err != nil && ctx.Err() == nil {
 		t.Fatalf("gc %s has failed: %v\n%s", flag, err, out)
 	}

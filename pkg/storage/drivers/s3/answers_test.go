@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -60,6 +61,17 @@ func TestArchivedObjectReturnsErrArchived(t *testing.T) {
 	_, err := b.Open(t.Context(), "ns/key", "", 0, -1)
 	if !errors.Is(err, storage.ErrArchived) || errors.Is(err, storage.ErrDenied) {
 		t.Errorf("got %v, want %v", err, storage.ErrArchived)
+	}
+}
+
+func TestOnlyAListBlamesTheEndpointForAMissingKey(t *testing.T) {
+	b := answering(t, func(w http.ResponseWriter, _ *http.Request) { fail(w, 404, noSuchKey) })
+	const advice = "the endpoint probably contains the name of the bucket"
+	lists := []string{"list", "list directories", "ping"}
+	for operation, err := range storagetest.Requests(t, b) {
+		if want := slices.Contains(lists, operation); strings.Contains(fmt.Sprint(err), advice) != want {
+			t.Errorf("%s returns %v, want the advice about the endpoint: %t", operation, err, want)
+		}
 	}
 }
 
