@@ -140,7 +140,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: apiserver
-        image: coredump.invalid/apiserver:v0.13.0
+        image: coredump.invalid/apiserver:v0.14.0
         args:
         - --store=$(COREDUMP_STORE)
         - --secure-port=8443

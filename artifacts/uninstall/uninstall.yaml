@@ -58,7 +58,7 @@ spec:
       # reason and starts again.
       initContainers:
       - name: uninstall
-        image: coredump.invalid/nodehandler:v0.13.0
+        image: coredump.invalid/nodehandler:v0.14.0
         args:
         - uninstall
         - --host-root=/host
@@ -88,7 +88,7 @@ spec:
       # deleted.
       containers:
       - name: wait
-        image: coredump.invalid/nodehandler:v0.13.0
+        image: coredump.invalid/nodehandler:v0.14.0
         args: [uninstall, --wait]
         resources: *resources
         securityContext:

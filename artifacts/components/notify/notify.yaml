@@ -101,7 +101,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: notify
-        image: coredump.invalid/kubectl-coredump:v0.13.0
+        image: coredump.invalid/kubectl-coredump:v0.14.0
         args:
         - notify
         - "--alertmanager=http://alertmanager.invalid:9093"

@@ -46,7 +46,7 @@ spec:
               restartPolicy: Never
               containers:
               - name: gate
-                image: registry.example.com/coredump/kubectl-coredump:v0.13.0
+                image: registry.example.com/coredump/kubectl-coredump:v0.14.0
                 # The new pods have ten minutes to become ready, and must then run for five.
                 args: [gate, "{{args.workload}}", --wait=5m, --timeout=10m]
                 resources:
