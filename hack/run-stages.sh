@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs the stages of "make test-ci", or also the long layers of "make test-all":
+# Runs the stages of "make test-ci", of one part of "make test-all", or of all its parts:
 #
-#   hack/run-stages.sh ci|all CHECK...
+#   hack/run-stages.sh ci|code|node|install|all CHECK...
 #
 # Stages run one at a time, because the load of one would change the results of another. The run
 # ends if the build or a check fails, and continues after a failed test. Its output ends with the
@@ -9,9 +9,10 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-[[ ${1:-} =~ ^(ci|all)$ ]] || { echo "usage: hack/run-stages.sh ci|all CHECK..." >&2; exit 2; }
-layers=$1
-shift
+[[ ${1:-} =~ ^(ci|code|node|install|all)$ ]] ||
+  { echo "usage: hack/run-stages.sh ci|code|node|install|all CHECK..." >&2; exit 2; }
+part=$1
+checks=("${@:2}")
 
 # A selection for another target must not narrow a stage. MAKEFLAGS would pass it on too.
 unset SHORT PKG RUN E2E MAKEFLAGS MAKELEVEL
@@ -32,24 +33,51 @@ stage() {
 failed=0
 tests() { stage "$@" || failed=1; }
 
-stage build make build
-for check in "$@"; do
-  stage "verify-$check" make "verify-$check"
-done
+# layers TARGET...: runs each target as a stage with its name.
+layers() {
+  for target in "$@"; do tests "$target" make "$target"; done
+}
 
-tests test hack/unprivileged.sh make test
-# The stage "test" has listed the tests that it did not run completely, as lines "PACKAGE TEST".
-packages=$(cut -d' ' -f1 $dir/test.untested | sort -u | paste -sd' ')
-names=$(cut -d' ' -f2 $dir/test.untested | sort -u | paste -sd'|')
-tests test-unit make test-unit PKG="$packages" RUN="^($names)\\b"
-tests test-integration-short make test-integration SHORT=1
-tests e2e-short make e2e SHORT=1
-
-if [ "$layers" = all ]; then
-  mv /tmp/coredump-test-e2e.logs $dir/e2e-short.logs 2>/dev/null || true # e2e would replace them
-  for layer in test-integration e2e test-race test-orders e2e-vm test-unit-vm e2e-k3s test-demo; do
-    tests $layer make $layer
+checks_and_unit_tests() {
+  local check packages names
+  for check in "${checks[@]}"; do
+    stage "verify-$check" make "verify-$check"
   done
+  tests test hack/unprivileged.sh make test
+  # The stage "test" has listed the tests that it did not run completely, as lines "PACKAGE TEST".
+  packages=$(cut -d' ' -f1 $dir/test.untested | sort -u | paste -sd' ')
+  names=$(cut -d' ' -f2 $dir/test.untested | sort -u | paste -sd'|')
+  tests test-unit make test-unit PKG="$packages" RUN="^($names)\\b"
+}
+
+run_ci() {
+  checks_and_unit_tests
+  tests test-integration-short make test-integration SHORT=1
+  tests e2e-short make e2e SHORT=1
+}
+
+run_code() {
+  checks_and_unit_tests
+  layers test-race test-orders test-integration
+}
+
+run_node() {
+  tests e2e make e2e GROUP=1,2,3
   tests soak make soak SOAK=1m
-fi
+}
+
+run_install() {
+  tests e2e-last make e2e GROUP=4
+  layers e2e-vm test-unit-vm e2e-k3s test-demo
+}
+
+run_all() {
+  run_code
+  run_node
+  mv /tmp/coredump-test-e2e.logs $dir/e2e.logs 2>/dev/null || true # e2e-last would replace them
+  run_install
+}
+
+stage build make build
+"run_$part"
 exit $failed

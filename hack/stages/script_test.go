@@ -27,7 +27,7 @@ if [ "$1 $FAILS" = "test-unit test-unit" ]; then kill -INT 0; fi
 `
 
 // runStages runs hack/run-stages.sh with two checks and fakeMake. It returns the calls of make.
-func runStages(t *testing.T, program, layers, fails string) (calls []string, output string, err error) {
+func runStages(t *testing.T, program, part, fails string) (calls []string, output string, err error) {
 	t.Helper()
 	script, err := os.ReadFile("../run-stages.sh")
 	required.NoError(t, err)
@@ -41,7 +41,7 @@ func runStages(t *testing.T, program, layers, fails string) (calls []string, out
 		"bin/mv":               executable("#!/bin/sh\n"), // leaves the logs of a real run
 	}))
 	cmd := exec.CommandContext(t.Context(), "setsid", "--wait", "env", "--default-signal=INT", // like a terminal
-		"SHORT=1", "RUN=TestPay", "MAKEFLAGS=RUN=TestPay", dir+"/hack/run-stages.sh", layers, "format", "lint")
+		"SHORT=1", "RUN=TestPay", "MAKEFLAGS=RUN=TestPay", dir+"/hack/run-stages.sh", part, "format", "lint")
 	cmd.Env = append(os.Environ(), "PATH="+dir+"/bin:"+os.Getenv("PATH"), "PROGRAM="+program, "FAILS="+fails)
 	out, err := cmd.CombinedOutput()
 	log, _ := os.ReadFile(dir + "/calls")
@@ -54,27 +54,32 @@ func TestStagesRunInOrderUntilTheBuildOrACheckFails(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("go build failed: %v\n%s", err, out)
 	}
-	ci := []string{
-		"build", "verify-format", "verify-lint", "unprivileged test",
-		`test-unit PKG=mail shop RUN=^(TestCart|TestPay|TestSend)\b`, "test-integration SHORT=1", "e2e SHORT=1",
+	build := []string{"build"}
+	unit := []string{
+		"verify-format", "verify-lint", "unprivileged test", `test-unit PKG=mail shop RUN=^(TestCart|TestPay|TestSend)\b`,
 	}
-	all := slices.Concat(ci, []string{
-		"test-integration", "e2e", "test-race", "test-orders", "e2e-vm", "test-unit-vm", "e2e-k3s", "test-demo", "soak SOAK=1m",
-	})
+	ci := slices.Concat(build, unit, []string{"test-integration SHORT=1", "e2e SHORT=1"})
+	code := slices.Concat(unit, []string{"test-race", "test-orders", "test-integration"})
+	node := []string{"e2e GROUP=1,2,3", "soak SOAK=1m"}
+	install := []string{"e2e GROUP=4", "e2e-vm", "test-unit-vm", "e2e-k3s", "test-demo"}
+	all := slices.Concat(build, code, node, install)
 	for name, c := range map[string]struct {
-		layers, fails string
-		want          []string
+		part, fails string
+		want        []string
 	}{
 		"CI":                  {"ci", "", ci},
+		"code":                {"code", "", slices.Concat(build, code)},
+		"node":                {"node", "", slices.Concat(build, node)},
+		"install":             {"install", "", slices.Concat(build, install)},
 		"all":                 {"all", "", all},
 		"the build fails":     {"all", "build", ci[:1]},
 		"a check fails":       {"all", "verify-format", ci[:2]},
 		"a quick test fails":  {"ci", "test", ci},
 		"Ctrl-C":              {"all", "test-unit", ci[:5]},
 		"a long layer fails":  {"all", "test-race", all},
-		"the last test fails": {"all", "soak", all},
+		"the last test fails": {"all", "test-demo", all},
 	} {
-		calls, out, err := runStages(t, program, c.layers, c.fails)
+		calls, out, err := runStages(t, program, c.part, c.fails)
 		if !slices.Equal(calls, c.want) {
 			t.Errorf("%s: the calls of make are\n%q\nwant\n%q", name, calls, c.want)
 		}

@@ -13,19 +13,32 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
 
-// The tests run in this order:
+// The tests run in four groups, in this order. "make e2e GROUP=2" selects one of them.
 //
-//  1. Those that call deploy or alone run one at a time. They need their own installation, disturb
-//     the node handler or the store, count the crashes of the whole node, or depend on a short time
-//     limit that no flag changes.
-//  2. Those that call sideBySide run at the same time, on one installation.
+//  1. The tests that no list below names call deploy or alone, and run one at a time. They need
+//     their own installation, disturb the node handler or the store, count the crashes of the whole
+//     node, or depend on a short time limit that no flag changes.
+//  2. sideBySideTests run at the same time, on one installation.
 //  3. collectingTests run at the same time, on an installation that collects volumes.
 //  4. lastTests run gc on the shared store, or remove the installation.
+var groups = flag.String("groups", "", "the numbers of the groups of tests to run, separated by commas (default: all)")
+
+// sideBySideTests call sideBySide.
+var sideBySideTests = []string{
+	"TestBadRolloutSendsOneMessageWithCauseAndChange", "TestCorpusOfPackagedProgramsIsExplained", "TestDeaths",
+	"TestDebugPodPassesPoliciesForItsRootAndItsLabels", "TestDebuggersOpenDumpsInPods", "TestDocumentedSessionsSucceed",
+	"TestDownloadWithProgramsOpensInAnEditor", "TestDumpsAboveLimitAreTruncated", "TestEachCrashCountsOnceForItsWorkload",
+	"TestGDBInAPodPrintsNoStaleRegisterOfGo", "TestGateNeverPassesWhatDoesNotRun", "TestGateStopsARolloutThatCrashes",
+	"TestLimitOfOneByteKeepsTheStackTraceAndNoMemory", "TestPrintedRollbacksEndTheLoop", "TestQuickDeathsAreCountedOnce",
+	"TestRecordsAndArchivesDescribeCrashes", "TestTickets", "TestVersions",
+}
 
 // collectingTests call collectSideBySide. A test of holders must run alone instead, because the
 // node searches only one heap dump at a time.
@@ -35,7 +48,7 @@ var collectingTests = []string{
 }
 
 // lastTests run in this order, after all other tests. They must not depend on those tests, because
-// E2E=NAME and SHORT=1 can leave them out.
+// GROUP=4, E2E=NAME and SHORT=1 can leave them out.
 var lastTests = []string{
 	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestJobsOfTheManualHoldRestoreAndEraseANamespace",
 	"TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
@@ -63,21 +76,43 @@ func alone(t *testing.T) *fixture {
 	})
 }
 
-// sideBySide pauses a test until those that run alone have ended. It then returns the same fixture
-// as alone. The test must change nothing but its own namespaces.
+// sideBySide lets a test run at the same time as the other sideBySideTests. It returns the same
+// fixture as alone. The test must change nothing but its own namespaces.
 func sideBySide(t *testing.T) *fixture {
 	t.Helper()
-	t.Parallel()
+	joinGroup(t, 2)
 	return alone(t)
 }
 
 // collectSideBySide is sideBySide for collectingTests.
 func collectSideBySide(t *testing.T) *fixture {
 	t.Helper()
-	t.Parallel()
+	joinGroup(t, 3)
 	return shareInstallation("collecting", func(f *fixture) {
 		f.deployCollecting(t, pipe.with("--upload-heap-dumps", exactHourlyLimits))
 	})
+}
+
+// joinGroup makes a test parallel. It fails unless the list of the group names the test.
+func joinGroup(t *testing.T, group int) {
+	t.Helper()
+	if name, _, _ := strings.Cut(t.Name(), "/"); groupOf(name) != group {
+		t.Fatalf("%s is in group %d, want %d: add it to that group's list in order_test.go", name, groupOf(name), group)
+	}
+	t.Parallel()
+}
+
+// groupOf returns the number of a test's group.
+func groupOf(test string) int {
+	switch {
+	case slices.Contains(sideBySideTests, test):
+		return 2
+	case slices.Contains(collectingTests, test):
+		return 3
+	case slices.Contains(lastTests, test):
+		return 4
+	}
+	return 1
 }
 
 // shareInstallation calls install unless another test has done so.
@@ -108,12 +143,14 @@ func together(t *testing.T, m mode, tests map[string]func(*testing.T, mode)) {
 // runInOrder runs the selected tests, and returns the exit code. Package testing runs parallel
 // tests last, so each later batch needs another call of Run.
 func runInOrder(m *testing.M, selected []string) (code int) {
-	later := slices.Concat(collectingTests, lastTests)
-	first := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(later, name) })
-	batches := slices.AppendSeq([][]string{first, collectingTests}, slices.Chunk(lastTests, 1))
+	first := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return groupOf(name) != 1 })
+	batches := slices.AppendSeq([][]string{first, sideBySideTests, collectingTests}, slices.Chunk(lastTests, 1))
+	all := listTests(".")
 	for _, batch := range batches {
-		others := slices.DeleteFunc(slices.Clone(selected), func(name string) bool { return slices.Contains(batch, name) })
-		if len(others) < len(selected) {
+		others := slices.DeleteFunc(slices.Clone(all), func(name string) bool {
+			return slices.Contains(batch, name) && slices.Contains(selected, name)
+		})
+		if len(others) < len(all) {
 			_ = flag.Set("test.skip", anyOf(others)) // -test.run can select subtests
 			code = max(code, m.Run())
 		}
@@ -121,12 +158,30 @@ func runInOrder(m *testing.M, selected []string) (code int) {
 	return code
 }
 
-// selectTests returns the tests that -test.run selects. With -test.short, it sets that flag to
-// shortTests. It returns an error if no test is selected, or if a list above has an unknown name.
-// Package testing would only warn, and not before the cluster has started.
+// selectTests returns the tests that both -groups and -test.run select. It returns an error if
+// there is none. Package testing would only warn, and not before the cluster has started.
 func selectTests() ([]string, error) {
+	selected, err := selectByName()
+	if err != nil || *groups == "" {
+		return selected, err
+	}
+	if !regexp.MustCompile(`^[1-4](,[1-4])*$`).MatchString(*groups) {
+		return nil, fmt.Errorf("GROUP=%s: must be 1, 2, 3 or 4, or several of them, as in GROUP=2,3", *groups)
+	}
+	selected = slices.DeleteFunc(slices.Clone(selected), func(name string) bool {
+		return !strings.Contains(*groups, strconv.Itoa(groupOf(name)))
+	})
+	if len(selected) == 0 {
+		return nil, fmt.Errorf("GROUP=%s contains none of the tests that E2E or SHORT selects; omit GROUP", *groups)
+	}
+	return selected, nil
+}
+
+// selectByName returns the tests that -test.run selects. With -test.short, it sets that flag to
+// shortTests. It returns an error if no test is selected, or if a list above has an unknown name.
+func selectByName() ([]string, error) {
 	all := listTests(".")
-	for _, name := range slices.Concat(collectingTests, lastTests, shortTests) {
+	for _, name := range slices.Concat(sideBySideTests, collectingTests, lastTests, shortTests) {
 		if !slices.Contains(all, name) {
 			return nil, fmt.Errorf("order_test.go lists %s, but there is no such test", name)
 		}
