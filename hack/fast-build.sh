@@ -24,15 +24,5 @@ runtime='GOGC=400 GOMEMLIMIT=2GiB'
 if [ "$(getconf _NPROCESSORS_ONLN)" = 2 ]; then runtime='GOGC=off GOMEMLIMIT=1GiB GOMAXPROCS=1'; fi
 GOFLAGS+=" '-toolexec=env $runtime'"
 
-# The race detector needs all packages compiled again. To save time, dependencies are compiled
-# without its checks and without optimization. The compressors of klauspost stay optimized, because
-# the tests spend much of their time there. Intrinsics would hide atomic operations from the
-# detector, also those of sync.Map, whose generic code the linker takes from any package.
-unchecked='-race=false -d=ssa/intrinsics/off -dwarf=false'
-COREDUMP_RACE_FLAGS=-gcflags=all=-dwarf=false
-for domain in com dev in io org; do COREDUMP_RACE_FLAGS+=" -gcflags='....$domain/...=$unchecked -N -l'"; done
-COREDUMP_RACE_FLAGS+=" -gcflags=example.io/coredump/...=-dwarf=false -gcflags=std=-dwarf=false"
-COREDUMP_RACE_FLAGS+=" -gcflags='github.com/klauspost/...=$unchecked'"
-
-unset domain runtime unchecked
-export GOFLAGS COREDUMP_RACE_FLAGS
+unset domain runtime
+export GOFLAGS

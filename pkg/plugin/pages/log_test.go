@@ -12,9 +12,11 @@ import (
 	"example.io/coredump/pkg/crash/lastwords"
 	"example.io/coredump/pkg/plugin/explain"
 	"example.io/coredump/test/browser"
+	"example.io/coredump/test/required"
 )
 
 func TestBrowserShowsTheErrorAtTheEndOfALongLog(t *testing.T) {
+	required.Sequential(t)
 	const failure = "FATAL: could not write: No space left on device"
 	g, crashes := newCluster(bugs[0]).find(t, "shop::Cart::total")
 	e := explain.OfGroup(g, crashes, now)
