@@ -23,7 +23,7 @@ vet) echo "$@" ;;
 esac
 `
 
-// CI does not run the long layers, so only this check notices that their tests no longer compile.
+// CI does not run all of these packages, so only this check notices that they no longer compile.
 func TestLintersCheckPackagesThatNeedABuildTag(t *testing.T) {
 	required.Programs(t, "bash")
 	realGo, err := exec.LookPath("go")
