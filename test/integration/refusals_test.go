@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -81,7 +82,31 @@ func TestGCNamesAnEndpointThatContainsTheBucket(t *testing.T) {
 	contains(t, out, "exitCode=3", "NoSuchKey", "the endpoint probably contains the name of the bucket")
 }
 
-// refuse answers a request with an error of S3.
+func TestGCWorksWithOlderAndNewerAccountsOfAzure(t *testing.T) {
+	for _, newest := range []string{"2026-06-06", "2027-06-06"} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("X-Ms-Request-Id", "id")
+			switch versions := r.Header.Values("X-Ms-Version"); {
+			case len(versions) != 1 || versions[0] > newest:
+				refuse(w, http.StatusBadRequest, "InvalidHeaderValue")
+			case r.URL.Query().Get("comp") == "list":
+				fmt.Fprint(w, "<EnumerationResults><Blobs/><NextMarker/></EnumerationResults>")
+			default:
+				w.Header().Set("X-Ms-Error-Code", "BlobNotFound")
+				w.WriteHeader(http.StatusNotFound)
+			}
+		}))
+		defer server.Close()
+		gc := exec.CommandContext(t.Context(), filepath.Join(shared.bin, "gc"), "--max-age=30d", "--dry-run",
+			"--store=azblob://account/dumps?endpoint="+server.URL+"/account")
+		gc.Env = []string{"AZURE_STORAGE_KEY=a2V5"}
+		if out, err := gc.CombinedOutput(); err != nil {
+			t.Errorf("gc returns %v for an account that knows the versions up to %s, want success\n%s", err, newest, out)
+		}
+	}
+}
+
+// refuse answers a request with an error in XML.
 func refuse(w http.ResponseWriter, status int, code string) {
 	http.Error(w, fmt.Sprintf("<Error><Code>%s</Code></Error>", code), status)
 }
