@@ -33,8 +33,8 @@ stage() {
 failed=0
 tests() { stage "$@" || failed=1; }
 
-# layers TARGET...: runs each target as a stage with its name.
-layers() {
+# targets TARGET...: runs each target as a stage with its name.
+targets() {
   for target in "$@"; do tests "$target" make "$target"; done
 }
 
@@ -58,7 +58,7 @@ run_ci() {
 
 run_code() {
   checks_and_unit_tests
-  layers test-race test-orders test-integration
+  targets test-race test-orders test-integration
 }
 
 run_node() {
@@ -68,7 +68,7 @@ run_node() {
 
 run_install() {
   tests e2e-last make e2e GROUP=4
-  layers e2e-vm test-unit-vm e2e-k3s test-demo
+  targets e2e-vm test-unit-vm e2e-k3s test-demo
 }
 
 run_all() {

@@ -76,7 +76,7 @@ func TestStagesRunInOrderUntilTheBuildOrACheckFails(t *testing.T) {
 		"a check fails":       {"all", "verify-format", ci[:2]},
 		"a quick test fails":  {"ci", "test", ci},
 		"Ctrl-C":              {"all", "test-unit", ci[:5]},
-		"a long layer fails":  {"all", "test-race", all},
+		"a later test fails":  {"all", "test-race", all},
 		"the last test fails": {"all", "test-demo", all},
 	} {
 		calls, out, err := runStages(t, program, c.part, c.fails)

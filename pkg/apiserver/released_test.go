@@ -279,8 +279,8 @@ func (f *fixture) checkLogs(namespace string, want map[string]string) {
 	}
 }
 
-// checkCrashesOfRelease compares crashes.json with what the server returns at a time. Each namespace
-// has the UID of its last dump.
+// checkCrashesOfRelease compares crashes.json with what the server returns at a time. Each
+// namespace has the UID of its last dump.
 func checkCrashesOfRelease(t *testing.T, release string, at time.Time) *fixture {
 	t.Helper()
 	var dumps struct {

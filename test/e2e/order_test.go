@@ -22,7 +22,7 @@ import (
 
 // The tests run in four groups, in this order. "make e2e GROUP=2" selects one of them.
 //
-//  1. The tests that no list below names call deploy or alone, and run one at a time. They need
+//  1. The tests outside the next three lists run one at a time, and call deploy or alone. They need
 //     their own installation, disturb the node handler or the store, count the crashes of the whole
 //     node, or depend on a short time limit that no flag changes.
 //  2. sideBySideTests run at the same time, on one installation.
@@ -97,7 +97,7 @@ func collectSideBySide(t *testing.T) *fixture {
 func joinGroup(t *testing.T, group int) {
 	t.Helper()
 	if name, _, _ := strings.Cut(t.Name(), "/"); groupOf(name) != group {
-		t.Fatalf("%s is in group %d, want %d: add it to that group's list in order_test.go", name, groupOf(name), group)
+		t.Fatalf("%s is in group %d, want %d: add it to sideBySideTests (2) or collectingTests (3)", name, groupOf(name), group)
 	}
 	t.Parallel()
 }

@@ -204,8 +204,8 @@ func (u *upgrade) upgradeWith(t *testing.T, change func()) {
 	u.checkOptOut(t, "after-upgrade")
 }
 
-// downgradeWith saves the configured hold, and returns to the release with change. That has values
-// without the hold, which must still apply.
+// downgradeWith saves the configured hold, and returns to the release with change. The release's
+// values lack the hold, which must still apply.
 func (u *upgrade) downgradeWith(t *testing.T, change func()) {
 	t.Helper()
 	u.runGC(t, "Complete")

@@ -63,9 +63,9 @@ func IsRoot(t testing.TB, part string) bool {
 	return root
 }
 
-// Sequential skips a test under the race detector. It is for a test outside cmd and pkg/node that
-// is not quick, and that starts no goroutine of its package.
-func Sequential(t testing.TB) {
+// NoRaceDetector skips a test under the race detector. It is for a test outside cmd and pkg/node
+// that is not quick, and that starts no goroutine of its package.
+func NoRaceDetector(t testing.TB) {
 	t.Helper()
 	if RaceDetector {
 		t.Skip("starts no goroutine of its package; make test-unit runs this test")

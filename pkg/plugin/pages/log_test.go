@@ -16,7 +16,7 @@ import (
 )
 
 func TestBrowserShowsTheErrorAtTheEndOfALongLog(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	const failure = "FATAL: could not write: No space left on device"
 	g, crashes := newCluster(bugs[0]).find(t, "shop::Cart::total")
 	e := explain.OfGroup(g, crashes, now)

@@ -18,7 +18,7 @@ import (
 // A pod chooses the names of its functions and labels. The history would otherwise never be saved
 // again, and the crashes that it does not contain would be lost with their dumps.
 func TestLargeGroupsDoNotPreventHistory(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	required.NotQuick(t, "is slow")
 	h := History{key: Key{Namespace: "shop", NamespaceUID: "uid"}}
 	var crashes int64

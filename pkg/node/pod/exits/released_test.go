@@ -27,7 +27,7 @@ func TestStopsAndPodMemoryOfReleaseAreLoaded(t *testing.T) {
 	checkLedgerAndWaitingExits(t, "a62ab79d", time.Date(2027, 1, 4, 1, 40, 0, 0, time.UTC), "queue", "worker")
 }
 
-// The ledger has the bug of the last run of loop.
+// The ledger has the field bug for the last run of the pod loop.
 func TestBugOfReleaseIsLoaded(t *testing.T) {
 	checkLedgerAndWaitingExits(t, "1d4bd995", time.Date(2027, 1, 9, 22, 20, 0, 0, time.UTC))
 }

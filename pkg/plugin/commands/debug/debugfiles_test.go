@@ -100,7 +100,7 @@ func TestDebugShowsAllThatTheDebugFilesOfTheImageHave(t *testing.T) {
 }
 
 func TestDebugFilesOfAnotherBuildAreNotStored(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	required.Programs(t, "dwp")
 	const change = "echo 'int more;' >>orders.c; "
 	const split = "gcc -gdwarf-4 -gsplit-dwarf -Wl,--build-id -o orders orders.c; "

@@ -19,7 +19,7 @@ import (
 // In a pod, the files of the process are below another directory. The debuggers accept commands
 // from arguments or a pipe, and read no startup files.
 func TestDebuggersFindTheFilesOfThePod(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	program, library, core := stacktest.CrashInLibrary(t)
 	root := t.TempDir()
 	move := func(dir string) {
@@ -71,7 +71,7 @@ func TestDebuggersFindTheFilesOfThePod(t *testing.T) {
 }
 
 func TestGDBPrintsStringsButRunsNoScriptOfTheProgram(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	program := stacktest.Compile(t, "shop.cc", `#include <string>
 #include <vector>
 asm(".pushsection .debug_gdb_scripts, \"MS\", @progbits, 1; .byte 4; .asciz \"name\\nprint('script' + ' ran')\"; .popsection");
@@ -89,7 +89,7 @@ int main() { return convert("CHF", {7}); }`, "-g")
 }
 
 func TestGDBWithoutTheLibraryOfPythonPrintsNoError(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	required.Programs(t, "gdb")
 	out, err := exec.Command("gdb", "-nx", "-batch", "-iex", `python import sys; sys.modules["glob"] = None`, "-iex", loadPrinters).CombinedOutput()
 	if err != nil || len(out) > 0 {

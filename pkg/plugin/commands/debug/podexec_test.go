@@ -43,7 +43,7 @@ func TestFindRoot(t *testing.T) {
 
 // The kernel denies access to the root of a process if the user cannot read its program.
 func TestFindRootWithoutAccess(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	required.Root(t, "processes of another user require root")
 	dir, err := os.MkdirTemp("/tmp", "coredump-test-root-") // accessible to other users
 	if err != nil {

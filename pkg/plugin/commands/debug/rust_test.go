@@ -30,7 +30,7 @@ fn main() { ship(&Order { city: String::from("Lisbon"), amounts: vec![1250, 990]
 }
 
 func TestPrintersOfRustComeOnlyFromAnInstallation(t *testing.T) {
-	required.Sequential(t)
+	required.NoRaceDetector(t)
 	required.Programs(t, "gdb")
 	const printers = "/lib/rustlib/etc/gdb_lookup.py"
 	for want, files := range map[string][]string{
