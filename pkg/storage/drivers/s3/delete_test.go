@@ -17,7 +17,7 @@ import (
 func TestRefusedBatchIsDeletedSingly(t *testing.T) {
 	keys := []string{"ns/a", "ns/b", "ns/missing"}
 	for name, c := range map[string]struct {
-		// status and code are the response to the batch.
+		// status and code are the response to the batch. Without a code, a gateway sends it.
 		status int
 		code   string
 		// denied is a key that cannot be deleted singly either.
@@ -28,6 +28,8 @@ func TestRefusedBatchIsDeletedSingly(t *testing.T) {
 		"denial":            {status: 403, code: "AccessDenied", singly: keys},
 		"not implemented":   {status: 501, code: "NotImplemented", singly: keys},
 		"other method":      {status: 405, code: "MethodNotAllowed", singly: keys},
+		"gateway refuses":   {status: 403, singly: keys},
+		"gateway fails":     {status: 502, failed: keys, want: storage.ErrUnavailable},
 		"a denied key":      {status: 400, code: "InvalidArgument", denied: "ns/a", singly: keys, failed: keys[:1], want: storage.ErrDenied},
 		"wrong access key":  {status: 403, code: "InvalidAccessKeyId", failed: keys, want: storage.ErrCredentials},
 		"wrong secret":      {status: 403, code: "SignatureDoesNotMatch", failed: keys, want: storage.ErrCredentials},
@@ -40,6 +42,10 @@ func TestRefusedBatchIsDeletedSingly(t *testing.T) {
 			var mu sync.Mutex
 			var singly []string
 			b := answering(t, func(w http.ResponseWriter, r *http.Request) {
+				if r.Method != http.MethodDelete && c.code == "" {
+					http.Error(w, http.StatusText(c.status), c.status)
+					return
+				}
 				if r.Method != http.MethodDelete {
 					fail(w, c.status, c.code)
 					return
