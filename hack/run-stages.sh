@@ -15,7 +15,7 @@ part=$1
 checks=("${@:2}")
 
 # A selection for another target must not narrow a stage. MAKEFLAGS would pass it on too.
-unset SHORT PKG RUN E2E MAKEFLAGS MAKELEVEL
+unset SHORT PKG RUN E2E COUNT MAKEFLAGS MAKELEVEL
 
 dir=_output/stages
 rm -rf $dir
@@ -50,34 +50,26 @@ checks_and_unit_tests() {
   tests test-unit make test-unit PKG="$packages" RUN="^($names)\\b"
 }
 
-run_ci() {
+# in_part NAME: reports whether this run includes a part.
+in_part() { [[ $part == "$1" || $part == all ]]; }
+
+stage build make build
+if [ "$part" = ci ]; then
   checks_and_unit_tests
   tests test-integration-short make test-integration SHORT=1
   tests e2e-short make e2e SHORT=1
-}
-
-run_code() {
+fi
+if in_part code; then
   checks_and_unit_tests
   targets test-race test-orders test-integration
-}
-
-run_node() {
+fi
+if in_part node; then
   tests e2e make e2e GROUP=1,2,3
+  mv /tmp/coredump-test-e2e.logs $dir/e2e.logs 2>/dev/null || true # e2e-last would replace them
   tests soak make soak SOAK=1m
-}
-
-run_install() {
+fi
+if in_part install; then
   tests e2e-last make e2e GROUP=4
   targets e2e-vm test-unit-vm e2e-k3s test-demo
-}
-
-run_all() {
-  run_code
-  run_node
-  mv /tmp/coredump-test-e2e.logs $dir/e2e.logs 2>/dev/null || true # e2e-last would replace them
-  run_install
-}
-
-stage build make build
-"run_$part"
+fi
 exit $failed

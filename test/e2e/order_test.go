@@ -194,13 +194,15 @@ func selectByName() ([]string, error) {
 		}
 		return shortTests, run.Set(anyOf(shortTests))
 	}
-	test, _, _ := strings.Cut(selection, "/")
-	if selected := listTests(cmp.Or(test, ".")); len(selected) > 0 {
+	if selected := listTests(cmp.Or(subtests.ReplaceAllString(selection, ""), ".")); len(selected) > 0 {
 		return selected, nil
 	}
 	return nil, fmt.Errorf("E2E=%s: must be a regular expression that matches one of these tests:\n%s",
 		selection, strings.Join(all, "\n"))
 }
+
+// subtests matches the parts of -test.run that select subtests, as in TestA/x|TestB/(y|z).
+var subtests = regexp.MustCompile(`/(\([^)]*\)|[^|])*`)
 
 // listTests returns the tests that match a regular expression, or none if it is invalid.
 func listTests(pattern string) []string {
