@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"maps"
 	"net/http"
 	"os"
 	"slices"
@@ -15,7 +16,9 @@ import (
 	"testing"
 	"time"
 
+	azpolicy "github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
 
 	"example.io/coredump/cmd/gc/app"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -65,11 +68,21 @@ func openAzure(t *testing.T) (storage.Bucket, error) {
 	roots.AppendCertsFromPEM(pem)
 	var options container.ClientOptions
 	options.Transport = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}}
+	options.PerCallPolicies = []azpolicy.Policy{versionOfDriver{}}
 	client, err := container.NewClientWithSharedKeyCredential(a.URL()+"/"+bucket, key, &options)
 	required.NoError(t, err)
 	_, err = client.Create(t.Context(), nil)
 	required.NoError(t, err)
 	return azblob.Open(opts)
+}
+
+// versionOfDriver sends the service version that the driver has set for signatures. Azurite can be
+// older than the SDK.
+type versionOfDriver struct{}
+
+func (versionOfDriver) Do(req *azpolicy.Request) (*http.Response, error) {
+	maps.Copy(req.Raw().Header, http.Header{"x-ms-version": {sas.Version}})
+	return req.Next()
 }
 
 // checkRemoval stores two exits and a crash with a dump, and lets gc remove all but the first.

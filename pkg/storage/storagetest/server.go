@@ -87,7 +87,9 @@ func (s *Server) Resume() { s.signal(resume) }
 func (s *Server) signal(sig os.Signal) {
 	s.t.Helper()
 	if err := s.cmd.Process.Signal(sig); err != nil {
-		s.t.Fatal(err)
+		_ = s.cmd.Process.Kill()
+		<-s.exited
+		s.t.Fatalf("send %v to the server: %v; it has ended with %v:\n%s", sig, err, s.cmd.ProcessState, &s.stderr)
 	}
 }
 
