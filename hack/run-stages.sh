@@ -61,9 +61,10 @@ if [ "$part" = ci ]; then
 fi
 if in_part code; then
   checks_and_unit_tests
-  targets test-race test-orders test-integration
+  targets test-race test-orders
 fi
 if in_part node; then
+  targets test-integration
   tests e2e make e2e GROUP=1,2,3
   mv /tmp/coredump-test-e2e.logs $dir/e2e.logs 2>/dev/null || true # e2e-last would replace them
   tests soak make soak SOAK=1m

@@ -59,8 +59,8 @@ func TestStagesRunInOrderUntilTheBuildOrACheckFails(t *testing.T) {
 		"verify-format", "verify-lint", "unprivileged test", `test-unit PKG=mail shop RUN=^(TestCart|TestPay|TestSend)\b`,
 	}
 	ci := slices.Concat(build, unit, []string{"test-integration SHORT=1", "e2e SHORT=1"})
-	code := slices.Concat(unit, []string{"test-race", "test-orders", "test-integration"})
-	node := []string{"e2e GROUP=1,2,3", "soak SOAK=1m"}
+	code := slices.Concat(unit, []string{"test-race", "test-orders"})
+	node := []string{"test-integration", "e2e GROUP=1,2,3", "soak SOAK=1m"}
 	install := []string{"e2e GROUP=4", "e2e-vm", "test-unit-vm", "e2e-k3s", "test-demo"}
 	all := slices.Concat(build, code, node, install)
 	for name, c := range map[string]struct {
