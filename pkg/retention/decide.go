@@ -6,6 +6,7 @@ package retention
 import (
 	"context"
 	"fmt"
+	"maps"
 	"time"
 )
 
@@ -56,7 +57,8 @@ func (d *Decision) MatchesConfiguration() bool {
 //
 // Decide writes the changes of holds to the bucket, except in a dry run. It updates s for later
 // runs, unless the time is unknown; the caller saves it. inv must be the result of Scan. cluster is
-// nil if it is unknown. Otherwise, call its ReadOrigins first.
+// nil if it is unknown. Otherwise, call its ReadOrigins first; Decide adds the deletions that other
+// clusters have saved.
 func (s *State) Decide(
 	ctx context.Context, configured Policy, inv *Inventory, cluster *Cluster, mode Mode, now time.Time,
 ) (*Decision, error) {
@@ -65,8 +67,13 @@ func (s *State) Decide(
 		return nil, err
 	}
 	d := &Decision{}
+	missing := map[string]time.Time{}
 	for _, c := range running {
 		d.OtherClusters = append(d.OtherClusters, c.uid)
+		maps.Copy(missing, c.missing)
+	}
+	if cluster != nil {
+		cluster.missingElsewhere = missing
 	}
 	var held map[string]bool
 	held, d.Holds = s.updateHolds(ctx, configured.Holds, inv, cluster, mode, d.OtherClusters)

@@ -17,6 +17,8 @@ type runningCluster struct {
 	lastRun time.Time
 	// policy contains the limits of that run, including the earlier ones that still apply.
 	policy Policy
+	// missing is the Cluster.Missing that it has saved.
+	missing map[string]time.Time
 }
 
 // readClusters returns the running clusters except that of s, sorted by UID. A run that does not
@@ -49,7 +51,7 @@ func (s *State) readClusters(
 		}
 		if uid != "" && other.hasLimits() {
 			limits := other.Lowered.waiting(p, now).apply(other.lastPolicy(p))
-			running = append(running, runningCluster{uid, other.Ages.LastRun, limits})
+			running = append(running, runningCluster{uid, other.Ages.LastRun, limits, other.MissingNamespaces})
 		}
 	}
 	if p.AgesUnknown {
