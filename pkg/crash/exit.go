@@ -25,8 +25,8 @@ const (
 	// OOMKilled is the reason that the container runtime reports for a run in which the kernel has
 	// killed any process for lack of memory.
 	OOMKilled = "OOMKilled"
-	// SharedWorkload is spec.workloadName of the plain exits of pods that run once and have no
-	// lasting name, such as those of a CI system.
+	// SharedWorkload is spec.workloadName of the plain exits and the probable death tests of pods
+	// that run once and have no lasting name, such as those of a CI system.
 	SharedWorkload = "one-off-tasks"
 	// ReasonModeNone is status.core.reason of the exits on a node that runs in mode none.
 	ReasonModeNone = "mode-none"

@@ -32,7 +32,7 @@ import (
 // this data for a new release.
 func TestStoredDataHasAllForms(t *testing.T) {
 	required.Programs(t, "gcc")
-	allowCores(t)
+	allowCores(t, smallLimit)
 	r := newRecording(t, "recorded")
 	data := r.data
 	r.mountDumpDir(t)
@@ -82,18 +82,20 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	defer func() { _ = shared.store.Signal(syscall.SIGCONT) }()
 	r.crash(t, "checkout", simulated{})
 	r.crash(t, "web-0", simulated{cut: 90_000})
+	r.crash(t, "runner", simulated{deathTest: true})
 	r.coreFile(t, 6, "", "cat")
 	r.crashLoop(t, h)
 	h.Kill()
 	resume()
 	direct.end(t)
 	r.crash(t, "checkout", simulated{forbidsCores: true})
+	r.crash(t, "runner", simulated{deathTest: true, lowersCores: true})
 	r.crash(t, "web-0", simulated{cut: 80_000, kill: true})
 	r.replaceSpools(t)
 	r.setUpNode(t)
 	r.storeTenant(t)
 	for pattern, want := range map[string]int{
-		"node/.spool/ready/*/core": 3, "node/.spool/incoming/*/core": 1, "node/" + r.namespace + "/web-0/app/core-*": 1,
+		"node/.spool/ready/*/core": 5, "node/.spool/incoming/*/core": 1, "node/" + r.namespace + "/web-0/app/core-*": 1,
 		"node/.spool/ready/*/stored": 1, "node/.spool/ready/*/nospace": 1,
 		"unsafe/node/.spool/ready/*/core": 2, "unsafe/node/.spool.unsafe-*/ready/*/core": 1,
 	} {
@@ -102,9 +104,10 @@ func TestStoredDataHasAllForms(t *testing.T) {
 		}
 	}
 	for files, fields := range map[string][]string{
-		"node/.spool/ready/*/meta.json":        {`"logDir":"recorded_checkout_`, `"forbidsCores":true`},
+		"node/.spool/ready/*/meta.json":        {`"logDir":"recorded_checkout_`, `"forbidsCores":true`, `"lowersCores":true`, `"sameAsParent":true`},
+		"node/.spool/ready/*/identity.json":    {`"task":true`},
 		"node/.spool/pods.json":                {`"claimsCores":true`, `"mountsDumpDir":true`},
-		"node/.spool/judge.json":               {`"containers":{"app":`},
+		"node/.spool/judge.json":               {`"containers":{"app":`, `"namespaceUID":`},
 		"bucket/_gc/*.json":                    {`"appliedTotal":`, `"loweredLimits":`, `"since":`},
 		"unsafe/node/.spool/ready/*/meta.json": {`"untrusted":true`},
 		"run/core_pattern":                     {"core\n"},
@@ -139,10 +142,14 @@ func newRecording(t *testing.T, namespace string) *recording {
 		"echo 0 > fs/suid_dumpable && cp /proc/sys/kernel/random/boot_id kernel/random/")
 	claim := fmt.Sprintf(`{"spec": {"nodeName": "node-1", "volumes": [{"name": "dumps", "persistentVolumeClaim": {"claimName": "coredump"}}],
 		"containers": [{"name": "app", "image": "example/app:1", "volumeMounts": [{"name": "dumps", "mountPath": %q}]}]}}`, filepath.Join(r.data, "node"))
-	for i, pod := range []string{"checkout", "web-0", "loop", "claim"} {
+	specs := map[string]string{
+		"claim":  claim,
+		"runner": `{"spec": {"nodeName": "node-1", "restartPolicy": "Never", "containers": [{"name": "app", "image": "example/app:1"}]}}`,
+	}
+	for i, pod := range []string{"checkout", "web-0", "loop", "claim", "runner"} {
 		r.containers[pod] = strings.Repeat(fmt.Sprint(i+1), 64)
-		if pod == "claim" {
-			r.uids[pod] = shared.admin(t, "run", pod, "-n", r.namespace, "--image=example/app:1", "--overrides="+claim, "-o", "jsonpath={.metadata.uid}")
+		if overrides, special := specs[pod]; special {
+			r.uids[pod] = shared.admin(t, "run", pod, "-n", r.namespace, "--image=example/app:1", "--overrides="+overrides, "-o", "jsonpath={.metadata.uid}")
 		} else {
 			r.uids[pod] = shared.pod(t, r.namespace, pod, "app")
 		}

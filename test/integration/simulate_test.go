@@ -36,6 +36,9 @@ type simulated struct {
 	kill bool
 	// forbidsCores gives the process a hard limit of 0 for cores.
 	forbidsCores bool
+	// deathTest aborts a child with the executable of its parent. With lowersCores, the child has
+	// set its soft limit for cores to 0.
+	deathTest, lowersCores bool
 	// logDir is the pod's directory in /var/log/pods. crash sets it.
 	logDir string
 }
@@ -49,6 +52,9 @@ func (r *recording) corepipe(t *testing.T, process *os.Process, pidfd *os.File, 
 	}
 	if c.dumpable != "" {
 		values["%d"] = c.dumpable
+	}
+	if c.deathTest {
+		values["%s"] = "6"
 	}
 	words := strings.Fields(strings.TrimPrefix(r.pattern(t), "|"))
 	for i, w := range words[1:] {
@@ -64,7 +70,7 @@ func (r *recording) corepipe(t *testing.T, process *os.Process, pidfd *os.File, 
 // crash runs corepipe as the kernel does for the crash of a process in the container of a pod.
 func (r *recording) crash(t *testing.T, pod string, c simulated) {
 	t.Helper()
-	process, pidfd := r.process(t, pod, r.tiny())
+	process, pidfd := r.victim(t, pod, c)
 	if c.forbidsCores {
 		required.NoError(t, unix.Prlimit(process.Pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil))
 	}
@@ -95,6 +101,55 @@ func (r *recording) crash(t *testing.T, pod string, c simulated) {
 	if err := cmd.Wait(); (err != nil) != c.kill {
 		t.Errorf("corepipe: %v", err)
 	}
+}
+
+// buildForking builds a program whose child prints its ID. With an argument, the child first sets
+// its soft limit for cores to 0. Both end with their input.
+const buildForking = `gcc -static -o forking -x c - <<'END'
+#include <stdio.h>
+#include <sys/resource.h>
+#include <unistd.h>
+int main(int argc, char **argv) {
+	setrlimit(RLIMIT_CORE, &(struct rlimit){1024, 1024});
+	if (!fork()) {
+		setrlimit(RLIMIT_CORE, &(struct rlimit){argc > 1 ? 0 : 1024, 1024});
+		dprintf(1, "%d\n", getpid());
+	}
+	getchar();
+}
+END`
+
+// victim starts the process of a simulated crash.
+func (r *recording) victim(t *testing.T, pod string, c simulated) (*os.Process, *os.File) {
+	t.Helper()
+	if !c.deathTest {
+		return r.process(t, pod, r.tiny())
+	}
+	dir := shortTempDir(t)
+	shell(t, dir, "", buildForking)
+	parent := rooted(filepath.Join(dir, "forking"))
+	if c.lowersCores {
+		parent.Args = append(parent.Args, "lower")
+	}
+	input, err := parent.StdinPipe()
+	required.NoError(t, err)
+	output, err := parent.StdoutPipe()
+	required.NoError(t, err)
+	r.process(t, pod, parent)
+	var pid int
+	_, err = fmt.Fscanln(output, &pid)
+	required.NoError(t, err)
+	fd, err := unix.PidfdOpen(pid, 0)
+	required.NoError(t, err)
+	pidfd := os.NewFile(uintptr(fd), "pidfd")
+	t.Cleanup(func() {
+		input.Close()
+		_, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1) // until it has left the cgroup
+		pidfd.Close()
+	})
+	child, err := os.FindProcess(pid)
+	required.NoError(t, err)
+	return child, pidfd
 }
 
 // begun waits until a part of an incoming dump is on the disk. Its size can be smaller than what

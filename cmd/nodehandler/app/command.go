@@ -50,8 +50,9 @@ Capture modes:
 The modes pipe and socket change the host's core_pattern; "nodehandler uninstall" restores it. To capture dumps
 before nodehandler first runs on a node, use "nodehandler install".
 
-In these modes, a process with a hard limit of 0 for cores (ulimit -c 0) gets a record without a core, unless its pod
-has the annotation coredump.example.io/capture=enabled, or nodehandler itself has that limit.
+In these modes, a process with a hard limit of 0 for cores (ulimit -c 0) gets a record without a core. So does a program
+that sets its own soft limit to 0. A limit does not count if nodehandler itself has it, or if the pod has the annotation
+coredump.example.io/capture=enabled.
 
 Except in mode none, nodehandler uploads and removes the core files that other programs write to DIRECTORY. These are
 the files below <namespace>/<pod>/<container>/ that have a name beginning with "core" and contain a core, and all files

@@ -83,7 +83,7 @@ func TestStateInMemoryOutlivesTheSpool(t *testing.T) {
 	for _, when := range []string{"in the new spool", "after a restart"} {
 		c := start()
 		_, knowsPod := c.pods.KnownContainer("shop", "gone", "app", time.Now())
-		if kept := c.admitter.Counts(pod.Workload()).Kept; kept != 1 || !knowsPod || c.watcher.LastCrash("3f1c").IsZero() {
+		if kept := c.admitter.Counts(pod).Kept; kept != 1 || !knowsPod || c.watcher.LastCrash("3f1c").IsZero() {
 			t.Errorf("%s, the count is %d, the pod is known: %t, and the last crash is at %v; want all as before",
 				when, kept, knowsPod, c.watcher.LastCrash("3f1c"))
 		}

@@ -44,17 +44,22 @@ func GeneratedFrom(m *metav1.ObjectMeta) string {
 	return strings.TrimRight(m.GenerateName, "-.")
 }
 
-// ShareWorkload assigns the crash of a pod that runs once to crash.SharedWorkload, unless its task
-// or its owner has a lasting name. Otherwise each run of a CI system would have its own group.
+// ShareWorkload assigns the crash of a pod that runs once to crash.SharedWorkload, unless it has a
+// lasting name. Otherwise each run of a CI system would have its own group.
 func ShareWorkload(c *v1alpha1.PodCrash) {
-	lasting := taskName(c.Labels) != ""
-	if owner := c.Spec.Owner; owner != nil {
-		random := strings.ContainsAny(owner.Name, "0123456789") || generated.MatchString(owner.Name)
-		lasting = c.Spec.WorkloadName != "" || !random
-	}
-	if !lasting {
+	if !HasLastingName(c.Labels, c.Spec.Owner, c.Spec.WorkloadName) {
 		c.Spec.WorkloadName = crash.SharedWorkload
 	}
+}
+
+// HasLastingName reports whether the task or the owner of a pod has the same name in each run. The
+// arguments are the pod's labels, and the fields of v1alpha1.CoreDumpSpec.
+func HasLastingName(labels map[string]string, owner *v1alpha1.OwnerReference, workloadName string) bool {
+	if owner == nil {
+		return taskName(labels) != ""
+	}
+	random := strings.ContainsAny(owner.Name, "0123456789") || generated.MatchString(owner.Name)
+	return workloadName != "" || !random
 }
 
 // IsShared reports whether a workload, such as pod/one-off-tasks, consists of unrelated pods.

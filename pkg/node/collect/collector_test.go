@@ -237,7 +237,7 @@ func TestRefusedDumpIsTakenAfterTheHour(t *testing.T) {
 			n.runFor(t, 4*time.Minute)
 			n.expect(t, "")
 			pod := n.request().Pod.AdmissionPod()
-			if got := n.Admitter.Counts(pod.Workload()).Suppressed; got != 1 {
+			if got := n.Admitter.Counts(pod).Suppressed; got != 1 {
 				t.Errorf("the refused file counts %d times, want once", got)
 			}
 			n.runFor(t, 3*time.Minute)

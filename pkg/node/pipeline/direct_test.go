@@ -203,8 +203,8 @@ func TestDirectUploadsCountForTheLimitOfRepeats(t *testing.T) {
 	n := newDirectNode(t)
 	n.upload(t, lost, wholeCore)
 	n.upload(t, cut, wholeCore)
-	if d := n.hold(t, lost, nil).second; d.Reason != spool.ReasonRepeated || d.Direct || n.admitter.Counts(workload).Kept != 2 {
-		t.Errorf("the third crash gets the decision %+v, with the counts %+v; want a repeat of two", d, n.admitter.Counts(workload))
+	if d := n.hold(t, lost, nil).second; d.Reason != spool.ReasonRepeated || d.Direct || n.admitter.Counts(checkoutPod).Kept != 2 {
+		t.Errorf("the third crash gets the decision %+v, with the counts %+v; want a repeat of two", d, n.admitter.Counts(checkoutPod))
 	}
 }
 

@@ -101,7 +101,7 @@ func TestEchoesLeaveHalfOfTheLimitToCrashes(t *testing.T) {
 			t.Errorf("launcher %d: echo %t, %+v; want an echo, with a dump only for the first two", i, echo, d)
 		}
 	}
-	if c := f.admitter.Counts(workload); c.Kept != 10 || c.Suppressed != 6 {
+	if c := f.admitter.Counts(checkoutPod); c.Kept != 10 || c.Suppressed != 6 {
 		t.Errorf("%+v, want 10 kept and 6 suppressed dumps", c)
 	}
 }

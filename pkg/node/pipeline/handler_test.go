@@ -17,7 +17,7 @@ import (
 )
 
 // workload is the workload of checkout.
-var workload = admission.Workload{Namespace: "shop", Kind: "Pod", Name: "checkout/" + podUID}
+var checkoutPod = checkout().AdmissionPod()
 
 func TestIdentityAndContextAreSavedDuringTheCrash(t *testing.T) {
 	f := newFixture(t)
@@ -35,7 +35,7 @@ func TestIdentityAndContextAreSavedDuringTheCrash(t *testing.T) {
 	if data, err := e.ReadFile(spool.ContextDir+"/pod.json", 100); err != nil || string(data) != "checkout" {
 		t.Errorf("saved pod.json = %q, %v; want checkout", data, err)
 	}
-	if c := f.admitter.Counts(workload); c.Kept != 1 || f.admitter.Active() != 0 {
+	if c := f.admitter.Counts(checkoutPod); c.Kept != 1 || f.admitter.Active() != 0 {
 		t.Errorf("%+v, %d active captures", c, f.admitter.Active())
 	}
 }
@@ -126,7 +126,7 @@ func TestLateDecisionIsCanceled(t *testing.T) {
 	<-decided
 	f.Ended(crash)
 	f.wait(t, crash.Entry)
-	if c := f.admitter.Counts(workload); c.Kept != 0 || c.Suppressed != 0 || f.admitter.Active() != 0 {
+	if c := f.admitter.Counts(checkoutPod); c.Kept != 0 || c.Suppressed != 0 || f.admitter.Active() != 0 {
 		t.Errorf("%+v, %d active captures; the dump would be counted twice", c, f.admitter.Active())
 	}
 }
@@ -141,7 +141,7 @@ func TestKilledCaptureIsNotCounted(t *testing.T) {
 	w.Close() // the kernel does this when corepipe is killed
 	f.Ended(crash)
 	f.wait(t, crash.Entry)
-	if c := f.admitter.Counts(workload); c.Kept != 0 || f.admitter.Active() != 0 {
+	if c := f.admitter.Counts(checkoutPod); c.Kept != 0 || f.admitter.Active() != 0 {
 		t.Errorf("%+v, %d active captures", c, f.admitter.Active())
 	}
 }

@@ -44,6 +44,7 @@ func (f *fixture) coresOf(t *testing.T, c identity.Container, process func(*spoo
 	for _, function := range functions {
 		w, crash := f.begin(t)
 		process(&crash.Meta)
+		must(t, w.WriteMeta(&crash.Meta))
 		f.Decide(t.Context(), crash)
 		d := f.traced(t, w, crash, function)
 		f.end(t, w, crash, outcomeOf(d))
@@ -160,5 +161,17 @@ func TestRunsShareTheirLimitsOnlyIfTheyRunTheSameCode(t *testing.T) {
 				t.Errorf("12 runs with the same crash get %d cores, want %d", cores, test.want)
 			}
 		})
+	}
+}
+
+func TestJobGetsACoreInItsRecreatedNamespace(t *testing.T) {
+	f := newLimitedFixture(t, 100)
+	job := podOf("Job", "e2e")
+	if got := f.coresOf(t, job, asServer, "login", "login", "login", "login"); got != 3 {
+		t.Errorf("4 equal crashes get %d cores, want 3", got)
+	}
+	job.NamespaceUID = "recreated"
+	if got := f.coresOf(t, job, asServer, "login"); got != 1 {
+		t.Errorf("the same crash in the recreated namespace gets %d cores, want 1", got)
 	}
 }

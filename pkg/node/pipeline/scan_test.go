@@ -46,7 +46,7 @@ func TestDumpsWithoutDecisionAreCounted(t *testing.T) {
 	f.entry(t, 0, spool.Outcome{Suppressed: spool.ReasonOptedOut})
 	f.scanOnce(t)
 	pod := f.identity.result.AdmissionPod()
-	if c := f.opts.Admitter.Counts(pod.Workload()); c.Kept != 0 || c.Unanswered != 2 || c.Suppressed != 1 {
+	if c := f.opts.Admitter.Counts(pod); c.Kept != 0 || c.Unanswered != 2 || c.Suppressed != 1 {
 		t.Errorf("counted %+v, want none for the limit, 2 without a decision, and 1 suppressed", c)
 	}
 }

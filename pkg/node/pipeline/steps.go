@@ -144,7 +144,7 @@ func (h *Handler) report(ctx context.Context, j *job) error {
 	default:
 		h.opts.Admitter.CountUnanswered(pod, *j.Outcome)
 	}
-	h.opts.Reporter.CaptureEnded(ctx, j.Crash, h.opts.Admitter.Counts(pod.Workload()))
+	h.opts.Reporter.CaptureEnded(ctx, j.Crash, h.opts.Admitter.Counts(pod))
 	if err := j.entry.WriteFile(reportedFile, nil); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		klog.FromContext(ctx).Error(err, "[coredump] Failed to save that this dump was reported; its Events may repeat after a restart",
 			"dump", j.Entry)

@@ -77,7 +77,7 @@ func TestRepeatIsDroppedDuringItsCapture(t *testing.T) {
 					t.Errorf("crash %d has no stack trace: %+v", i, r)
 				}
 			}
-			if c := f.admitter.Counts(workload); c.Kept != 3 || c.Suppressed != 1 || len(f.recorded) != 3 {
+			if c := f.admitter.Counts(checkoutPod); c.Kept != 3 || c.Suppressed != 1 || len(f.recorded) != 3 {
 				t.Errorf("%+v, recorded %q", c, f.recorded)
 			}
 		})
@@ -100,7 +100,7 @@ func TestFullHeapsAreRepeatsOnlyBesideHeapDumps(t *testing.T) {
 			r.Stacks[0].Frames[0].Function = test.innermost
 			f.end(t, w, crash, outcomeOf(f.tracedWith(t, w, crash, r)))
 		}
-		if got := f.admitter.Counts(workload).Kept; got != test.want {
+		if got := f.admitter.Counts(checkoutPod).Kept; got != test.want {
 			t.Errorf("with the volume %q, %d cores of four stacks in %s are kept, want %d", test.volume, got, test.innermost, test.want)
 		}
 	}
@@ -180,7 +180,7 @@ func TestDumpOfAnUnknownPodIsNoRepeat(t *testing.T) {
 		must(t, err)
 		core.Close()
 	}
-	if c := f.admitter.Counts(workload); c.Kept != 0 {
+	if c := f.admitter.Counts(checkoutPod); c.Kept != 0 {
 		t.Errorf("%+v: the dumps are counted when they are reported", c)
 	}
 }

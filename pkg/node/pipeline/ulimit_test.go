@@ -52,7 +52,7 @@ func (f *fixture) checkWithheld(t *testing.T) {
 		t.Errorf("the record has the core %+v, want a missing one with the reason ulimit and the annotation", core)
 	}
 	pod := checkout().AdmissionPod()
-	if counts := f.admitter.Counts(pod.Workload()); counts.Kept+counts.Suppressed+counts.Unanswered != 0 {
+	if counts := f.admitter.Counts(pod); counts.Kept+counts.Suppressed+counts.Unanswered != 0 {
 		t.Errorf("the workload has the counts %+v, want none", counts)
 	}
 }
@@ -148,5 +148,20 @@ func TestForbiddenCoreIsNotCopiedIntoThePod(t *testing.T) {
 	f.end(t, w, crash, spool.Outcome{Provisional: true})
 	if _, err := os.Stat(filepath.Join(root, "core")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the search for the copy returns %v, want that it does not exist", err)
+	}
+}
+
+func TestLoweredSoftLimitCountsLikeAHardLimit(t *testing.T) {
+	for _, answered := range []bool{true, false} {
+		f := newFixture(t)
+		w, crash := f.begin(t)
+		crash.Meta.LowersCores = true
+		must(t, w.WriteMeta(&crash.Meta))
+		if answered {
+			f.end(t, w, crash, outcomeOf(f.Decide(t.Context(), crash)))
+		} else {
+			finish(t, w, spool.Outcome{})
+		}
+		f.checkWithheld(t)
 	}
 }

@@ -173,3 +173,11 @@ func (c *Crash) Suppressed() spool.Reason {
 	}
 	return c.Outcome.Suppressed
 }
+
+// WhySuppressed describes Suppressed for users, like spool.Reason.Text.
+func (c *Crash) WhySuppressed() string {
+	if c.MayBeDeathTest() {
+		return c.Suppressed().DeathTestText()
+	}
+	return c.Suppressed().Text()
+}

@@ -103,7 +103,7 @@ func (p *Process) writeOpenFiles(to io.Writer, dir *os.File) error {
 	out := bufio.NewWriterSize(to, 32<<10)
 	size := len(truncated)
 	for i, name := range names {
-		target, err := p.link("fd/" + name)
+		target, err := readLink(p.thread, "fd/"+name)
 		if err != nil {
 			continue
 		}

@@ -138,9 +138,9 @@ func (p *Process) Root() *os.File { return p.root }
 // Thread returns a descriptor of the /proc directory from which Read reads.
 func (p *Process) Thread() int { return p.thread }
 
-func (p *Process) link(name string) (string, error) {
+func readLink(dir int, name string) (string, error) {
 	var buf [4096]byte
-	n, err := unix.Readlinkat(p.thread, name, buf[:])
+	n, err := unix.Readlinkat(dir, name, buf[:])
 	if err != nil {
 		return "", err
 	}

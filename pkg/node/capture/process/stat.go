@@ -16,6 +16,9 @@ import (
 	"example.io/coredump/pkg/node/linux/procfs"
 )
 
+// maxStatFile is the maximum size of /proc/<pid>/stat in bytes.
+const maxStatFile = 4096
+
 // startTime returns field 22 of /proc/<pid>/stat.
 func startTime(stat []byte) (uint64, error) { return statField(stat, 22) }
 

@@ -74,7 +74,7 @@ func (p *Process) Dumping() bool { return slices.Equal(p.status("CoreDumping"), 
 // readStartTime returns the start time of the main thread in clock ticks since boot, even if that
 // thread has ended.
 func (p *Process) readStartTime() (uint64, error) {
-	b, err := procfs.ReadFile(p.proc, "stat", 4096)
+	b, err := procfs.ReadFile(p.proc, "stat", maxStatFile)
 	if err != nil {
 		return 0, err
 	}

@@ -48,14 +48,14 @@ func TestRateLimitKeepsTheFirstDumpsOfAnHour(t *testing.T) {
 		for range 241 {
 			wantDrop(t, a.Admit(web), spool.ReasonRateLimit)
 		}
-		if got := a.Counts(web.Workload()); !got.Since.Equal(time.Now()) || got.Kept != 3 || got.Suppressed != 241 {
+		if got := a.Counts(web); !got.Since.Equal(time.Now()) || got.Kept != 3 || got.Suppressed != 241 {
 			t.Errorf("counters: %+v", got)
 		}
 		time.Sleep(hour - 1)
 		wantDrop(t, a.Admit(web), spool.ReasonRateLimit)
 		time.Sleep(time.Nanosecond)
 		wantKeep(t, a.Admit(web))
-		if got := a.Counts(web.Workload()); !got.Since.Equal(time.Now()) || got.Kept != 1 || got.Suppressed != 0 {
+		if got := a.Counts(web); !got.Since.Equal(time.Now()) || got.Kept != 1 || got.Suppressed != 0 {
 			t.Errorf("counters of the next hour: %+v", got)
 		}
 	})
@@ -126,7 +126,7 @@ func TestRepeatedDumpsDoNotCountAsKept(t *testing.T) {
 		t.Error("the first dump of another location is a repeat")
 	}
 	wantDrop(t, a.Admit(web), spool.ReasonRateLimit)
-	if got := a.Counts(web.Workload()); got.Kept != 3 || got.Suppressed != 99 {
+	if got := a.Counts(web); got.Kept != 3 || got.Suppressed != 99 {
 		t.Errorf("counters: %+v", got)
 	}
 }
@@ -139,7 +139,7 @@ func TestEmptyDumpsDoNotCountAsKept(t *testing.T) {
 		d.Done(spool.Outcome{Suppressed: spool.ReasonEmpty})
 		d.Done(spool.Outcome{})
 	}
-	if got := a.Counts(web.Workload()); got.Kept != 0 || got.Suppressed != 5 || a.Active() != 0 {
+	if got := a.Counts(web); got.Kept != 0 || got.Suppressed != 5 || a.Active() != 0 {
 		t.Errorf("counters: %+v, %d active captures", got, a.Active())
 	}
 }
@@ -169,7 +169,7 @@ func TestDumpsWithoutADecisionCountForNoLimit(t *testing.T) {
 	if d := a.Admit(web); d.Action != capture.Keep {
 		t.Errorf("Admit = %+v, want Keep", d.Decision)
 	}
-	if got := a.Counts(web.Workload()); got.Kept != 1 || got.Unanswered != maxNamespaceRefunds || got.Suppressed != maxNamespaceRefunds {
+	if got := a.Counts(web); got.Kept != 1 || got.Unanswered != maxNamespaceRefunds || got.Suppressed != maxNamespaceRefunds {
 		t.Errorf("Counts = %+v, want 1 kept, and %d each without a decision and suppressed", got, maxNamespaceRefunds)
 	}
 }
@@ -181,7 +181,7 @@ func TestDumpsWithACanceledDecisionAreCounted(t *testing.T) {
 	}
 	a.Count(web, suppressed(spool.ReasonNoSpace))
 	wantDrop(t, a.Admit(web), spool.ReasonRateLimit)
-	if got := a.Counts(web.Workload()); got.Kept != 3 || got.Suppressed != 2 {
+	if got := a.Counts(web); got.Kept != 3 || got.Suppressed != 2 {
 		t.Errorf("counters: %+v", got)
 	}
 }
@@ -246,7 +246,7 @@ func TestSpareDumpsGetHalfOfEachLimit(t *testing.T) {
 			a.Admit(p).Done(kept)
 		}
 		d := a.Admit(p)
-		if got := a.Counts(d.Workload).Kept; got != test.want || d.OnlySpare != test.onlySpare || d.OwnLimit != test.ownLimit {
+		if got := a.Counts(p).Kept; got != test.want || d.OnlySpare != test.onlySpare || d.OwnLimit != test.ownLimit {
 			t.Errorf("%s: %d dumps are kept, then OnlySpare is %t and OwnLimit %t; want %d, %t and %t",
 				name, got, d.OnlySpare, d.OwnLimit, test.want, test.onlySpare, test.ownLimit)
 		}

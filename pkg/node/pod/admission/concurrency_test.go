@@ -54,7 +54,7 @@ func TestCountersAreExactWithConcurrentCrashes(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if got := a.Counts(web.Workload()); got.Kept != 100 || got.Suppressed != 1500 || a.Active() != 0 {
+	if got := a.Counts(web); got.Kept != 100 || got.Suppressed != 1500 || a.Active() != 0 {
 		t.Errorf("counters: %+v, %d active captures", got, a.Active())
 	}
 }

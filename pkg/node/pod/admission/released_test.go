@@ -24,11 +24,11 @@ func TestCountersOfReleaseAreLoaded(t *testing.T) {
 		onePerStack.MaxPerLocation = 1
 		dumps := New(onePerStack)
 		must(t, dumps.Load(s.State(spool.DumpCounts)))
-		feed := Workload{Namespace: "promises-shop", Kind: "StatefulSet", Name: "feed"}
+		feed := Pod{Namespace: "promises-shop", NamespaceUID: "any", OwnerKind: "StatefulSet", OwnerName: "feed"}
 		if got := dumps.Counts(feed); got.Kept != 2 || got.Suppressed != 2 {
 			t.Errorf("feed has the counters %+v, want 2 kept and 2 suppressed dumps", got)
 		}
-		if !dumps.Repeated(feed, "", "heapsnapshot") {
+		if !dumps.Repeated(feed.Workload(), "", "heapsnapshot") {
 			t.Error("the next heap snapshot of feed counts as the first, want a repeat")
 		}
 

@@ -44,7 +44,7 @@ func TestCrashesOfOneBugDoNotDisplaceTheDumpOfAnother(t *testing.T) {
 	if got := traced(t, a.Admit(web), "c"); got != spool.ReasonRateLimit {
 		t.Errorf("%q: the workload has its dumps of this hour", got)
 	}
-	if got := a.Counts(web.Workload()); got.Kept != 3 || got.Suppressed != 4 || a.Active() != 3 {
+	if got := a.Counts(web); got.Kept != 3 || got.Suppressed != 4 || a.Active() != 3 {
 		t.Errorf("%+v, %d active captures", got, a.Active())
 	}
 }
@@ -77,7 +77,7 @@ func TestRejectedDumpOfAnotherBugIsKeptWhenACaptureEnds(t *testing.T) {
 	for _, d := range []*Decision{second, repeat, other, unknown} {
 		d.Done(kept)
 	}
-	if got := a.Counts(web.Workload()); got.Kept != 3 || got.Suppressed != 2 || a.Active() != 0 {
+	if got := a.Counts(web); got.Kept != 3 || got.Suppressed != 2 || a.Active() != 0 {
 		t.Errorf("%+v, %d active captures", got, a.Active())
 	}
 }
@@ -143,7 +143,7 @@ func TestCanceledDumpIsNotCounted(t *testing.T) {
 		}
 		d.Cancel()
 	}
-	if got := a.Counts(web.Workload()); got.Kept != 0 || got.Suppressed != 0 || a.Active() != 0 {
+	if got := a.Counts(web); got.Kept != 0 || got.Suppressed != 0 || a.Active() != 0 {
 		t.Errorf("%+v, %d active captures", got, a.Active())
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"example.io/coredump/pkg/node/spool"
 )
 
-func TestHardLimitOfZeroDropsTheCore(t *testing.T) {
+func TestLimitOfZeroDropsTheCore(t *testing.T) {
 	set := func(value string) map[string]string { return map[string]string{KeyCapture: value} }
 	for name, c := range map[string]struct {
 		pod     Pod
@@ -27,10 +27,16 @@ func TestHardLimitOfZeroDropsTheCore(t *testing.T) {
 		"settings come later":   {pod: Pod{SettingsUnknown: true}},
 		"settings are outdated": {pod: Pod{Unconfirmed: true}, want: spool.ReasonUlimit},
 	} {
-		a := New(Config{Capture: true, MaxPerHour: 1, MaxConcurrent: 1, RuntimeForbidsCores: c.runtime})
-		c.pod.ForbidsCores = true
-		if d := a.Admit(c.pod); d.Reason != c.want || (d.Action == capture.Keep) != (c.want == "") {
-			t.Errorf("%s: Admit = %+v, want the reason %q", name, d.Decision, c.want)
+		for _, hard := range []bool{true, false} {
+			// The runtime's other limit must not matter.
+			a := New(Config{
+				Capture: true, MaxPerHour: 1, MaxConcurrent: 1, RuntimeForbidsCores: c.runtime == hard, RuntimeLowersCores: c.runtime != hard,
+			})
+			c.pod.ForbidsCores = hard
+			c.pod.LowersCores = !hard
+			if d := a.Admit(c.pod); d.Reason != c.want || (d.Action == capture.Keep) != (c.want == "") {
+				t.Errorf("%s, hard limit %t: Admit = %+v, want the reason %q", name, hard, d.Decision, c.want)
+			}
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 func TestOnlyContainersOfServicesRestart(t *testing.T) {
@@ -27,6 +28,28 @@ func TestOnlyContainersOfServicesRestart(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("with the policy %s, %q restart, want %q", policy, got, want)
+		}
+	}
+}
+
+func TestPodIsATaskUnlessItIsAServiceOrBelongsToAJob(t *testing.T) {
+	job := []metav1.OwnerReference{{Kind: "Job", Name: "build-1", Controller: new(true)}}
+	for name, test := range map[string]struct {
+		policy corev1.RestartPolicy
+		owners []metav1.OwnerReference
+		want   bool
+	}{"service": {"Always", nil, false}, "Job": {"Never", job, false}, "once": {"Never", nil, true}, "retried": {"OnFailure", nil, true}} {
+		p := convertPod(&corev1.Pod{OwnerReferences: test.owners, Spec: corev1.PodSpec{
+			RestartPolicy:       test.policy,
+			InitContainers:      []corev1.Container{{Name: "init"}},
+			Containers:          []corev1.Container{{Name: "once", RestartPolicy: new(corev1.ContainerRestartPolicyNever)}},
+			EphemeralContainers: []corev1.EphemeralContainer{{Name: "debug"}},
+		}})
+		for _, container := range []string{"init", "once", "debug", ""} {
+			c := Container{Container: container}
+			if c.setPod(p, ""); c.Task != test.want {
+				t.Errorf("%s: Task of the container %q is %t, want %t", name, container, c.Task, test.want)
+			}
 		}
 	}
 }

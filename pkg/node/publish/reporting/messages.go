@@ -151,7 +151,7 @@ func truncated(c *publish.Crash) string {
 // suppressed returns the note of the Event CoreDumpSuppressed. It omits the counts of the workload
 // if their start is unknown.
 func suppressed(c *publish.Crash, counts admission.Counts) string {
-	s := fmt.Sprintf("%s: no %s kept: %s", describe(c), kindOf(c), c.Outcome.Suppressed.Text())
+	s := fmt.Sprintf("%s: no %s kept: %s", describe(c), kindOf(c), c.WhySuppressed())
 	total := ""
 	if !counts.Since.IsZero() && c.Suppressed() != spool.ReasonUlimit { // the counts omit such crashes
 		total = fmt.Sprintf("Since %s, this node captured %d and suppressed %d dumps of this workload.",
