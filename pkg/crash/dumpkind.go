@@ -33,3 +33,9 @@ func IsCompanion(s *v1alpha1.CoreDumpSpec) bool {
 	isSecondCore := s.Process.Snapshot && s.Capture.Volume != ""
 	return isSecondCore || s.DumpKind() != v1alpha1.KindCore
 }
+
+// MayBeDeathTest reports whether the node has judged a crash to be a probable death test: a child
+// of a test program that fails a check on purpose. Only those have a signal and SharedWorkload.
+func MayBeDeathTest(s *v1alpha1.CoreDumpSpec) bool {
+	return s.WorkloadName == SharedWorkload && s.Process.Exit == nil
+}

@@ -74,9 +74,12 @@ func FindPair(c *v1alpha1.PodCrash, records []v1alpha1.PodCrash) (last Pair) {
 	return last
 }
 
-// weight ranks the cores of one run: the cause of the kill, its consequence, and then any other.
+// weight ranks the cores of one run: the cause of the kill, its consequence, any other, and then a
+// probable death test.
 func (p Pair) weight() int {
 	switch {
+	case !p.CoreLeads && p.Core != nil && crash.MayBeDeathTest(&p.Core.Spec):
+		return -1
 	case !p.CoreLeads:
 		return 0
 	case p.End.ProbeBefore(p.Core) != "":

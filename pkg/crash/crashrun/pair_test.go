@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/crash"
 )
 
 func TestCoreOfARunBetweenTwoExitsIsInNoPair(t *testing.T) {
@@ -29,5 +30,18 @@ func TestCoreOfARunBetweenTwoExitsIsInNoPair(t *testing.T) {
 		if p := FindPair(&exit, []v1alpha1.PodCrash{core, exit}); p.Core != nil {
 			t.Errorf("%s: the third run has the core of the second (leads: %t, gap: %s), want none", name, p.CoreLeads, p.Gap)
 		}
+	}
+}
+
+func TestDeathTestIsTheLastChoiceForAPair(t *testing.T) {
+	start := time.Now()
+	at := func(seconds time.Duration) metav1.Time { return metav1.NewTime(start.Add(seconds * time.Second)) }
+	var exit, deathTest, bug v1alpha1.PodCrash
+	exit.Spec.Process = v1alpha1.Process{Time: at(90), Exit: &v1alpha1.ContainerExit{Code: 8, StartTime: new(at(0))}}
+	deathTest.Spec.Process = v1alpha1.Process{Time: at(40), PID: 9, Signal: 6, SignalName: "SIGABRT"}
+	deathTest.Spec.WorkloadName = crash.SharedWorkload
+	bug.Spec.Process = v1alpha1.Process{Time: at(20), PID: 7, Signal: 11, SignalName: "SIGSEGV"}
+	if p := FindPair(&exit, []v1alpha1.PodCrash{exit, deathTest, bug}); p.Core == nil || p.Core.Spec.Process.PID != 7 {
+		t.Errorf("FindPair returns the core %+v, want that of the bug", p.Core)
 	}
 }
