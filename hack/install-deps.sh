@@ -55,6 +55,8 @@ systemd-socket-activate systemd bench starts systemd-coredump
 ip          iproute2        node    configures the network namespace
 gcc         libpython3-dev  node    builds an extension of Python that crashes
 openssl     openssl         node    artifacts/make-certs.sh
+gpg         gpg             node    turns its cores off in a pod
+g++         libgtest-dev    node    builds a suite with death tests
 visualvm    visualvm        node    reads a downloaded heap dump
 tomcat      libtomcat10-java node fills its heap in a pod
 rclone      rclone          node    lists the bucket in the README
@@ -106,6 +108,7 @@ have() {
   libc6-dev) [ -e /usr/include/stdlib.h ] ;;
   python3-zstandard) /usr/bin/python3 -c 'import zstandard' 2>/dev/null ;;
   libpython3-dev) compgen -G '/usr/include/python3*/Python.h' >/dev/null ;;
+  libgtest-dev) [ -d /usr/include/gtest ] ;;
   libseccomp-dev) [ -e /usr/include/seccomp.h ] ;;
   awscli | rclone | pigz) [ -x "/usr/bin/$1" ] ;;
   systemd-coredump) [ -x _output/systemd-coredump/lib/systemd/systemd-coredump ] ;;

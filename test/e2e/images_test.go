@@ -39,6 +39,9 @@ const (
 var images = map[string]func(*testing.T) image.Image{
 	shellImage:                                 buildShell,
 	"registry.example.com/shell:2":             buildShell,
+	gpgImage:                                   buildGPG,
+	suiteImage:                                 buildSuite,
+	unshareImage:                               buildUnshare,
 	poolImage:                                  buildPool,
 	adviceImage:                                buildAdvice,
 	runtimesImage:                              buildRuntimes,

@@ -158,6 +158,8 @@ func TestPipeModeCapturesEveryCrash(t *testing.T) {
 		"crashes":                        testCrashes,
 		"unchanged pods":                 testUnchangedPods,
 		"crash is known before its dump": proxy.testCrashIsKnownFirst,
+		"passphrase of gpg":              testPassphraseOfGPG,
+		"soft limits that keep the core": testSoftLimitsThatKeepTheCore,
 		"stacks":                         testStacks,
 	})
 	testAlone(t, pipe)
@@ -174,6 +176,8 @@ func TestSocketModeCapturesEveryCrash(t *testing.T) {
 		"crashes":                        testCrashes,
 		"unchanged pods":                 testUnchangedPods,
 		"crash is known before its dump": proxy.testCrashIsKnownFirst,
+		"passphrase of gpg":              testPassphraseOfGPG,
+		"soft limits that keep the core": testSoftLimitsThatKeepTheCore,
 	})
 	// The mode does not matter for the languages and the plugin. Other pods could delay a snapshot.
 	t.Run("snapshots", func(t *testing.T) { testSnapshots(t, socket, map[string]hang{"cpp": deadlock}) })
@@ -190,5 +194,6 @@ func TestSocketModeCapturesEveryCrash(t *testing.T) {
 func testAlone(t *testing.T, m mode) {
 	t.Run("crash of a host process goes to the previous core handler", func(t *testing.T) { testCrashOfHost(t, m) })
 	t.Run("hard limit of 0", func(t *testing.T) { testHardLimitOfZero(t, m) })
+	t.Run("container inside a pod", func(t *testing.T) { testInnerContainer(t, m) })
 	t.Run("container is killed during a snapshot", func(t *testing.T) { testKilledDuringSnapshot(t, m) })
 }

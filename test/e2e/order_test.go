@@ -32,7 +32,8 @@ var groups = flag.String("groups", "", "the numbers of the groups of tests to ru
 
 // sideBySideTests call sideBySide.
 var sideBySideTests = []string{
-	"TestBadRolloutSendsOneMessageWithCauseAndChange", "TestCorpusOfPackagedProgramsIsExplained", "TestDeaths",
+	"TestBadRolloutSendsOneMessageWithCauseAndChange", "TestBugAmongDeathTestsGetsItsCore",
+	"TestCorpusOfPackagedProgramsIsExplained", "TestDeaths",
 	"TestDebugPodPassesPoliciesForItsRootAndItsLabels", "TestDebuggersOpenDumpsInPods", "TestDocumentedSessionsSucceed",
 	"TestDownloadWithProgramsOpensInAnEditor", "TestDumpsAboveLimitAreTruncated", "TestEachCrashCountsOnceForItsWorkload",
 	"TestGDBInAPodPrintsNoStaleRegisterOfGo", "TestGateNeverPassesWhatDoesNotRun", "TestGateStopsARolloutThatCrashes",

@@ -21,9 +21,10 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// walletScript computes walletKey, so that only the memory of the pod has it.
+// walletSecret computes walletKey, so that only the memory of the pod has it.
 const (
-	walletScript = `export KEY=$((7*191))planted$((11*13)); sleep 1000; exit $?`
+	walletSecret = `export KEY=$((7*191))planted$((11*13)); `
+	walletScript = walletSecret + `sleep 1000; exit $?`
 	walletKey    = "1337planted143"
 )
 
