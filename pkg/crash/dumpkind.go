@@ -34,8 +34,8 @@ func IsCompanion(s *v1alpha1.CoreDumpSpec) bool {
 	return isSecondCore || s.DumpKind() != v1alpha1.KindCore
 }
 
-// MayBeDeathTest reports whether the node has judged a crash to be a probable death test: a child
-// of a test program that fails a check on purpose. Only those have a signal and SharedWorkload.
+// MayBeDeathTest reports whether the node has classified a crash as a probable death test: a child
+// of a test program that fails a check on purpose. The other records of SharedWorkload are exits.
 func MayBeDeathTest(s *v1alpha1.CoreDumpSpec) bool {
 	return s.WorkloadName == SharedWorkload && s.Process.Exit == nil
 }

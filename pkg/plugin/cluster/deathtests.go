@@ -15,7 +15,8 @@ import (
 const deathTestRecords = 200
 
 // skipsDeathTests reports whether the latest records of a target omit the probable death tests of a
-// pod that has another crash. They would hide that crash. A workload or a group has only one kind.
+// pod that has another crash. They would hide that crash. A workload or a group never mixes death
+// tests with other cores.
 func (t *Target) skipsDeathTests() bool { return t.Latest > 0 && t.Workload == "" && t.Group == "" }
 
 // withoutDeathTests removes the probable death tests of each pod that has another crash among the

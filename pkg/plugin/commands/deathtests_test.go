@@ -58,3 +58,13 @@ func TestDeathTestIsExplainedIfItsPodHasNoOtherCrash(t *testing.T) {
 		c.Expect(0, []string{"core of a death test"}, "download", "runner", "-o", "-")
 	}
 }
+
+func TestDeathTestDoesNotReplaceAMissingCore(t *testing.T) {
+	c := newRunner(t, "")
+	bug := c.Crash("runner", time.Hour, clustertest.Limited)
+	bug.Spec.PodUID = "uid"
+	name := bug.Name
+	c.InstallOnly("gdb")
+	c.Expect(4, []string{name + " has no core"}, "download", "runner", "-o", "-")
+	c.Expect(4, []string{name + " has no core"}, "debug", "runner")
+}

@@ -44,6 +44,7 @@ For a pod, a workload or a crash group, download selects the newest dump. If the
 core, it prefers a core of the same crash group and image. --latest selects dumps only by time.
 Collected files come after all cores and heap dumps. You can also specify several names of crashes.
 download then saves those that have a dump. If others have none, it names them, and exits with 4.
+Without --latest, it skips the probable death tests of a pod that has another crash by a signal.
 Large cores are available some time after the crash. With --wait, download waits for the upload, and
 exits with 4 if there is no core.
 
