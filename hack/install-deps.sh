@@ -55,7 +55,7 @@ systemd-socket-activate systemd bench starts systemd-coredump
 ip          iproute2        node    configures the network namespace
 gcc         libpython3-dev  node    builds an extension of Python that crashes
 openssl     openssl         node    artifacts/make-certs.sh
-gpg         gpg             node    turns its cores off in a pod
+gpg         gpg             node    disables its core dumps in a pod
 g++         libgtest-dev    node    builds a suite with death tests
 visualvm    visualvm        node    reads a downloaded heap dump
 tomcat      libtomcat10-java node fills its heap in a pod

@@ -28,7 +28,7 @@ func buildSuite(t *testing.T) image.Image {
 func TestBugAmongDeathTestsGetsItsCore(t *testing.T) {
 	f := sideBySide(t)
 	f.load(t, suiteImage)
-	// The death tests get what is left of the first 5 of a workload's 10 cores.
+	// A death test gets a core while its pod has fewer than 5.
 	for name, test := range map[string]struct {
 		command []string
 		cores   int

@@ -20,7 +20,7 @@ import (
 	"example.io/coredump/pkg/node/pod/admission"
 )
 
-// gpgImage contains sh, sleep, gpg, and a su that gives its programs a soft limit of 0 for cores.
+// gpgImage contains sh, sleep, gpg, and a su that starts programs with a soft limit of 0 for cores.
 const gpgImage = "registry.example.com/gpg:1"
 
 func buildGPG(t *testing.T) image.Image {
@@ -70,7 +70,7 @@ func testPassphraseOfGPG(t *testing.T, m mode) {
 	user := f.user(t, ns)
 	f.admin(t, "create", "rolebinding", "-n", ns, "edit", "--clusterrole=edit", "--user="+ns+"-developer")
 	out, errs, code := f.runPlugin(t, user, "snapshot", pod.Name, "-n", ns)
-	if text := strings.Join(strings.Fields(out+errs), " "); !strings.Contains(text, "turned its cores off") {
+	if text := strings.Join(strings.Fields(out+errs), " "); !strings.Contains(text, "disabled its core dumps") {
 		t.Errorf("snapshot exits with %d and prints %q, want the reason why there is no core", code, text)
 	}
 	crashOnNode(t, gpg)

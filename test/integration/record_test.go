@@ -104,7 +104,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 		}
 	}
 	for files, fields := range map[string][]string{
-		"node/.spool/ready/*/meta.json":        {`"logDir":"recorded_checkout_`, `"forbidsCores":true`, `"lowersCores":true`, `"sameAsParent":true`},
+		"node/.spool/ready/*/meta.json":        {`"logDir":"recorded_checkout_`, `"forbidsCores":true`, `"lowersCores":true`, `"runsParentsProgram":true`},
 		"node/.spool/ready/*/identity.json":    {`"task":true`},
 		"node/.spool/pods.json":                {`"claimsCores":true`, `"mountsDumpDir":true`},
 		"node/.spool/judge.json":               {`"containers":{"app":`, `"namespaceUID":`},

@@ -24,7 +24,7 @@ func runner(name string) identity.Container {
 
 // endingWith describes a child that ends with a signal.
 func endingWith(signal syscall.Signal, sameProgram bool) func(*spool.Meta) {
-	return func(m *spool.Meta) { m.PID, m.Signal, m.SameAsParent = 9, int32(signal), sameProgram }
+	return func(m *spool.Meta) { m.PID, m.Signal, m.RunsParentsProgram = 9, int32(signal), sameProgram }
 }
 
 var asDeathTest = endingWith(syscall.SIGABRT, true)

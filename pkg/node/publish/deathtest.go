@@ -21,5 +21,5 @@ var failedChecks = []syscall.Signal{syscall.SIGABRT, syscall.SIGILL, syscall.SIG
 func (c *Crash) MayBeDeathTest() bool {
 	pod := &c.Container
 	isOneOff := pod.Task && !crashgroup.HasLastingName(pod.Labels, pod.Owner, pod.WorkloadName)
-	return isOneOff && c.Meta.SameAsParent && slices.Contains(failedChecks, syscall.Signal(c.Meta.Signal))
+	return isOneOff && c.Meta.RunsParentsProgram && slices.Contains(failedChecks, syscall.Signal(c.Meta.Signal))
 }

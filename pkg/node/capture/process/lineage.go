@@ -9,8 +9,8 @@ import "example.io/coredump/pkg/node/linux/cgroup"
 // any ancestor, so its methods conclude nothing from the absence of one.
 type lineage []relative
 
-// sharesProgram reports whether the parent runs the same executable.
-func (l lineage) sharesProgram() bool { return len(l) > 1 && l[1].runsProgramOf(&l[0]) }
+// runsParentsProgram reports whether the parent runs the same executable.
+func (l lineage) runsParentsProgram() bool { return len(l) > 1 && l[1].runsProgramOf(&l[0]) }
 
 // lowersCores reports whether the program has set its own soft limit for cores to 0, as GnuPG does.
 // su and runuser lower the limit before they start a program, so an inherited 0 is only a default.

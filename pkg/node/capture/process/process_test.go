@@ -142,6 +142,9 @@ func TestDescribeWorksIfMainThreadHasEnded(t *testing.T) {
 	if !strings.HasSuffix(m.Exe, ".test") || m.Cgroup != string(own) || m.PID != int64(cmd.Process.Pid) || p.Root() == nil {
 		t.Errorf("%+v, root %v", m, p.Root())
 	}
+	if ancestor, err := readAncestor(m.PID); err != nil || ancestor.exe != m.Exe || ancestor.cgroup != m.Cgroup {
+		t.Errorf("readAncestor = %+v, %v; want the same executable and cgroup", ancestor, err)
+	}
 }
 
 func TestP1_PidfdOfAnotherProcessIsRefused(t *testing.T) {

@@ -69,14 +69,24 @@ func withAncestors(own relative) lineage {
 	return l
 }
 
-// readAncestor reads all files through one descriptor, so that they belong to the same process.
+// readAncestor reads all files through one descriptor, so that they belong to the same process. Its
+// main thread can have ended; see Open.
 func readAncestor(pid int64) (relative, error) {
-	dir, err := unix.Open("/proc/"+strconv.FormatInt(pid, 10), openDir|unix.O_NOFOLLOW, 0)
+	main, err := unix.Open("/proc/"+strconv.FormatInt(pid, 10), openDir|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return relative{}, err
 	}
-	defer unix.Close(dir)
-	return readRelative(pid, dir, dir)
+	defer unix.Close(main)
+	tid, err := findThread(main, alive)
+	if err != nil {
+		return relative{}, err
+	}
+	thread, err := unix.Openat(main, "task/"+strconv.Itoa(tid), openDir|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return relative{}, err
+	}
+	defer unix.Close(thread)
+	return readRelative(pid, main, thread)
 }
 
 // readRelative reads a process from the directories in /proc of its main thread and of any thread.

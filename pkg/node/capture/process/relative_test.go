@@ -51,14 +51,14 @@ func TestDescribeComparesAProcessWithItsAncestors(t *testing.T) {
 		program = `sh -c 'echo $$; exec cat'`
 		worker  = `sh -c 'echo $$; read -r line; echo "$line"; read -r line'`
 	)
-	for script, want := range map[string]struct{ lowers, sameAsParent bool }{
+	for script, want := range map[string]struct{ lowers, runsParentsProgram bool }{
 		"exec " + program:                       {false, false},
 		"ulimit -S -c 0; exec " + program:       {true, false},
 		"ulimit -S -c 0; " + program + "; true": {false, false},
 		"ulimit -S -c 0; " + worker + "; true":  {true, true},
 		worker + "; true":                       {false, true},
 	} {
-		if m := describeScript(t, script); m.LowersCores != want.lowers || m.SameAsParent != want.sameAsParent || m.ForbidsCores {
+		if m := describeScript(t, script); m.LowersCores != want.lowers || m.RunsParentsProgram != want.runsParentsProgram || m.ForbidsCores {
 			t.Errorf("%s: Describe = %+v, want %+v", script, m, want)
 		}
 	}

@@ -62,7 +62,7 @@ var (
 			"stalled (the kernel stopped sending data), too-large, no-space, read-error, write-error, other.",
 		metrics.Label("namespace", sharedNamespaces...), metrics.Label("reason", truncatedReasons...))
 	suppressedTotal = metrics.Counters("suppressed_total",
-		"Crashes whose dump was not kept, by namespace and reason: opted-out, ulimit (the process turned its cores off, or ran under ulimit -c 0), "+
+		"Crashes whose dump was not kept, by namespace and reason: opted-out, ulimit (the process disabled its core dumps, or ran under ulimit -c 0), "+
 			"rate-limit (hourly limit of the workload or namespace), "+
 			"repeated (hourly limit for crashes with the same stack trace, and for heap dumps of a crash loop), "+
 			"concurrency (too many captures at the same time), not-a-core, forbidden (a process disabled its dumps during a snapshot), "+
