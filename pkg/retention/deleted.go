@@ -9,8 +9,8 @@ import (
 )
 
 // removeDeleted is like remove, but passes only dumps of deleted namespaces to selected, the oldest
-// deletion first. The rest of them keep a usage of share bytes, because a namespace may have been
-// deleted by mistake, or wait for its restore. The dumps must be in the order of favorModules.
+// deletion first. It leaves them a usage of share bytes, because a namespace may have been deleted
+// by mistake, or wait for its restore. The dumps must be in the order of favorModules.
 func (p *planner) removeDeleted(dumps []*Dump, share int64, selected func(*Dump) bool) (kept []*Dump) {
 	type deletion struct {
 		*Dump

@@ -72,12 +72,12 @@ func TestRequestsShareOneReadingOfTheGrants(t *testing.T) {
 func TestClientThatLeavesFailsNoOtherRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, b := newGrants(t)
-		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
+		short, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		var first sync.WaitGroup
 		first.Go(func() {
 			began := time.Now()
-			if _, err := g.inherited(impatient, "shop", "heir"); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) >= listTime {
+			if _, err := g.inherited(short, "shop", "heir"); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) >= listTime {
 				t.Errorf("inherited returns %v after %v, want the error of the context at once", err, time.Since(began))
 			}
 		})

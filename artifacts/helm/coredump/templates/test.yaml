@@ -57,7 +57,7 @@ subjects:
   namespace: {{ .Release.Namespace }}
 {{- if $exits }}
 ---
-# The exit belongs to the workload pod/one-off-tasks, which causes no alert. In a Job, it would not.
+# The exit belongs to the workload pod/one-off-tasks, and so causes no alert. In a Job, it would.
 apiVersion: v1
 kind: Pod
 metadata:
