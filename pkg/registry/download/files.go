@@ -70,7 +70,7 @@ func (s *Server) coreFile(r *v1alpha1.CoreDump, name string, body storage.BodyIn
 		Size:    r.Status.Size,
 		ModTime: r.Spec.Process.Time.Time,
 		Open:    func(ctx context.Context) (io.ReadCloser, error) { return s.Cores.OpenCore(ctx, r) },
-		// The ID contains the ID of the stored object, because the SHA-256 is not verified for
+		// The ID contains the ID of the stored object, because no checksum is verified for
 		// ranges and the object may have been replaced.
 		ID: "sha256:" + r.Status.SHA256 + " " + body.ID,
 	}
