@@ -74,14 +74,14 @@ it first gives DIRECTORY the mode 1777. It then also reports a core_pattern outs
 
 Stack traces: while the kernel writes a core, the program corestack reads the stacks from the memory
 of the process. If the dump is dropped, the process is held for them for at most one second. If the
-core exceeds a limit, lacks space or has much unused memory, they can add up to ten seconds.
+core is large, exceeds a limit, lacks space or omits unused memory, they can add up to ten seconds.
 Processes of pods that opted out are not read. If corestack is missing on the host, the stacks are
 found after the capture.
 
 Unused memory: in the modes pipe and socket, memory that a process has only reserved needs no disk
 space and little time, and debuggers read zeros there. Only the first 2 TiB of partly used mappings
-are searched, and pages in files of hugetlbfs count as used. The core omits the 8,192 largest unused
-ranges of at least 1 MiB. The others count for --max-size, and make uploads and downloads longer.
+are searched, and pages in files of hugetlbfs count as used. A core omits at most the 8,192 largest
+unused ranges of at least 1 MiB. The others count for --max-size, and make uploads and downloads longer.
 Cores of 32-bit programs keep the layout of the kernel, so they can lack their stacks if they are
 truncated.
 

@@ -16,8 +16,8 @@
 // exceptions are [vvar] and [vsyscall], which belong to the kernel and are zeros.
 //
 // Large unused ranges share one block of zeros in the core file, so that any debugger reads them.
-// The size and the checksum of a dump are those of this file. In a truncated core, the stacks move
-// to the beginning, and the headers also describe the missing memory.
+// The size and the checksum of a dump are those of this file. In such a core, and in a large or a
+// truncated one, the stacks move to the beginning. The headers also describe any missing memory.
 package heldcore
 
 import (
