@@ -196,7 +196,7 @@ func (t *transfer) run(ctx context.Context) {
 		t.trace.await() // the rest of the memory is only in the process
 	}
 	t.end(copying, err)
-	t.offerDirect()
+	t.offerDirect(copying)
 	t.closeMemory()
 	t.release()
 	t.complete()

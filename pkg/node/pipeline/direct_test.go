@@ -208,7 +208,7 @@ func TestDirectUploadsCountForTheLimitOfRepeats(t *testing.T) {
 	}
 }
 
-// The short core would replace the truncated one, which has the stacks.
+// The pipe has less than minPart.
 func TestShortPipeIsNotStored(t *testing.T) {
 	for name, outcome := range map[string]spool.Outcome{"truncated": cut, "without space": lost} {
 		t.Run(name, func(t *testing.T) {
@@ -246,7 +246,7 @@ func TestStoreThatHangsGetsTimeOnlyAfterTheLastByte(t *testing.T) {
 		r, w, err := os.Pipe()
 		must(t, err)
 		defer r.Close()
-		core := &pipedCore{pipe: r, size: size}
+		core := &pipedCore{pipe: r, size: size, progress: func() {}}
 		_, err = w.Write(make([]byte, written))
 		must(t, err)
 		_, err = io.ReadFull(core, make([]byte, size/2))

@@ -59,7 +59,8 @@ var (
 		"Truncated dumps, by namespace and reason: killed (the crashed process was killed during the capture), "+
 			"interrupted (the kernel ended the dump although the process was not killed), "+
 			"abandoned (the program that captured the dump was killed), deadline (the capture exceeded its time limit), "+
-			"stalled (the kernel stopped sending data), too-large, no-space, read-error, write-error, other.",
+			"stalled (the kernel stopped sending data), slow-upload (a direct upload was too slow), "+
+			"too-large, no-space, read-error, write-error, other.",
 		metrics.Label("namespace", sharedNamespaces...), metrics.Label("reason", truncatedReasons...))
 	suppressedTotal = metrics.Counters("suppressed_total",
 		"Crashes whose dump was not kept, by namespace and reason: opted-out, ulimit (the process disabled its core dumps, or ran under ulimit -c 0), "+
@@ -125,7 +126,7 @@ const otherReason = "other"
 var (
 	truncatedReasons = []spool.Reason{
 		spool.ReasonKilled, spool.ReasonTooLarge, spool.ReasonDeadline, spool.ReasonStalled, spool.ReasonNoSpace, spool.ReasonAbandoned,
-		spool.ReasonInterrupted, spool.ReasonReadError, spool.ReasonWriteError, otherReason,
+		spool.ReasonInterrupted, spool.ReasonReadError, spool.ReasonWriteError, spool.ReasonSlowUpload, otherReason,
 	}
 	suppressedReasons = []spool.Reason{
 		spool.ReasonOptedOut, spool.ReasonUlimit, spool.ReasonRateLimit, spool.ReasonRepeated, spool.ReasonConcurrency,

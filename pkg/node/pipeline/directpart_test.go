@@ -1,0 +1,135 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package pipeline
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/storagetest"
+)
+
+// lowerMinPart lets half of wholeCore suffice until the end of the test, and returns that half.
+func lowerMinPart(t *testing.T) []byte {
+	before := minPart
+	t.Cleanup(func() { minPart = before })
+	minPart = int64(len(wholeCore) / 2)
+	return wholeCore[:minPart]
+}
+
+func TestBeginningOfADirectUploadIsStoredWithItsReason(t *testing.T) {
+	half := lowerMinPart(t)
+	for ended, want := range map[spool.Reason]spool.Reason{
+		spool.ReasonKilled: spool.ReasonKilled, spool.ReasonSlowUpload: spool.ReasonSlowUpload, "": spool.ReasonAbandoned,
+	} {
+		t.Run(string(want), func(t *testing.T) {
+			n := newDirectNode(t)
+			defer counted(t, "truncated", 1)()
+			defer counted(t, "uploaded", 0)()
+			outcome := lost
+			outcome.DirectEnded = ended
+			n.upload(t, outcome, half)
+			dumps := storagetest.Dumps(t, n.bucket.Bucket)
+			if len(dumps) != 1 {
+				t.Fatalf("%d dumps are stored, want one:\n%s", len(dumps), n.log)
+			}
+			st := dumps[0].Status
+			key := storage.Key{Namespace: "shop", Pod: "checkout", Container: "app", ID: strings.TrimPrefix(dumps[0].Name, "checkout.app.")}
+			if !bytes.Equal(storagetest.Read(t, n.bucket, key.Body(storage.CodecNone)), half) {
+				t.Error("the stored core differs from the bytes of the pipe")
+			}
+			if !st.Truncated || st.TruncatedReason != want.Text() || st.Size != minPart || st.PromisedSize != int64(len(wholeCore)) {
+				t.Errorf("the dump has the status %+v, want half of the core, and the reason %s", st, want)
+			}
+			if cores := n.published(t); len(cores) != 0 || n.ready(t) != 0 {
+				t.Errorf("the scan offers %d cores and leaves %d entries, want none", len(cores), n.ready(t))
+			}
+			if o := n.reports[0].Outcome; o.Truncated != want || o.Suppressed != "" || o.Size != st.Size {
+				t.Errorf("the Event has the outcome %+v, want that of the truncated core", o)
+			}
+			if core := n.store.last.Status.Core; core.State != v1alpha1.CoreStored {
+				t.Errorf("the last record has the core %+v, want a stored one", core)
+			}
+		})
+	}
+}
+
+func TestBeginningReplacesNoOtherCoreAndHasAMinimum(t *testing.T) {
+	half := lowerMinPart(t)
+	n := newDirectNode(t)
+	n.checkUnchanged(t, n.upload(t, cut, half), cut, "")
+	n.checkUnchanged(t, n.upload(t, lost, half[:len(half)-1]), lost, "")
+}
+
+func TestTruncatedDirectUploadIsOneOfTheThreeFailures(t *testing.T) {
+	half := lowerMinPart(t)
+	n := newDirectNode(t)
+	defer counted(t, "refused", 1)()
+	for range 3 {
+		n.upload(t, lost, half)
+	}
+	if o := n.upload(t, lost, wholeCore); o.Stored {
+		t.Errorf("the fourth crash has the outcome %+v, want no attempt", o)
+	}
+}
+
+func TestCrashesHurryOnlyAfterAnUploadHasStalled(t *testing.T) {
+	for name, test := range map[string]struct {
+		// took is the time of an upload that reads no byte, and pause the time after its start.
+		took, pause time.Duration
+		err         error
+		want        bool
+	}{
+		"one request is late":       {6 * time.Second, 7 * time.Second, nil, false},
+		"the store refuses":         {time.Second, 2 * time.Second, storage.ErrUnavailable, false},
+		"it has not stalled yet":    {time.Minute, stallTime - time.Second, errShort, false},
+		"it has stalled, and runs":  {time.Minute, 20 * time.Second, errShort, true},
+		"it has stalled and failed": {30 * time.Second, time.Hour, errShort, true},
+		"an hour after the failure": {30 * time.Second, time.Hour + time.Minute, errShort, false},
+		"it has stalled and worked": {20 * time.Second, 21 * time.Second, nil, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newDirectNode(t)
+			n.stream = func(context.Context) error { time.Sleep(test.took); return test.err } // the clock is fake
+			first := n.hold(t, lost, nil)
+			pipe := n.offer(t, first)
+			time.Sleep(test.pause)
+			next := n.hold(t, lost, nil)
+			if first.second.Hurry || next.second.Hurry != test.want || n.session(next.request.Entry).decision.Hurry != test.want {
+				t.Errorf("%s: the decisions are %+v and then %+v, want Hurry only in the latter: %t", name, first.second, next.second, test.want)
+			}
+			n.finish(t, first, pipe, nil)
+			n.end(t, next.w, next.request, lost)
+		})
+	}
+}
+
+func TestStoredCoreEndsTheHurry(t *testing.T) {
+	n := newDirectNode(t)
+	n.stalls.failed = time.Now()
+	n.upload(t, lost, wholeCore)
+	if n.stalls.hurries() {
+		t.Error("crashes still hurry after a direct upload has worked")
+	}
+}
+
+func TestUploadThatReadsHasNotStalled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s stalls
+		for range 10 {
+			s.advance()
+			time.Sleep(stallTime) // the clock is fake
+		}
+		if s.end(false); s.hurries() {
+			t.Error("crashes hurry after a slow upload, want that only after a stalled one")
+		}
+	})
+}
