@@ -67,6 +67,13 @@ func TestCoreIsWholeWithoutSpace(t *testing.T) {
 			}
 		}
 	})
+	t.Run("a kill during the upload leaves the beginning", func(t *testing.T) {
+		before := f.metrics(t)
+		const sent100MB = `grep -Eqs '^wchar: [0-9]{9}' /dev/null $(pgrep '^corepipe' | sed 's|.*|/proc/&/io|')`
+		d, user := f.killDuringDump(t, pipe, 1024, sent100MB, `kill -KILL "$1"`)
+		f.checkStackOfCutCore(t, user, d)
+		f.awaitCount(t, before, `coredump_nodehandler_direct_uploads_total{result="truncated"}`, 1)
+	})
 	t.Run("gc removes it", func(t *testing.T) {
 		f.prune(t, ns, "maxAge: 1d, keepLast: 0")
 		if left, _ := filepath.Glob(filepath.Join(f.store.Data(), ns, "*/*/*")); len(left) > 0 {
