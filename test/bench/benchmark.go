@@ -38,6 +38,7 @@ var benchmarks = append([]benchmark{
 	uploads, heapDumps, downloads, network, sparseGzip, ordinaryGzip, remoteCores, plantedBugs, watches,
 	holds, debugHolds("pipe"), debugHolds("socket"), untouchedHolds,
 	directHolds, directMemory, fastDisk, slowDisk, reserved, tinyCrashes, stacks, cpuTime, twoCrashes,
+	ordinaryNode, ordinaryJava, ordinaryPool,
 	snapshots, largeSnapshots, idleExits, demo, pythonHeaps, holders, largeHolders, overviews,
 	idleVolumes, completedPods, distantDebuggers,
 	listBenchmark(1_000, "1k", false), listBenchmark(10_000, "10k", false), listBenchmark(100_000, "100k", true),

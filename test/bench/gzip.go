@@ -16,7 +16,7 @@ import (
 )
 
 // sparseGzip and ordinaryGzip compare the CPU time of apiserver for a tar.gz with the time for the
-// SHA-256 of as many bytes, which each such download verifies. The sparse core has five times
+// SHA-256 of as many bytes, which a client needs to verify it. The sparse core has five times
 // --size, and its memory is one hole. The ordinary core has a quarter of --size. The limits are for
 // processors with instructions for that hash; others have lower ratios.
 var (

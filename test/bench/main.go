@@ -14,6 +14,7 @@
 //     possible core_pattern, systemd-coredump and pigz;
 //   - that time without space on the node, with zstd and aws as the core handler;
 //   - that time, and the time until a dump can be downloaded, with a core file on two disks;
+//   - the size of ordinary cores with their data, and the time until they are unpacked with tar;
 //   - the CPU time for a dump with that of zstd;
 //   - the time for which a running process stops for a core dump with that of gcore.
 //
@@ -31,7 +32,7 @@
 // machine and the results as Markdown.
 //
 // A run takes over an hour and needs 20 GiB in TMPDIR. The benchmarks that dump real processes,
-// of up to 8 GiB, need root: hold_, direct_, disk_, reserved_, crash_, snapshot_, cpu_,
+// of up to 8 GiB, need root: hold_, direct_, disk_, reserved_, ordinary_, crash_, snapshot_, cpu_,
 // corepipe_first_byte_ms and rss_nodehandler_two_crashes_mib. So do exits_, python_heap_ and
 // distant_. network_, holders_large, list_100k, groups_1m and demo_cold_cpu_minutes run only on
 // request. A benchmark fails if its median breaks a limit, or if one run breaks a limit of memory.
