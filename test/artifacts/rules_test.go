@@ -211,6 +211,7 @@ func TestEachAlertFiresOnlyForItsProblem(t *testing.T) {
 		test("", map[string]string{`coredump_nodehandler_crashes_total{namespace="shop",workload="daemonset/a"}`: "1+0x11 stale 1+0x9 2+0x1"}),
 		test("", map[string]string{exits: "1+0x11 stale 1+0x9 2+0x1"}),
 		test("", map[string]string{group("first"): "_x2 1+0x9 stale 1+0x11"}),
+		test("CoredumpDumpsLost", map[string]string{`coredump_nodehandler_truncated_total{namespace="new",reason="slow-upload"}`: "_x23 1+0x0"}),
 		// An alert stays while a scrape fails, because it would otherwise be sent twice.
 		test("CoredumpDumpsLost", map[string]string{`coredump_nodehandler_suppressed_total{namespace="new",reason="no-space"}`: "_x23 1 stale"}),
 	}

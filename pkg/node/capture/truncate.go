@@ -13,7 +13,7 @@ import (
 
 // TruncateCore applies Limits.MaxSize and Limits.CutSize to the core of a finished entry, and
 // changes its outcome o. Holes do not count, like unused memory during a capture. Unlike a capture,
-// it keeps the beginning of the core, which often lacks the stacks.
+// it keeps the beginning of the core, which lacks the stacks if it has the kernel's order.
 func TruncateCore(e *spool.Entry, o *spool.Outcome, maxSize, cutSize int64) error {
 	core, err := e.OpenCore()
 	if err != nil {

@@ -242,7 +242,7 @@ func TestFailureOfAnyRequestLeavesTheTruncatedCore(t *testing.T) {
 
 func TestStoreThatHangsGetsTimeOnlyAfterTheLastByte(t *testing.T) {
 	const size = 100
-	for written, wantCanceled := range map[int]bool{size - 1: true, size: false} {
+	for _, written := range []int64{size - 1, size} {
 		r, w, err := os.Pipe()
 		must(t, err)
 		defer r.Close()
@@ -251,12 +251,12 @@ func TestStoreThatHangsGetsTimeOnlyAfterTheLastByte(t *testing.T) {
 		must(t, err)
 		_, err = io.ReadFull(core, make([]byte, size/2))
 		must(t, err)
-		if core.isShort() {
-			t.Error("the pipe counts as short while the capture still writes")
+		if _, closed := core.sent(); closed {
+			t.Error("the pipe counts as closed while the capture still writes")
 		}
 		must(t, w.Close())
-		if got := core.isShort(); got != wantCanceled {
-			t.Errorf("with %d of %d bytes, isShort = %t", written, size, got)
+		if got, closed := core.sent(); got != written || !closed {
+			t.Errorf("sent = %d, %t; want %d of %d bytes", got, closed, written, size)
 		}
 	}
 	n := newDirectNode(t)

@@ -36,6 +36,7 @@ func TestBeginningOfADirectUploadIsStoredWithItsReason(t *testing.T) {
 			defer counted(t, "uploaded", 0)()
 			outcome := lost
 			outcome.DirectEnded = ended
+			outcome.Error = "the details"
 			n.upload(t, outcome, half)
 			dumps := storagetest.Dumps(t, n.bucket.Bucket)
 			if len(dumps) != 1 {
@@ -52,7 +53,7 @@ func TestBeginningOfADirectUploadIsStoredWithItsReason(t *testing.T) {
 			if cores := n.published(t); len(cores) != 0 || n.ready(t) != 0 {
 				t.Errorf("the scan offers %d cores and leaves %d entries, want none", len(cores), n.ready(t))
 			}
-			if o := n.reports[0].Outcome; o.Truncated != want || o.Suppressed != "" || o.Size != st.Size {
+			if o := n.reports[0].Outcome; o.Truncated != want || o.Suppressed != "" || o.Size != st.Size || o.Error != outcome.Error {
 				t.Errorf("the Event has the outcome %+v, want that of the truncated core", o)
 			}
 			if core := n.store.last.Status.Core; core.State != v1alpha1.CoreStored {
@@ -79,6 +80,20 @@ func TestTruncatedDirectUploadIsOneOfTheThreeFailures(t *testing.T) {
 	if o := n.upload(t, lost, wholeCore); o.Stored {
 		t.Errorf("the fourth crash has the outcome %+v, want no attempt", o)
 	}
+}
+
+func TestStoreThatHangsGetsAMinuteForABeginning(t *testing.T) {
+	part := lowerMinPart(t)[:100] // fits into the pipe
+	minPart = int64(len(part))
+	synctest.Test(t, func(t *testing.T) {
+		n := newDirectNode(t)
+		n.stream = func(ctx context.Context) error { <-ctx.Done(); return context.Cause(ctx) }
+		began := time.Now()
+		n.checkUnchanged(t, n.upload(t, lost, part), lost, errShort.Error())
+		if took := time.Since(began); took != partTimeout || !n.stalls.hurries() {
+			t.Errorf("the attempt has kept its turn for %v, want %v and that later crashes hurry", took, partTimeout)
+		}
+	})
 }
 
 func TestCrashesHurryOnlyAfterAnUploadHasStalled(t *testing.T) {

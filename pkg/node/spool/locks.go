@@ -51,3 +51,12 @@ func flock(f *os.File, how int) error {
 		}
 	}
 }
+
+// HasWriter reports whether a Writer still has the entry. It does not block.
+func (e *Entry) HasWriter() bool {
+	if flock(e.dir, unix.LOCK_SH|unix.LOCK_NB) == unix.EWOULDBLOCK {
+		return true
+	}
+	_ = flock(e.dir, unix.LOCK_UN) // cannot fail for an open file
+	return false
+}

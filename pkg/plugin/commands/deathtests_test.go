@@ -65,6 +65,7 @@ func TestDeathTestDoesNotReplaceAMissingCore(t *testing.T) {
 	bug.Spec.PodUID = "uid"
 	name := bug.Name
 	c.InstallOnly("gdb")
+	t.Chdir(c.Dir)
 	c.Expect(4, []string{name + " has no core"}, "download", "runner", "-o", "-")
 	c.Expect(4, []string{name + " has no core"}, "debug", "runner")
 }
