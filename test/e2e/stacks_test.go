@@ -123,6 +123,7 @@ func testStacks(t *testing.T, m mode) {
 		bugs := []string{"load_name", "load_name", "load_name", "load_name", "send_mail", "copy_cart", "drop_cart", "drop_mail", "check_cart", "check_mail"}
 		pod := crashing(ns, "bugs", append([]string{"/bugs"}, bugs...)...)
 		pod.Spec.Containers[0].Image = languagesImage
+		pod.Labels = map[string]string{"dag_id": "shop", "task_id": "bugs"} // without a lasting name, its aborts would count as death tests
 		before := f.metrics(t)
 		created := f.create(t, m, pod)
 		f.awaitCount(t, before, fmt.Sprintf(`coredump_nodehandler_suppressed_total{namespace=%q,reason="repeated"}`, ns), 1)
