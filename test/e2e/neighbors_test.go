@@ -69,10 +69,7 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 		})
 		f.awaitStatus(t, 0, "A file goes to _unknown/ in the store", "subPathExpr")
 	} else {
-		dumps := f.awaitDumps(t, f.cluster.Admin, f.createNeighbor(t, noisy, "noisy-sidecar.yaml"), 11)
-		if !slices.ContainsFunc(dumps, func(d v1alpha1.CoreDump) bool { return d.Spec.ContainerName == "app" }) {
-			t.Error("the sidecar has all 11 cores, want 10, and one of the application")
-		}
+		f.checkNoisySidecar(t, noisy)
 	}
 
 	f.awaitUploads(t)
@@ -83,13 +80,33 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 	f.checkHostRestored(t, "")
 }
 
+// checkNoisySidecar checks that a sidecar's aborts leave a core for the application. In a one-off
+// pod, they look like death tests and get 5 cores. With a lasting name, they get all 10.
+func (f *fixture) checkNoisySidecar(t *testing.T, namespace string) {
+	t.Helper()
+	lasting := readNeighbor(t, namespace, "noisy-sidecar.yaml")
+	lasting.Name = "lasting"
+	lasting.Labels = map[string]string{"dag_id": "shop", "task_id": "noisy"}
+	for pod, ofSidecar := range map[*corev1.Pod]int{f.createNeighbor(t, namespace, "noisy-sidecar.yaml"): 5, f.create(t, mode{}, lasting): 10} {
+		dumps := f.awaitDumps(t, f.cluster.Admin, pod, ofSidecar+1)
+		if !slices.ContainsFunc(dumps, func(d v1alpha1.CoreDump) bool { return d.Spec.ContainerName == "app" }) {
+			t.Errorf("the sidecar of %s has all %d cores, want one of the application", pod.Name, len(dumps))
+		}
+	}
+}
+
 // createNeighbor creates a pod of testdata/neighbors.
 func (f *fixture) createNeighbor(t *testing.T, namespace, name string) *corev1.Pod {
+	t.Helper()
+	return f.create(t, mode{}, readNeighbor(t, namespace, name))
+}
+
+func readNeighbor(t *testing.T, namespace, name string) *corev1.Pod {
 	t.Helper()
 	manifest, err := os.ReadFile(filepath.Join(f.repo, "test/e2e/testdata/neighbors", name))
 	required.NoError(t, err)
 	pod := &corev1.Pod{}
 	required.NoError(t, yaml.UnmarshalStrict(manifest, pod))
 	pod.Namespace = namespace
-	return f.create(t, mode{}, pod)
+	return pod
 }
