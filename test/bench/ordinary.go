@@ -21,15 +21,24 @@ import (
 // size of the core with its pages that have data. They also compare the hold, and the time until a
 // user has unpacked the core, with the kernel's core file and tar.
 var (
-	ordinaryNode = ordinary("node", 1.2, 0.5, `exec node "$0/orders.js"`)
-	ordinaryPool = ordinary("pool", 1.2, 0.5, `gcc -O1 -pthread -o pool "$0/pool.c" && exec ./pool`)
-	ordinaryJava = ordinary("java", 0, 0,
-		`javac -nowarn -d . "$0/Orders.java" && exec java -XX:+UseG1GC -Xmx8g -XX:-UsePerfData -XX:+SuppressFatalErrorMessage Orders`)
+	ordinaryNode = ordinary("node", 1.2, 0.5, script{`exec node "$0/orders.js"`, true})
+	ordinaryPool = ordinary("pool", 1.2, 0.5, script{`gcc -O1 -pthread -o pool "$0/pool.c" && exec ./pool`, true})
+	ordinaryJava = ordinary("java", 0, 0, script{ // as the first process, a JVM dumps no core
+		`javac -d . "$0/Orders.java" && exec java -XX:+UseG1GC -Xmx8g -XX:-UsePerfData -XX:+SuppressFatalErrorMessage Orders`, false})
 )
 
-// ordinary returns the benchmark for a script, which gets testdata/ordinary in $0. mostSize and
-// mostTime are the limits of the ratios, or 0.
-func ordinary(name string, mostSize, mostTime float64, script string) benchmark {
+// script starts a program that prints a line, and crashes at its next input.
+type script struct {
+	// text gets the directory testdata/ordinary in $0.
+	text string
+	// isFirst runs it as the first process of a container. The upload of any other process first
+	// waits two seconds for the log of its parent.
+	isFirst bool
+}
+
+// ordinary returns the benchmark for a script. mostSize and mostTime are the limits of the ratios,
+// or 0.
+func ordinary(name string, mostSize, mostTime float64, s script) benchmark {
 	prefix := "ordinary_" + name
 	return benchmark{
 		runs: 3,
@@ -42,11 +51,11 @@ func ordinary(name string, mostSize, mostTime float64, script string) benchmark 
 			{name: prefix + "_unpacked_vs_tar", Unit: "ratio", Peer: "that file, tar -cz and tar -xz", most: mostTime},
 		},
 		onNode: func(ctx context.Context, n *node) (values, error) {
-			file, err := n.unpackKernelCore(ctx, script)
+			file, err := n.unpackKernelCore(ctx, s)
 			if err != nil {
 				return nil, err
 			}
-			ours, err := n.unpackDump(ctx, script)
+			ours, err := n.unpackDump(ctx, s)
 			return values{
 				prefix + "_mib":             float64(ours.bytes) / (1 << 20),
 				prefix + "_size_vs_data":    float64(ours.bytes) / float64(file.bytes),
@@ -67,17 +76,19 @@ type unpackedCore struct {
 
 // unpackKernelCore lets the kernel write the core of a script to a file, and packs and unpacks it.
 // The bytes of the result are those of the pages with data.
-func (n *node) unpackKernelCore(ctx context.Context, script string) (c unpackedCore, err error) {
-	core := filepath.Join(n.dir, "core.1") // the process is the first one of its PID namespace
-	if err := setPattern(filepath.Join(n.dir, "core.%p")); err != nil {
+func (n *node) unpackKernelCore(ctx context.Context, s script) (c unpackedCore, err error) {
+	if err := setPattern(filepath.Join(n.dir, "core.%P")); err != nil {
 		return c, err
 	}
-	defer os.Remove(core)
-	c.held, err = n.crashScript(ctx, script)
+	d, err := n.crashScript(ctx, s)
 	if err := errors.Join(err, setPattern(n.corepipe)); err != nil {
 		return c, err
 	}
-	_, took, err := n.bench.shell(ctx, "tar -czf core.tar.gz -C "+n.dir+" core.1 && tar -xzf core.tar.gz")
+	c.held = d.held
+	name := fmt.Sprint("core.", d.pid)
+	core := filepath.Join(n.dir, name)
+	defer os.Remove(core)
+	_, took, err := n.bench.shell(ctx, "tar -czf core.tar.gz -C "+n.dir+" "+name+" && tar -xzf core.tar.gz")
 	if err != nil {
 		return c, err
 	}
@@ -87,10 +98,12 @@ func (n *node) unpackKernelCore(ctx context.Context, script string) (c unpackedC
 }
 
 // unpackDump lets the node capture the core of a script, and downloads and unpacks it.
-func (n *node) unpackDump(ctx context.Context, script string) (c unpackedCore, err error) {
-	if c.held, err = n.crashScript(ctx, script); err != nil {
+func (n *node) unpackDump(ctx context.Context, s script) (c unpackedCore, err error) {
+	d, err := n.crashScript(ctx, s)
+	if err != nil {
 		return c, err
 	}
+	c.held = d.held
 	released := time.Now()
 	if err := n.awaitUploads(ctx, 1); err != nil {
 		return c, err
@@ -111,22 +124,23 @@ func (n *node) unpackDump(ctx context.Context, script string) (c unpackedCore, e
 	return c, err
 }
 
-// crashScript runs a script as the first process of a container, whose upload waits for no parent.
-// The script prints a line, and crashes at its next input. crashScript returns the hold.
-func (n *node) crashScript(ctx context.Context, script string) (time.Duration, error) {
-	cmd := exec.CommandContext(ctx, "sh", "-c", "ulimit -c unlimited; "+script, filepath.Join(n.bench.repo, "test/bench/testdata/ordinary"))
+// crashScript runs a script in the container, and lets it crash. The result lacks the CPU time.
+func (n *node) crashScript(ctx context.Context, s script) (dump, error) {
+	cmd := exec.CommandContext(ctx, "sh", "-c", "ulimit -c unlimited; "+s.text, filepath.Join(n.bench.repo, "test/bench/testdata/ordinary"))
 	cmd.Dir = n.dir
 	cmd.SysProcAttr = n.container.Attributes()
-	cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWPID
+	if s.isFirst {
+		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWPID
+	}
 	var messages strings.Builder
 	cmd.Stderr = &messages
 	input, err1 := cmd.StdinPipe()
 	output, err2 := cmd.StdoutPipe()
 	if err := errors.Join(err1, err2); err != nil {
-		return 0, err
+		return dump{}, err
 	}
 	if err := cmd.Start(); err != nil {
-		return 0, err
+		return dump{}, err
 	}
 	_, _ = fmt.Fscanln(output, new(string)) // after an error, the status shows that there is no core
 	start := time.Now()
@@ -134,10 +148,10 @@ func (n *node) crashScript(ctx context.Context, script string) (time.Duration, e
 	_ = cmd.Wait()
 	held := time.Since(start)
 	if !cmd.ProcessState.Sys().(syscall.WaitStatus).CoreDump() {
-		return 0, fmt.Errorf("%s ended without a core dump: %v: %s", script, cmd.ProcessState, &messages)
+		return dump{}, fmt.Errorf("%s ended without a core dump: %v: %s", s.text, cmd.ProcessState, &messages)
 	}
 	progress("held for %.3fs", held.Seconds())
-	return held, nil
+	return dump{pid: cmd.Process.Pid, held: held}, nil
 }
 
 // bytesWithData returns the size of the pages of a file that have other bytes than zeros.
