@@ -103,7 +103,7 @@ func (f *fixture) createNeighbor(t *testing.T, namespace, name string) *corev1.P
 
 func readNeighbor(t *testing.T, namespace, name string) *corev1.Pod {
 	t.Helper()
-	manifest, err := os.ReadFile(filepath.Join(f.repo, "test/e2e/testdata/neighbors", name))
+	manifest, err := os.ReadFile(filepath.Join(shared.repo, "test/e2e/testdata/neighbors", name))
 	required.NoError(t, err)
 	pod := &corev1.Pod{}
 	required.NoError(t, yaml.UnmarshalStrict(manifest, pod))
