@@ -168,23 +168,30 @@ func (n *directNode) checkUnchanged(t *testing.T, got *spool.Outcome, want spool
 	}
 }
 
+// onlyDump returns the stored dump and its core. It fails the test unless there is exactly one.
+func (n *directNode) onlyDump(t *testing.T) (*v1alpha1.CoreDump, []byte) {
+	t.Helper()
+	dumps := storagetest.Dumps(t, n.bucket.Bucket)
+	if len(dumps) != 1 {
+		t.Fatalf("%d dumps are stored, want one:\n%s", len(dumps), n.log)
+	}
+	key := storage.Key{Namespace: "shop", Pod: "checkout", Container: "app", ID: strings.TrimPrefix(dumps[0].Name, "checkout.app.")}
+	return dumps[0], storagetest.Read(t, n.bucket, key.Body(storage.CodecNone))
+}
+
 func TestDirectUploadStoresTheWholeCore(t *testing.T) {
 	for name, outcome := range map[string]spool.Outcome{"truncated": cut, "without space": lost} {
 		t.Run(name, func(t *testing.T) {
 			n := newDirectNode(t)
 			defer counted(t, "uploaded", 1)()
 			n.upload(t, outcome, wholeCore)
-			dumps := storagetest.Dumps(t, n.bucket.Bucket)
-			if len(dumps) != 1 {
-				t.Fatalf("%d dumps are stored, want one:\n%s", len(dumps), n.log)
-			}
-			st := dumps[0].Status
-			key := storage.Key{Namespace: "shop", Pod: "checkout", Container: "app", ID: strings.TrimPrefix(dumps[0].Name, "checkout.app.")}
-			if !bytes.Equal(storagetest.Read(t, n.bucket, key.Body(storage.CodecNone)), wholeCore) || st.Truncated || st.Size != st.PromisedSize {
+			dump, core := n.onlyDump(t)
+			st := dump.Status
+			if !bytes.Equal(core, wholeCore) || st.Truncated || st.Size != st.PromisedSize {
 				t.Errorf("the dump has the status %+v, want the bytes of the pipe and no truncation", st)
 			}
-			if st.Context == nil || dumps[0].Spec.ClusterUID != "cluster-1" || dumps[0].Spec.Process.DumpMilliseconds <= 0 || len(n.stored) != 1 {
-				t.Errorf("the dump is %+v with %d programs, want its context, cluster, hold and program", dumps[0], len(n.stored))
+			if st.Context == nil || dump.Spec.ClusterUID != "cluster-1" || dump.Spec.Process.DumpMilliseconds <= 0 || len(n.stored) != 1 {
+				t.Errorf("the dump is %+v with %d programs, want its context, cluster, hold and program", dump, len(n.stored))
 			}
 			if cores := n.published(t); len(cores) != 0 || n.ready(t) != 0 {
 				t.Errorf("the scan offers %d cores and leaves %d entries, want none", len(cores), n.ready(t))

@@ -6,7 +6,6 @@ package pipeline
 import (
 	"bytes"
 	"context"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/node/spool"
 	"example.io/coredump/pkg/storage"
-	"example.io/coredump/pkg/storage/storagetest"
 )
 
 // lowerMinPart lets half of wholeCore suffice until the end of the test, and returns that half.
@@ -38,13 +36,9 @@ func TestBeginningOfADirectUploadIsStoredWithItsReason(t *testing.T) {
 			outcome.DirectEnded = ended
 			outcome.Error = "the details"
 			n.upload(t, outcome, half)
-			dumps := storagetest.Dumps(t, n.bucket.Bucket)
-			if len(dumps) != 1 {
-				t.Fatalf("%d dumps are stored, want one:\n%s", len(dumps), n.log)
-			}
-			st := dumps[0].Status
-			key := storage.Key{Namespace: "shop", Pod: "checkout", Container: "app", ID: strings.TrimPrefix(dumps[0].Name, "checkout.app.")}
-			if !bytes.Equal(storagetest.Read(t, n.bucket, key.Body(storage.CodecNone)), half) {
+			dump, core := n.onlyDump(t)
+			st := dump.Status
+			if !bytes.Equal(core, half) {
 				t.Error("the stored core differs from the bytes of the pipe")
 			}
 			if !st.Truncated || st.TruncatedReason != want.Text() || st.Size != minPart || st.PromisedSize != int64(len(wholeCore)) {

@@ -4,24 +4,10 @@
 package admission
 
 import (
-	"context"
 	"testing"
-	"time"
 
 	"example.io/coredump/pkg/node/capture"
-	"example.io/coredump/pkg/node/spool"
 )
-
-// restarted returns an Admitter with the counters that another one has saved.
-func restarted(t *testing.T, a *Admitter) *Admitter {
-	file := newSpool(t).State(spool.DumpCounts)
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	a.Persist(ended, file, time.Minute, func(err error) { t.Errorf("persist the counters: %v", err) })
-	next := New(a.config)
-	must(t, next.Load(file))
-	return next
-}
 
 func TestOnlyARecreatedNamespaceBeginsANewHour(t *testing.T) {
 	// Each crash has the UID of its namespace. Three of them reach the limits.
