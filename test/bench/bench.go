@@ -64,7 +64,7 @@ func (b *bench) shell(ctx context.Context, command string, env ...string) (out s
 func (b *bench) shellIn(ctx context.Context, dir, command string, env ...string) (out string, took time.Duration, err error) {
 	cmd := exec.CommandContext(ctx, "bash", "-c", "set -eo pipefail; "+command)
 	cmd.Dir = dir
-	cmd.Env = append(env, "HOME="+b.dir, "PATH="+b.bin+":"+b.assets+":"+os.Getenv("PATH"))
+	cmd.Env = append(env, "HOME="+b.dir, "PATH="+b.bin+":"+b.assets+":"+os.Getenv("PATH"), "GODEBUG="+os.Getenv("GODEBUG"))
 	syscall.Sync()
 	start := time.Now()
 	output, err := cmd.CombinedOutput()

@@ -25,7 +25,8 @@
 // Both sides of a comparison run in turn with the same data on the same machine, so that the ratio
 // depends little on it. The other side is the peer. A limit is the worst result that still passes.
 // A ratio of times with the name A_vs_B says how many times as long A takes as B.
-// All traffic stays on the loopback interface.
+// All traffic stays on the loopback interface. The programs inherit GODEBUG, so cpu.sha=off
+// imitates a processor without instructions for SHA-256.
 //
 // Run it with "make bench", which sets COREDUMP_BIN, COREDUMP_S3SERVER and COREDUMP_CONTROLPLANE
 // (see hack/test-env.sh) and installs Debian packages (see hack/install-deps.sh). It prints the

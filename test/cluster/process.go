@@ -30,7 +30,7 @@ type Process struct {
 	err  error // set before done is closed
 }
 
-// StartProcess starts a program. Its environment contains only env and PATH.
+// StartProcess starts a program. Its environment contains only env, PATH, HOME and GODEBUG.
 func StartProcess(dir, name string, env []string, path string, args ...string) (*Process, error) {
 	p := &Process{Name: name, Log: filepath.Join(dir, name+".log"), done: make(chan struct{})}
 	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -41,7 +41,7 @@ func StartProcess(dir, name string, env []string, path string, args ...string) (
 	p.cmd = exec.Command(path, args...)
 	p.cmd.Stdout = log
 	p.cmd.Stderr = log
-	p.cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir}, env...)
+	p.cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "GODEBUG=" + os.Getenv("GODEBUG")}, env...)
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 
 	started := make(chan error)
