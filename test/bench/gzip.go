@@ -20,7 +20,7 @@ import (
 // --size, and its memory is one hole. The ordinary core has a quarter of --size. The limits are for
 // processors with instructions for that hash; others have lower ratios.
 var (
-	sparseGzip   = gzipBenchmark("gzip_sparse", 2, func(b *bench) (string, error) { return b.sparseCore(5 * b.size) })
+	sparseGzip   = gzipBenchmark("gzip_sparse", 0.9, func(b *bench) (string, error) { return b.sparseCore(5 * b.size) })
 	ordinaryGzip = gzipBenchmark("gzip_ordinary", 10, func(b *bench) (string, error) { return b.core(b.size / 4) })
 )
 

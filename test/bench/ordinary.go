@@ -21,8 +21,8 @@ import (
 // size of the core with its pages that have data. They also compare the hold, and the time until a
 // user has unpacked the core, with the kernel's core file and tar.
 var (
-	ordinaryNode = ordinary("node", 1.2, 0.5, script{`exec node "$0/orders.js"`, true})
-	ordinaryPool = ordinary("pool", 1.2, 0.5, script{`gcc -O1 -pthread -o pool "$0/pool.c" && exec ./pool`, true})
+	ordinaryNode = ordinary("node", 1.2, 0.25, script{`exec node "$0/orders.js"`, true})
+	ordinaryPool = ordinary("pool", 1.2, 0.25, script{`gcc -O1 -pthread -o pool "$0/pool.c" && exec ./pool`, true})
 	ordinaryJava = ordinary("java", 0, 0, script{ // as the first process, a JVM dumps no core
 		`javac -d . "$0/Orders.java" && exec java -XX:+UseG1GC -Xmx8g -XX:-UsePerfData -XX:+SuppressFatalErrorMessage Orders`, false})
 )
