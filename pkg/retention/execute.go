@@ -22,6 +22,8 @@ const batch = 500
 type Result struct {
 	// Removed and Failed count the successful and the failed actions.
 	Removed, Failed map[Rule]Count
+	// RemovedDumps is the number of Removed that are not modules or unfinished uploads.
+	RemovedDumps int
 	// RemovedCrashes and FailedCrashes count crash records. FailedCrashes also counts histories.
 	RemovedCrashes, FailedCrashes Count
 	// RemovedLogs is the number of logs that were removed, with or without their record.
@@ -167,6 +169,9 @@ func (e *executor) abort(ctx context.Context, a Action) error {
 // removed counts and logs a successful action.
 func (e *executor) removed(ctx context.Context, a Action) {
 	add(e.result.Removed, a)
+	if a.RemovesDump() {
+		e.result.RemovedDumps++
+	}
 	k := a.Key()
 	name := k.Dir + k.ID
 	if a.Upload != nil {

@@ -21,6 +21,20 @@ type runningCluster struct {
 	missing map[string]time.Time
 }
 
+// OtherClusters returns the UIDs of the other clusters in which gc has used the bucket within
+// RemovalDelay. p is the configured policy, and inv the result of Scan.
+func (s *State) OtherClusters(ctx context.Context, p Policy, inv *Inventory, now time.Time) ([]string, error) {
+	running, err := s.readClusters(ctx, p, inv, now)
+	return clusterUIDs(running), err
+}
+
+func clusterUIDs(running []runningCluster) (uids []string) {
+	for _, c := range running {
+		uids = append(uids, c.uid)
+	}
+	return uids
+}
+
 // readClusters returns the running clusters except that of s, sorted by UID. A run that does not
 // know its cluster is none of them. p is the configured policy, and inv the result of Scan.
 //

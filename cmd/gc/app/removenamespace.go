@@ -5,12 +5,12 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"example.io/coredump/pkg/retention"
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/words"
 )
 
 const canRemainOfNamespace = `These can remain:
@@ -19,79 +19,94 @@ const canRemainOfNamespace = `These can remain:
 - unidentified dumps below _unknown/, and stacks in the logs of the node handlers
 - old versions of the objects, backups and downloads`
 
-// removeNamespaces removes the values of --remove-namespace; see eachNamespace.
-func (a *App) removeNamespaces(ctx context.Context, opts *options, code *int) error {
-	var p problems
-	holds := opts.holds(&p)
-	if err := errors.Join(p.errors...); err != nil { // the file can have a hold that no run has saved
+// erasure is the operation --remove-namespace.
+type erasure struct {
+	errand
+	ids []retention.NamespaceID
+	// configured contains the holds of --config, which no run may have saved yet.
+	configured map[string]bool
+
+	// erased and dumps count the namespaces and dumps so far.
+	erased, dumps int
+	// others describes the other UIDs of their names.
+	others []string
+}
+
+func newErasure(a *App, opts *options, p *problems) operation {
+	return &erasure{
+		errand: errand{App: a, options: opts},
+		ids:    p.namespaceIDs("remove-namespace", opts.removeNamespace), configured: opts.configuredHolds(p),
+	}
+}
+
+func (e *erasure) perform(ctx context.Context, bucket storage.Bucket) error {
+	err := e.eachName(ctx, bucket, e.ids, func(data *retention.NamedData) error {
+		before := e.erased
+		for _, uid := range data.Named {
+			if err := e.erase(ctx, bucket, data, uid); err != nil {
+				return err
+			}
+		}
+		if e.erased > before || len(data.Named) == 0 {
+			for _, uid := range data.OtherUIDs() {
+				e.others = append(e.others, fmt.Sprintf("%s/%s (dumps: %d)", data.Name, uid, data.Dumps(uid)))
+			}
+		}
+		return nil
+	})
+	if err != nil {
 		return err
 	}
-	removed := false
-	err := a.eachNamespace(ctx, opts, "--remove-namespace", opts.removeNamespace, code, func(ctx context.Context, t *target) error {
-		if err := checkHold(ctx, t.bucket, holds, t.name); err != nil {
-			return err
-		}
-		removed = true
-		pending, err := a.removeData(ctx, t, opts.dryRun)
-		if err != nil {
-			return err
-		}
-		return t.checkRemoved(pending)
-	})
-	if removed {
-		fmt.Fprintln(a.Out, canRemainOfNamespace)
+	if e.erased > 0 {
+		fmt.Fprintln(e.Out, canRemainOfNamespace)
+		e.changes("%s the data of %s, with %s.", e.tense("Would remove", "Removed"), words.Count(e.erased, "namespace"), words.Count(e.dumps, "dump"))
+		e.notifyWatches(ctx, bucket)
 	}
-	return err
-}
-
-// removeData removes and prints the objects of t.uid, and returns the number of pending cores.
-func (a *App) removeData(ctx context.Context, t *target, dryRun bool) (pending int, _ error) {
-	objects := 0
-	for batch, err := range t.data.Batches(ctx, t.uid) {
-		if err != nil {
-			return 0, err
-		}
-		for _, name := range batch.Pending { // printed first, because a repeated run no longer finds the record
-			fmt.Fprintf(a.Out, "The node has not uploaded the core of %s/%s yet, and can still do so.\n", t.name, name)
-		}
-		if err := a.removeBatch(ctx, t, batch, dryRun); err != nil {
-			return 0, err
-		}
-		objects += len(batch.Keys)
-		pending += len(batch.Pending)
+	for _, other := range e.others {
+		fmt.Fprintf(e.Out, "Another namespace with that name keeps its data: %s.\n", other)
 	}
-	fmt.Fprintf(a.Out, "%s the data of %s (objects: %d, dumps: %d).\n", removalVerb(dryRun), t, objects, t.data.Dumps(t.uid))
-	return pending, nil
-}
-
-func (a *App) removeBatch(ctx context.Context, t *target, batch retention.Batch, dryRun bool) error {
-	if !dryRun {
-		if _, err := t.bucket.Delete(ctx, batch.Keys...); err != nil {
-			return err
-		}
-	}
-	for _, key := range batch.Keys {
-		fmt.Fprintln(a.Out, removalVerb(dryRun), key)
+	if len(e.others) > 0 {
+		e.says("Data of %s with the same name stays.", words.Count(len(e.others), "other UID"))
 	}
 	return nil
 }
 
-// checkRemoved returns a valueError if the store has, or can get, other data of the same tenant.
-func (t *target) checkRemoved(pending int) error {
-	var left []string
-	if n := t.data.Dumps(""); n > 0 {
-		left = append(left, fmt.Sprintf("dumps or cores without a UID below %s/ (%d)", t.name, n))
+// erase removes and prints the objects of a UID, unless its name has a hold now.
+func (e *erasure) erase(ctx context.Context, bucket storage.Bucket, data *retention.NamedData, uid string) error {
+	id := retention.NamespaceID{Name: data.Name, UID: uid}
+	saved, err := retention.ReadHolds(ctx, bucket)
+	if err != nil {
+		return err
 	}
-	for _, uid := range t.linked(t.uid) {
-		if t.data.Has(uid) && !slices.Contains(t.named, uid) {
-			left = append(left, fmt.Sprintf("%s/%s, which a restore has linked to it", t.name, uid))
+	if err := checkHold(saved, e.configured, id.Name); err != nil {
+		e.report("%s is not erased, because %v.", id, err)
+		return nil
+	}
+	verb := e.tense("Would remove", "Removed")
+	objects, pending := 0, 0
+	for batch, err := range data.Batches(ctx, uid) {
+		if err != nil {
+			return err
 		}
+		for _, name := range batch.Pending { // printed first, because a repeated run no longer finds the record
+			fmt.Fprintf(e.Out, "The node has not uploaded the core of %s/%s yet, and can still do so.\n", id.Name, name)
+		}
+		if !e.dryRun {
+			if _, err := bucket.Delete(ctx, batch.Keys...); err != nil {
+				return err
+			}
+		}
+		for _, key := range batch.Keys {
+			fmt.Fprintln(e.Out, verb, key)
+		}
+		objects += len(batch.Keys)
+		pending += len(batch.Pending)
 	}
-	if pending > 0 {
-		left = append(left, fmt.Sprintf("cores that wait on nodes (%d)", pending))
-	}
-	if len(left) > 0 {
-		return valueError("data stays that can be the same tenant's: " + strings.Join(left, "; "))
+	fmt.Fprintf(e.Out, "%s the data of %s (objects: %d, dumps: %d).\n", verb, id, objects, data.Dumps(uid))
+	e.erased++
+	e.dumps += data.Dumps(uid)
+	if left := data.Remains(uid, pending); len(left) > 0 {
+		e.report("%s: data stays that can be the same tenant's: %s.", id, strings.Join(left, "; "))
 	}
 	return nil
 }

@@ -1,0 +1,100 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"example.io/coredump/pkg/retention"
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/words"
+)
+
+// restore is the operation --restore-namespace.
+type restore struct {
+	errand
+	ids []retention.NamespaceID
+	// given counts the names that have got data, and second those of them that have a first heir.
+	given, second int
+}
+
+func newRestore(a *App, opts *options, p *problems) operation {
+	return &restore{errand: errand{App: a, options: opts}, ids: p.namespaceIDs("restore-namespace", opts.restoreNamespace)}
+}
+
+func (r *restore) perform(ctx context.Context, bucket storage.Bucket) error {
+	cluster, err := r.describeCluster(ctx, r.options)
+	if err != nil {
+		return err
+	}
+	return r.restoreAll(ctx, bucket, cluster)
+}
+
+// restoreAll plans the restores of r.ids, checks the code, and then executes them.
+func (r *restore) restoreAll(ctx context.Context, bucket storage.Bucket, cluster *retention.Cluster) error {
+	var plan []retention.Restore
+	err := r.eachName(ctx, bucket, r.ids, func(data *retention.NamedData) error {
+		for _, uid := range data.Named {
+			plan = append(plan, data.Restore(uid, cluster))
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	code, err := r.confirmation(r.options).CheckRestores(cluster, plan)
+	if err != nil {
+		return err
+	}
+	if r.dryRun {
+		r.result.Confirm = code
+	}
+	for _, each := range plan {
+		if err := r.restore(ctx, bucket, each); err != nil {
+			return err
+		}
+	}
+	if r.second > 0 {
+		r.says("Another cluster has already restored %s.", words.Count(r.second, "name"))
+	}
+	if r.given > 0 {
+		r.changes("%s the data of %s to %s present users.", r.tense("Would give", "Gave"), words.Count(r.given, "name"), itsOrTheir(r.given))
+		r.notifyWatches(ctx, bucket)
+	}
+	return nil
+}
+
+// restore executes and prints one restore, or says why not.
+func (r *restore) restore(ctx context.Context, bucket storage.Bucket, each retention.Restore) error {
+	switch {
+	case each.Refusal != nil:
+		r.report("%s is not restored, because %v.", each.Earlier(), each.Refusal)
+		return nil
+	case !each.GivesData():
+		r.says("%s is the namespace that has the name now.", each.Earlier())
+		return nil
+	case len(each.FirstHeirs) > 0:
+		first := each.FirstHeirs[0]
+		text := fmt.Sprintf("The data of %s was given to %s/%s in the cluster %s.", each.Earlier(), first.Namespace, first.HeirUID, first.ClusterUID)
+		if r.confirm != "" {
+			fmt.Fprintln(r.Out, text)
+		} else if r.report("%s If the name has the same owner here, restore that UID, or pass the code of a dry run to %s.",
+			text, label("restore-namespace")); !r.dryRun {
+			return nil
+		}
+		r.second++
+	}
+	if !r.dryRun {
+		if err := each.Execute(ctx, bucket); errors.Is(err, retention.ErrHistoryNotInherited) {
+			r.report("%s is restored, but %v.", each.Earlier(), err)
+		} else if err != nil {
+			return err
+		}
+	}
+	r.given++
+	fmt.Fprintf(r.Out, "%s the data of %s to %s (dumps: %d).\n", r.tense("Would give", "Gave"), each.Earlier(), each.Heir(), each.Dumps)
+	return nil
+}

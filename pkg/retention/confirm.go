@@ -1,0 +1,53 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"time"
+)
+
+// CodeLength is the number of hexadecimal digits in the code of a Confirmation.
+const CodeLength = 16
+
+// ErrWrongCode means that a code does not confirm what the run would do.
+var ErrWrongCode = errors.New("the code has expired, or is from a dry run that has shown other limits, holds or heirs")
+
+// Confirmation ties a run to what its dry run has shown. The code is a checksum of the store, the
+// cluster, the operation, the date, and the limits or heirs. It is not a secret, and no run stores
+// it. It is valid on the day of the dry run and on the next one, in UTC.
+type Confirmation struct {
+	// Store is the URL of the store.
+	Store string
+	Now   time.Time
+	// Code is the code that the administrator has passed, if any.
+	Code string
+}
+
+// subject is what a code confirms. It must not depend on dumps or records, which change all the
+// time.
+type subject struct {
+	Operation, ClusterUID string
+	Content               any
+}
+
+// check returns today's code for a subject. It returns ErrWrongCode if c has a code that is neither
+// today's nor yesterday's.
+func (c Confirmation) check(s subject) (code string, _ error) {
+	today := c.Now.UTC()
+	code = c.codeOf(today, s)
+	if c.Code != "" && c.Code != code && c.Code != c.codeOf(today.AddDate(0, 0, -1), s) {
+		return "", ErrWrongCode
+	}
+	return code, nil
+}
+
+func (c Confirmation) codeOf(day time.Time, s subject) string {
+	data, _ := json.Marshal([]any{c.Store, day.Format(time.DateOnly), s}) // it sorts maps, and these types cannot fail
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])[:CodeLength]
+}

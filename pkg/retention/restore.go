@@ -1,0 +1,105 @@
+// Copyright The coredump authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/storage/history"
+)
+
+// ErrHistoryNotInherited means that a restore has given the data, but not the earlier history.
+var ErrHistoryNotInherited = errors.New("its groups do not count the earlier crashes")
+
+// Restore gives the data of an earlier namespace to the one that has its name now, its heir. A UID
+// gets only one heir without a Confirmation, so a Job that runs again gives nothing to a later
+// owner of the name.
+type Restore struct {
+	storage.Grant
+	// Dumps is the number of dumps with the earlier UID.
+	Dumps int
+	// Refusal is not nil if the restore can give the data to another tenant. It says what to do.
+	Refusal error
+	// FirstHeirs contains the grants of the data in other clusters, if this one would be a second
+	// heir. The restore then needs a Confirmation.
+	FirstHeirs []storage.Grant
+
+	// inherited contains the UIDs that the earlier namespace has inherited.
+	inherited storage.UIDs
+}
+
+// Earlier returns the namespace whose data the restore gives away.
+func (r Restore) Earlier() NamespaceID { return NamespaceID{r.Namespace, r.EarlierUID} }
+
+// Heir returns the namespace that gets the data.
+func (r Restore) Heir() NamespaceID { return NamespaceID{r.Namespace, r.HeirUID} }
+
+// GivesData reports whether the restore is neither refused nor needless.
+func (r Restore) GivesData() bool { return r.Refusal == nil && r.HeirUID != r.EarlierUID }
+
+// Restore plans the restore of one of the Named UIDs in a cluster.
+func (n *NamedData) Restore(uid string, c *Cluster) Restore {
+	r := Restore{
+		Grant:     storage.Grant{Namespace: n.Name, EarlierUID: uid, HeirUID: c.Namespaces[n.Name].UID, ClusterUID: c.UID},
+		Dumps:     n.Dumps(uid),
+		inherited: n.grants.Inherited(n.Name, uid),
+	}
+	earlier := n.grants.Of(n.Name, uid)
+	here := slices.IndexFunc(earlier, func(g storage.Grant) bool { return g.ClusterUID == c.UID })
+	switch {
+	case r.HeirUID == "":
+		r.Refusal = errors.New("the namespace does not exist; create it first")
+	case len(n.Named) > 1:
+		r.Refusal = errors.New("several UIDs of this name have data, and they can be different tenants; restore one at a time")
+	case r.HeirUID == uid || n.grants.Inherited(n.Name, r.HeirUID).Contains(uid):
+	case here >= 0:
+		r.Refusal = fmt.Errorf("its data was given to %s/%s in this cluster; if the name still has the same owner, restore that UID",
+			n.Name, earlier[here].HeirUID)
+	default:
+		r.FirstHeirs = earlier
+	}
+	return r
+}
+
+// CheckRestores returns the code that confirms the restores, or "" if none gives data. It returns
+// ErrWrongCode if c has a code for other restores.
+func (c Confirmation) CheckRestores(cluster *Cluster, restores []Restore) (code string, err error) {
+	var grants []storage.Grant
+	for _, r := range restores {
+		if r.GivesData() {
+			grants = append(append(grants, r.Grant), r.FirstHeirs...)
+		}
+	}
+	for i := range grants {
+		grants[i].Saved = time.Time{} // a repeat writes them again
+	}
+	if code, err = c.check(subject{"restore", cluster.UID, grants}); len(grants) == 0 {
+		return "", err
+	}
+	return code, err
+}
+
+// Execute saves the grant, and one for each UID that the earlier namespace has inherited. It then
+// adds the history. The first grant comes first, so that an interrupted restore cannot get a second
+// heir. A repeat finishes it.
+func (r Restore) Execute(ctx context.Context, b storage.Bucket) error {
+	for _, uid := range slices.AppendSeq([]string{r.EarlierUID}, r.inherited.All()) {
+		each := r.Grant
+		if each.EarlierUID = uid; uid != r.HeirUID {
+			if err := each.Save(ctx, b); err != nil {
+				return err
+			}
+		}
+	}
+	err := history.Inherit(ctx, b, r.Grant)
+	if errors.Is(err, storage.ErrCorrupt) || errors.Is(err, storage.ErrTooManyCrashes) || errors.Is(err, storage.ErrInvalid) {
+		return fmt.Errorf("%w: %w", ErrHistoryNotInherited, err)
+	}
+	return err
+}
