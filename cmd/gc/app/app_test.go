@@ -170,7 +170,7 @@ func TestCrashRecordsAreReportedSeparately(t *testing.T) {
 	if e.files()[old.Record()] == "" {
 		t.Error("without a maximum age, the record was removed")
 	}
-	e.want(e.run("--force", "--metrics-textfile="+textfile), exitDone, "pod")
+	e.want(e.run(confirm, "--metrics-textfile="+textfile), exitDone, "pod")
 	files := e.files()
 	if files[old.Record()] != "" || files[young.Record()] == "" {
 		t.Errorf("left %q, want %s and not %s", slices.Sorted(maps.Keys(files)), young.Record(), old.Record())

@@ -42,18 +42,18 @@ func (s *story) builds(n, size int, oldest float64) {
 }
 
 func TestDebugFilesHaveTheirOwnTenth(t *testing.T) {
-	const force, small = "--force", "--force --max-bytes-per-namespace=2Mi"
+	const small = confirm + " --max-bytes-per-namespace=2Mi"
 	old := func(s *story, n, size int) { s.series("old", n, size, 690, 200, teams) }
 	runStories(t, []storyTest{
-		{name: "20 builds of a week", flags: force, kept: kept{"old": 28, "core": 20, "program": 20, "newest": 1}, steps: func(s *story) {
+		{name: "20 builds of a week", flags: confirm, kept: kept{"old": 28, "core": 20, "program": 20, "newest": 1}, steps: func(s *story) {
 			old(s, 28, 200)
 			s.builds(20, 800, 160)
 		}},
-		{name: "4 builds above the tenth", flags: force, kept: kept{"old": 50, "core": 4, "program": 4}, steps: func(s *story) {
+		{name: "4 builds above the tenth", flags: confirm, kept: kept{"old": 50, "core": 4, "program": 4}, steps: func(s *story) {
 			old(s, 50, 200)
 			s.builds(4, 2048, 100)
 		}},
-		{name: "the program of another team", flags: force, kept: kept{"bank-program": 1, "bank-core": 1, "newest": 1}, steps: func(s *story) {
+		{name: "the program of another team", flags: confirm, kept: kept{"bank-program": 1, "bank-core": 1, "newest": 1}, steps: func(s *story) {
 			s.module("bank-program", "bank", 300, 160)
 			s.one("bank-core", 100, 10, "bank/ledger-0/app")
 			s.series("week", 28, 530, 150, 20, teams)
@@ -66,17 +66,17 @@ func TestDebugFilesHaveTheirOwnTenth(t *testing.T) {
 			s.one("core", 800, 1, database)
 			s.module("program", "shop", 1600, .9)
 		}},
-		{name: "a loop of large cores", flags: force, kept: kept{"old": 14, "program": 1, "debug": 1}, steps: func(s *story) {
+		{name: "a loop of large cores", flags: confirm, kept: kept{"old": 14, "program": 1, "debug": 1}, steps: func(s *story) {
 			old(s, 14, 100)
 			s.series("loop", 24, 800, 8, .1, database, inGroup(1))
 			s.module("program", "shop", 40, 7.99)
 			s.module("debug", "shop", 800, 7.98)
 		}},
-		{name: "all stay below the limit", flags: force, kept: kept{"old": 14, "debug": 3, "newest": 1}, steps: func(s *story) {
+		{name: "all stay below the limit", flags: confirm, kept: kept{"old": 14, "debug": 3, "newest": 1}, steps: func(s *story) {
 			old(s, 14, 100)
 			s.builds(4, 2048, 100)
 		}},
-		{name: "a full store keeps that of a recent core", flags: force, kept: kept{"debug": 1, "program": 1, "core": 1}, steps: func(s *story) {
+		{name: "a full store keeps that of a recent core", flags: confirm, kept: kept{"debug": 1, "program": 1, "core": 1}, steps: func(s *story) {
 			s.series("week", 30, 530, 100, 2, teams)
 			s.module("debug", "shop", 800, 120)
 			s.module("program", "shop", 40, 120.1)
@@ -96,7 +96,7 @@ func TestHoldRestoreLoopAndDebugFilesShareAFullStore(t *testing.T) {
 	s := &story{environment: l.create("shop/shop").environment, bodies: map[string][]string{}}
 	s.series("loop", 18, 800, 8, .1, database, inGroup(1))
 	s.builds(6, 1000, 100)
-	l.gc(0, "forensics: {hold: true}", "--max-bytes=15Mi", "--force").kept("bank/1", "forensics/3").counts("bank/2", 3).hidden()
+	l.gc(0, "forensics: {hold: true}", "--max-bytes=15Mi", confirm).kept("bank/1", "forensics/3").counts("bank/2", 3).hidden()
 
 	files, total := l.files(), 0
 	for key, content := range files {

@@ -7,6 +7,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -26,6 +28,8 @@ import (
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/drivers"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/pkg/util/gcresult"
+	"example.io/coredump/test/required"
 )
 
 // environment contains a store and a cluster for gc.
@@ -46,6 +50,8 @@ type environment struct {
 	clusterName string
 	// out and log are the output and the log of the last run.
 	out, log string
+	// result is the result of the last run.
+	result gcresult.Result
 }
 
 func newEnvironment(t *testing.T, namespaces ...string) *environment {
@@ -59,10 +65,20 @@ func newEnvironment(t *testing.T, namespaces ...string) *environment {
 // store selects the store of the environment.
 const store = "--store=file:///tmp"
 
+// confirm is a flag for run. It stands for the code of a dry run, if that prints one.
+const confirm = "--confirm=CODE"
+
 // run runs gc with the store and the given flags, and returns its exit code.
 func (e *environment) run(args ...string) int {
 	e.t.Helper()
-	return e.runContext(e.t.Context(), append([]string{store}, args...)...)
+	args = append([]string{store}, args...)
+	if i := slices.Index(args, confirm); i >= 0 {
+		args = slices.Delete(args, i, i+1)
+		if e.runContext(e.t.Context(), append(args, "--dry-run")...); e.result.Confirm != "" {
+			args = append(args, "--confirm="+e.result.Confirm)
+		}
+	}
+	return e.runContext(e.t.Context(), args...)
 }
 
 // runContext runs gc with the given flags.
@@ -89,11 +105,17 @@ func (e *environment) runContext(ctx context.Context, args ...string) int {
 		},
 		Client: func(string) (kubernetes.Interface, error) { return e.client, nil },
 		Now:    func() time.Time { return e.now },
+
+		TerminationLog: filepath.Join(e.t.TempDir(), "termination-log"),
 	}
+	required.NoError(e.t, os.WriteFile(a.TerminationLog, nil, 0o600))
 	ctx = klog.NewContext(ctx, textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&lockedWriter{to: &log}))))
 	code := a.Run(ctx, args)
 	e.out = out.String()
 	e.log = log.String()
+	message, err := os.ReadFile(a.TerminationLog)
+	required.NoError(e.t, err)
+	e.result, _ = gcresult.Decode(string(message)) // empty if the flags cannot be parsed
 	return code
 }
 

@@ -60,8 +60,8 @@ func TestHoldKeepsEverything(t *testing.T) {
 			storagetest.PutExit(l.t, &l.objects, k, c, "password")
 			refuses := func(entries string) {
 				l.unchanged(func() {
-					l.gc(2, entries, "--force", "--remove-crash=shop/"+c.Name).prints("shop has a hold")
-					l.gc(1, entries, "--force", "--remove-namespace=shop/1").prints("shop has a hold")
+					l.gc(2, entries, "--remove-crash=shop/"+c.Name).prints("shop has a hold")
+					l.gc(1, entries, "--remove-namespace=shop/1").prints("shop has a hold")
 				})
 			}
 			refuses(held) // not saved yet
@@ -72,61 +72,69 @@ func TestHoldKeepsEverything(t *testing.T) {
 	})
 }
 
+func (l *life) release(want int, names string, flags ...string) *life {
+	l.t.Helper()
+	return l.gc(want, "", append(flags, "--release="+names)...)
+}
+
 func TestHoldOutlivesItsEntry(t *testing.T) {
-	const applies = `A saved hold still applies`
 	runLives(t, map[string]func(*life){
 		"the entry is lost": func(l *life) {
-			l.heldShop().days(8, 1, "").kept("shop/1").logs(applies, `namespaces=["shop"]`, `hold="shop"`, "!lowered").gc(0, held)
+			l.heldShop().days(8, 0, "").kept("shop/1").logs(`hold="shop"`, "!lowered").gc(0, held)
 		},
 		"the state is lost too": func(l *life) {
 			_, err := l.heldShop().objects.Delete(l.t.Context(), retention.StateKey(blue))
 			required.NoError(l.t, err)
-			l.days(8, 1, "").kept("shop/1")
+			l.days(8, 0, "").kept("shop/1")
 		},
-		"a new cluster": func(l *life) { l.heldShop().in(green).days(8, 1, "").gc(1, "", "--force").kept("shop/1").logs(applies) },
+		"a new cluster": func(l *life) { l.heldShop().in(green).days(8, 0, "").gc(0, "", confirm, "--max-age=1d").kept("shop/1") },
 		"a run by hand": func(l *life) {
-			l.heldShop().in(unknown).gc(1, "", "--force", "--gone-namespace-grace=0").kept("shop/1")
+			l.heldShop().in(unknown).gc(0, "", confirm, "--max-age=1d", "--gone-namespace-grace=0").kept("shop/1")
 		},
-		"--force alone":     func(l *life) { l.heldShop().gc(1, "", "--force").kept("shop/1") },
-		"hold: false alone": func(l *life) { l.heldShop().days(8, 1, unheld, "--max-delete-percent=100").kept("shop/1") },
-		"a dry run": func(l *life) {
-			l.heldShop().unchanged(func() {
-				l.gc(1, unheld, "--force", "--dry-run").prints("Namespace shop: 2 to remove").logs(applies, ` holds="shop"`)
-				l.gc(1, "", "--dry-run").prints("Would keep 1 dumps")
-			})
+		"hold: false": func(l *life) {
+			l.heldShop().gc(0, unheld, confirm, "--max-age=1d").days(8, 0, unheld, "--max-delete-percent=100").kept("shop/1").logs(` holds="shop"`)
 		},
-		"another running cluster": func(l *life) { l.heldShop().in(green).gc(1, unheld, "--force").kept("shop/1").logs(applies) },
+		"a dry run of a prune": func(l *life) {
+			l.heldShop().unchanged(func() { l.gc(0, unheld, "--dry-run").prints("Would keep 1 dumps").logs(` holds="shop"`) })
+		},
+		"a dry run of a release": func(l *life) {
+			l.heldShop().unchanged(func() { l.release(0, "shop", "--dry-run") }).days(2, 0, "").kept("shop/1")
+		},
+		"a release in another cluster": func(l *life) {
+			l.heldShop().in(green).release(1, "shop").prints("stays held by the cluster blue").days(2, 0, "").kept("shop/1")
+		},
+		"a release by hand": func(l *life) { l.heldShop().in(unknown).release(1, "shop").in(blue).days(2, 0, "").kept("shop/1") },
 		"a run that cannot read its state": func(l *life) {
 			l.heldShop().failing(fails(storage.ErrUnavailable, storagetest.OpOpen))
 			l.gc(3, held).logs(`hold="shop"`, ` holds="shop"`)
 		},
 		"a store that does not delete the hold": func(l *life) {
 			l.heldShop().failing(failsFor(storagetest.OpDelete, "_gc/holds/shop/blue.json", storage.ErrDenied))
-			l.gc(1, unheld, "--force").kept("shop/1").logs("Failed to change a hold")
+			l.release(3, "shop").prints("end the hold of shop").gc(0, "").kept("shop/1")
 		},
 	})
 }
 
-func TestHoldEndsWithForce(t *testing.T) {
+func TestReleaseEndsAHold(t *testing.T) {
 	runLives(t, map[string]func(*life){
 		"in its cluster": func(l *life) {
-			l.heldShop().gc(0, unheld, "--force").logs(` holds=""`, "!hold=").days(2, 0, "").removed("shop/1")
+			l.heldShop().release(0, "shop").kept("shop/1").gc(0, "").logs(` holds=""`, "!hold=").days(2, 0, "").removed("shop/1")
 		},
 		"in another cluster, after its own has stopped": func(l *life) {
-			l.heldShop().in(green).after(3*day).gc(0, unheld, "--force").days(2, 0, "").wantRecords("shop", 0)
+			l.heldShop().in(green).after(3*day).release(0, "shop").days(3, 0, "").wantRecords("shop", 0)
 		},
 		"in two clusters": func(l *life) {
-			l.heldShop().in(green).gc(0, held).gc(1, unheld, "--force").logs(`otherClusters=["blue"]`).gc(1, unheld).kept("shop/1").
-				in(blue).gc(0, unheld, "--force").in(green).gc(0, unheld).in(blue).gc(0, "")
+			l.heldShop().in(green).gc(0, held).release(1, "shop").prints("Ended 1 other hold of shop").gc(0, "").kept("shop/1").
+				in(blue).release(0, "shop").in(green).gc(0, "").in(blue).days(2, 0, "").removed("shop/1")
 		},
 		"after the state of a replaced cluster is deleted": func(l *life) {
-			l.heldShop().in(green).gc(1, unheld, "--force").logs("first delete _gc/CLUSTER-UID.json")
+			l.heldShop().in(green).release(1, "shop").prints("delete _gc/blue.json from the store")
 			_, err := l.objects.Delete(l.t.Context(), retention.StateKey(blue))
 			required.NoError(l.t, err)
-			l.gc(0, unheld, "--force").logs(` holds=""`)
+			l.release(0, "shop").gc(0, "").logs(` holds=""`)
 		},
 		"and the seven days begin again": func(l *life) {
-			l.crashed("shop/1").gc(0, "").delete("shop").days(6, 0, "").gc(0, held).after(10*day).gc(0, unheld, "--force").
+			l.crashed("shop/1").gc(0, "").delete("shop").days(6, 0, "").gc(0, held).after(10*day).release(0, "shop").gc(0, "").
 				days(6, 0, "").kept("shop/1").days(2, 0, "").removed("shop/1")
 		},
 	})
@@ -143,11 +151,11 @@ func TestNewHold(t *testing.T) {
 		},
 		"without data":          func(l *life) { l.create("shop/1").gc(0, held).delete("shop").gc(0, held).logs(`hold="shop"`) },
 		"without a namespace":   func(l *life) { l.crashed("shop/1").in(green).gc(0, held).logs(`hold="shop"`) },
-		"of unidentified dumps": func(l *life) { l.gc(0, "_unknown: {hold: true}").gc(1, "").logs(`hold="_unknown"`) },
+		"of unidentified dumps": func(l *life) { l.gc(0, "_unknown: {hold: true}").gc(0, "").logs(`hold="_unknown"`) },
 		"in a dry run":          func(l *life) { l.crashed("shop/1").unchanged(func() { l.gc(0, held, "--dry-run").logs("!hold=") }) },
 		"in a full store": func(l *life) {
 			l.crashed("shop/1").after(400 * day).failing(fails(storage.ErrFull, storagetest.OpPut))
-			l.gc(1, held).kept("shop/1").logs("Failed to change a hold", "!hold=")
+			l.gc(1, held).kept("shop/1").logs("Failed to save a hold", "!hold=")
 		},
 		"as people write it": func(l *life) {
 			for _, value := range []string{"true", "True", "yes", "on"} {

@@ -224,7 +224,7 @@ func TestLoopOfLargeDumpsLosesItsOwnRepeats(t *testing.T) {
 			s.series("loop", 9, 800, 8, .1, database)
 		}},
 		{name: "the newest third stays", kept: kept{"old": 41, "loop": 7}, steps: loop(50, 12, 1000, database)},
-		{name: "two cores of 6 GiB", flags: "--force", kept: kept{"loop": 2}, steps: loop(40, 2, 6000, database)},
+		{name: "two cores of 6 GiB", flags: confirm, kept: kept{"loop": 2}, steps: loop(40, 2, 6000, database)},
 		{name: "8 different bugs", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database, ownGroup)},
 		{name: "8 snapshots", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database, asSnapshot)},
 		{name: "8 collected files", kept: kept{"loop": 8}, steps: loop(40, 8, 1500, database, asFile)},

@@ -80,7 +80,7 @@ func TestUnreadableDescriptionCostsNoOtherCore(t *testing.T) {
 			oldest := e.dump("b/web/main", 20*day, 10)
 			e.wantRemoved(nil, exitDone) // counts the crashes while they can be read
 			e.fault = failsFor(storagetest.OpOpen, oldest.Record(), a.err(t))
-			flags := []string{"--max-per-container=2", "--force"}
+			flags := []string{"--max-per-container=2", "--max-delete-percent=100"}
 			if !continues {
 				e.wantRemoved(flags, exitUnavailable)
 				return

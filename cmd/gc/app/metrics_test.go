@@ -35,7 +35,7 @@ func TestMetricHasTheBytesOfTheLargestNamespaces(t *testing.T) {
 	for _, run := range []struct{ flags, want []string }{
 		{[]string{"--max-age=30d"}, all},
 		{[]string{"--max-age=5d"}, all}, // postponed
-		{[]string{"--max-age=5d", "--force"}, []string{series("_other", 0)}},
+		{[]string{"--max-age=5d", confirm}, []string{series("_other", 0)}},
 	} {
 		e.run(append(run.flags, "--metrics-textfile="+textfile)...)
 		text, err := os.ReadFile(textfile)

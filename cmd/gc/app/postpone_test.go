@@ -47,7 +47,7 @@ func TestRemovalOfWholeBucketIsPostponed(t *testing.T) {
 	e = newEnvironment(t)
 	e.oldDumps(25, 10)
 	e.want(e.run("--max-age=30d"), exitIncomplete, all...)
-	e.want(e.run("--max-age=30d", "--force"), exitDone)
+	e.want(e.run("--max-age=30d", confirm), exitDone)
 }
 
 func TestRemovalOfMostCrashRecordsIsPostponed(t *testing.T) {
@@ -62,9 +62,9 @@ func TestRemovalOfMostCrashRecordsIsPostponed(t *testing.T) {
 	if left() != 26 { // with the state
 		t.Errorf("%d objects are left", left())
 	}
-	e.want(e.run("--max-crash-age=30d", "--force"), exitDone, "pod")
+	e.want(e.run("--max-crash-age=30d", confirm), exitDone, "pod")
 	if left() != 1 {
-		t.Errorf("after --force, %d objects are left", left())
+		t.Errorf("after a confirmation, %d objects are left", left())
 	}
 }
 
@@ -123,11 +123,11 @@ func TestWrongClockDoesNotEndHold(t *testing.T) {
 }
 
 // A full store is a likely time for a new limit with a wrong unit.
-func TestLargeRemovalInAFullStoreNeedsForce(t *testing.T) {
+func TestLargeRemovalInAFullStoreNeedsAConfirmation(t *testing.T) {
 	e := newEnvironment(t)
 	all := e.oldDumps(40, 10)
 	e.fault = fails(storage.ErrFull, storagetest.OpPut)
 	e.want(e.run("--max-age=30d"), exitIncomplete, all...)
-	e.contains(e.log, "use --force")
-	e.want(e.run("--max-age=30d", "--force"), exitIncomplete) // the store is still full
+	e.contains(e.log, "remove them now with kubectl coredump admin prune")
+	e.want(e.run("--max-age=30d", confirm), exitIncomplete) // the store is still full
 }

@@ -28,7 +28,7 @@ func TestRestoreCountsEachCrashOnce(t *testing.T) {
 				gc(0, "").after(70*day).days(3, 0, "").restore(0, "shop/1").counts("shop/2", 4)
 		},
 		"of two earlier UIDs, long ago": func(l *life) {
-			l.crashed("shop/1").gc(0, "").crashed("shop/2").exit("shop/2").gc(0, "").after(70*day).days(2, 0, "shop: {maxAge: 0}", "--force").
+			l.crashed("shop/1").gc(0, "").crashed("shop/2").exit("shop/2").gc(0, "").after(70*day).days(2, 0, "shop: {maxAge: 0}", confirm).
 				create("shop/3").restore(0, "shop/1").restore(0, "shop/2").counts("shop/3", 5)
 		},
 		"if the heir had the same bug first": func(l *life) {
@@ -66,17 +66,17 @@ func TestRestoreGivesNothingToAStranger(t *testing.T) {
 		"in the same cluster": func(l *life) {
 			l.crashed("shop/1").create("shop/2").restore(0, "shop/1").create("shop/3").inherits("shop/3", "").
 				unchanged(func() {
-					l.restore(1, "shop/1").prints("given to shop/2 in this cluster").restore(1, "shop/1", "--force")
+					l.restore(1, "shop/1").prints("given to shop/2 in this cluster").restore(1, "shop/1", confirm)
 				})
 		},
 		"in the next cluster": func(l *life) {
 			l.crashed("shop/1").in(green).create("shop/2").restore(0, "shop/1").in("red").create("shop/3").
 				unchanged(func() { l.restore(1, "shop/1").prints("given to shop/2 in the cluster green") }).
-				restore(0, "shop/1", "--force").inherits("shop/3", "1")
+				restore(0, "shop/1", confirm).inherits("shop/3", "1")
 		},
 		"with two UIDs of one name": func(l *life) {
 			l.crashed("shop/1").crashed("shop/2").crashed("bank/3").in(green).create("shop/4").create("bank/5").
-				restore(1, "shop/1,shop/2,bank/3", "--force").prints("one at a time").inherits("shop/4", "").inherits("bank/5", "3")
+				restore(1, "shop/1,shop/2,bank/3", confirm).prints("one at a time").inherits("shop/4", "").inherits("bank/5", "3")
 		},
 		"if the namespace does not exist": func(l *life) {
 			l.crashed("shop/1").delete("shop").unchanged(func() { l.restore(1, "shop/1").prints("create it first") })

@@ -30,7 +30,7 @@ func TestImplausibleLimitsAreRejected(t *testing.T) {
 		}
 	}
 	for _, size := range []string{"0", "1.5Gi", "1e12"} {
-		e.want(e.run("--max-bytes="+size, "--max-bytes-per-namespace="+size, "--force"), exitDone, "pod")
+		e.want(e.run("--max-bytes="+size, "--max-bytes-per-namespace="+size, confirm), exitDone, "pod")
 	}
 }
 
@@ -38,8 +38,8 @@ func TestMinRetentionIsNotLongerThanMaxAge(t *testing.T) {
 	e := newEnvironment(t)
 	e.dump("a/pod/main", 13*time.Hour, 10)
 	e.want(e.run("--max-age=12h", "--min-retention=24h"), exitDone, "pod")
-	e.want(e.run("--max-age=14h", "--force"), exitDone, "pod")
-	e.want(e.run("--max-age=12h", "--force"), exitDone)
+	e.want(e.run("--max-age=14h", confirm), exitDone, "pod")
+	e.want(e.run("--max-age=12h", confirm), exitDone)
 }
 
 func TestShortMaxAgeOfNamespaceShortensOnlyItsMinRetention(t *testing.T) {
@@ -54,8 +54,8 @@ func TestShortMaxAgeOfNamespaceShortensOnlyItsMinRetention(t *testing.T) {
 	}
 	policy := policyFile(t, "namespaces: {ci: {maxAge: 2h}, web: {maxAge: 10d}}")
 	e.want(e.run("--max-age=30d", "--min-retention=24h", policy), exitDone, "just-uploaded", "of-file", "of-flags", "old", "young")
-	e.want(e.run("--max-age=30d", policy, "--force"), exitDone, "just-uploaded", "of-file", "of-flags", "young")
-	e.want(e.run("--max-age=2h", policy, "--force"), exitDone, "just-uploaded", "of-file", "young")
+	e.want(e.run("--max-age=30d", policy, confirm), exitDone, "just-uploaded", "of-file", "of-flags", "young")
+	e.want(e.run("--max-age=2h", policy, confirm), exitDone, "just-uploaded", "of-file", "young")
 }
 
 func TestAgeRulesAreSkippedIfClocksDiffer(t *testing.T) {

@@ -175,7 +175,7 @@ func TestLoweredLimitWaits(t *testing.T) {
 	runSlips(t, []slipTest{
 		{"a hold is lost", "0111", 25, func(s *slips) {
 			s.usual(60*day).gc(hold).gc("").daily(2, "").
-				logs(`confirm it with --force" namespace="b" limits=["maxAge=30d instead of 0"] until="2026-11-24T04:00:01Z"`)
+				logs(`confirm it with kubectl coredump admin prune (gc --dry-run, and then --confirm)" namespace="b" limits=["maxAge=30d instead of 0"] until="2026-11-24T04:00:01Z"`)
 		}},
 		{"the wait ends after three days", "0110", 0, func(s *slips) {
 			s.usual(60 * day).gc(hold).gc("").after(3*day - 2*time.Second).gc("").gc("").logs("!lowered")
@@ -266,7 +266,7 @@ func TestLoweredMaxCrashAgeWaits(t *testing.T) {
 		e.contains(e.log, `namespace="*" limits=["--max-crash-age=15d5h instead of 1y"]`)
 	}
 	typo(e, exitDone, 0)
-	typo(afterRecords(t), exitDone, 0, "--force")
+	typo(afterRecords(t), exitDone, 0, confirm)
 }
 
 func TestLimitOfATenantThatHasLeftFailsNoRun(t *testing.T) {
@@ -309,17 +309,17 @@ func TestSomeLimitsApplyAtOnce(t *testing.T) {
 	})
 }
 
-func TestForceConfirmsALoweredLimit(t *testing.T) {
+func TestCodeConfirmsALoweredLimit(t *testing.T) {
 	runSlips(t, []slipTest{
-		{"with the change", "000", 0, func(s *slips) { s.usual(60*day).gc(hold).gc("", "--force").gc("") }},
-		{"during the wait", "0100", 0, func(s *slips) { s.usual(60*day).gc(hold).gc("").gc("", "--force").gc("") }},
+		{"with the change", "000", 0, func(s *slips) { s.usual(60*day).gc(hold).gc("", confirm).gc("") }},
+		{"during the wait", "0100", 0, func(s *slips) { s.usual(60*day).gc(hold).gc("").gc("", confirm).gc("") }},
 		{"a full store waits", "011", 25, func(s *slips) {
 			s.usual(60 * day).gc(hold).full().gc("").after(4 * day).gc("").logs("no wait can end")
 		}},
-		{"a full store is confirmed", "000", 0, func(s *slips) { s.usual(60*day).gc(hold).full().gc("", "--force").gc("") }},
+		{"a full store is confirmed", "000", 0, func(s *slips) { s.usual(60*day).gc(hold).full().gc("", confirm).gc("") }},
 		{"a dry run shows the removals and confirms nothing", "0111", 25, func(s *slips) {
 			before := s.usual(60 * day).gc(hold).files()
-			for _, flags := range [][]string{{"--dry-run"}, {"--dry-run", "--force"}} {
+			for _, flags := range [][]string{{"--dry-run"}, {"--dry-run", confirm}} {
 				s.gc("", flags...).logs("maxAge=30d instead of 0").contains(s.out, "Namespace b: 25 to remove")
 			}
 			if !maps.Equal(s.files(), before) {
@@ -338,8 +338,8 @@ func TestLoweredLimitKeepsLogs(t *testing.T) {
 	if s.codes != "01" || s.files()[k.Log()] != "log" {
 		t.Errorf("the exit codes are %s, want 01 and that the log stays\n%s", s.codes, s.log)
 	}
-	if s.gc("maxAge: 1d", "--force"); s.files()[k.Log()] != "" {
-		t.Errorf("the log stays after --force\n%s", s.log)
+	if s.gc("maxAge: 1d", confirm); s.files()[k.Log()] != "" {
+		t.Errorf("the log stays after a confirmation\n%s", s.log)
 	}
 }
 
@@ -382,9 +382,9 @@ func TestRunWithoutAClusterKeepsHeldDumps(t *testing.T) {
 		{"and passes them on if it has replaced the CronJob", "001", 25, func(s *slips) {
 			s.gc("").after(9 * day).in(unknown).usual(60 * day).gc(hold).in(production).gc("")
 		}},
-		{"until --force, as its dry run shows", "0100", 0, func(s *slips) {
+		{"until a confirmation, as its dry run shows", "0100", 0, func(s *slips) {
 			s.usual(60*day).gc(hold).in(unknown).gc("", "--dry-run").contains(s.out, "Namespace b: 25 to remove")
-			s.gc("", "--force").in(production).gc(hold)
+			s.gc("", confirm).in(production).gc(hold)
 		}},
 		{"and succeeds with the same limits", "000", 25, func(s *slips) {
 			s.usual(60 * day).gc(hold).in(unknown).gc(hold).in(production).gc(hold)
@@ -401,10 +401,10 @@ func TestClustersInOnePrefixKeepTheHigherLimits(t *testing.T) {
 	}
 	runSlips(t, []slipTest{
 		{"the age", "0101010101", 25, func(s *slips) {
-			both(s.usual(10*day), 5, "--max-age=3d").logs(`another cluster`, "delete its state from the store, and then use --force",
+			both(s.usual(10*day), 5, "--max-age=3d").logs(`another cluster`, "delete its state from the store, and then run kubectl coredump admin prune",
 				`clusterUID="production" namespace="*" limits=["--max-age=3d instead of 30d"]`, `state="_gc/production.json"`)
 		}},
-		{"even with --force", "0101", 25, func(s *slips) { both(s.usual(10*day), 2, "--max-age=3d", "--force") }},
+		{"even after a confirmation", "0101", 25, func(s *slips) { both(s.usual(10*day), 2, "--max-age=3d", confirm) }},
 		{"even without a wait", "0101", 25, func(s *slips) { both(s.usual(10*day), 2, "--max-age=3d", "--max-delete-percent=100") }},
 		{"a dry run shows that", "01", 25, func(s *slips) {
 			both(s.usual(10*day), 1, "--max-age=3d", "--dry-run").contains(s.out, "Would keep 55 dumps")
@@ -420,18 +420,18 @@ func TestClustersInOnePrefixKeepTheHigherLimits(t *testing.T) {
 			s.crash("b", "1", 10*day)
 			both(s, 1, "--max-crash-age=3d").logs("--max-crash-age=3d instead of 1y", "keptCrashRecords=1")
 		}},
-		{"a hold", "01", 25, func(s *slips) { s.usual(60*day).gc(hold).in(staging).gc("", "--force") }},
+		{"a hold", "01", 25, func(s *slips) { s.usual(60*day).gc(hold).in(staging).gc("", confirm) }},
 		{"a hold that waits in the other cluster", "011", 25, func(s *slips) {
-			s.usual(60*day).gc(hold).gc("").in(staging).gc("", "--force")
+			s.usual(60*day).gc(hold).gc("").in(staging).gc("", confirm)
 		}},
 		{"equal limits prune", "0000", 0, func(s *slips) { both(s.usual(60*day), 2) }},
 		{"a limit that both lower waits only once", "0011111100", 0, func(s *slips) {
 			both(s.usual(60*day).gc(hold).in(staging).gc(hold), 4)
 		}},
 		{"a wrong clock does not stop the other cluster", "011", 25, func(s *slips) {
-			s.store("a", 30, day, 1).loop(25, day).gc("maxPerContainer: 50").in(staging).gc("", "--force")
+			s.store("a", 30, day, 1).loop(25, day).gc("maxPerContainer: 50").in(staging).gc("", confirm)
 			s.storeTime = now.Add(365 * day)
-			s.gc("", "--force")
+			s.gc("", confirm)
 		}},
 		{"a rebuilt cluster with equal limits", "00", 25, func(s *slips) {
 			s.usual(10*day).gc("").store("b", 2, 60*day, 1).in(staging).gc("")
@@ -446,7 +446,7 @@ func TestClustersInOnePrefixKeepTheHigherLimits(t *testing.T) {
 			s.usual(60 * day).gc(hold).in(staging).gc("")
 			_, err := s.objects.Delete(s.t.Context(), "_gc/production.json")
 			required.NoError(s.t, err)
-			s.gc("", "--force").gc("")
+			s.gc("", confirm).gc("")
 		}},
 	})
 }

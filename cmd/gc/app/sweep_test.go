@@ -73,7 +73,10 @@ func (e *environment) runHanging(b hanging, args ...string) (code int) {
 	synctest.Test(e.t, func(t *testing.T) {
 		time.Sleep(time.Until(e.now))
 		ctx := klog.NewContext(t.Context(), textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&lockedWriter{to: &log}))))
-		code = a.run(ctx, opts, opts.policy(&problems{}), b, nil)
+		ctx, cancel := context.WithTimeout(ctx, opts.timeout)
+		defer cancel()
+		r := newRun(a, opts, opts.policy(&problems{}))
+		code = r.finish(ctx, r.perform(ctx, b)).code
 	})
 	e.now = e.now.Add(time.Hour)
 	e.out = out.String()

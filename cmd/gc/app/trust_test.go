@@ -172,7 +172,7 @@ func TestConfirmedLimitsRemoveMostDumpsAtOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			forEachExcess(t, func(e *environment, x excess) {
 				e.runBefore(3, usual(higher(x))...)
-				e.wantRemoved(usual("--force"), exitDone)
+				e.wantRemoved(usual(confirm), exitDone)
 				e.wantRemoved(usual(), exitDone, x.store(e)...)
 			})
 		})
