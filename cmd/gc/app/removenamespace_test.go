@@ -4,6 +4,9 @@
 package app
 
 import (
+	"fmt"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -61,6 +64,44 @@ func TestErasureRemovesExactlyTheNamedUIDs(t *testing.T) {
 			l.core("shop/", "db-0", 1).erase(1, "shop/1").erase(2, "shop/").erase(2, "shop").kept("shop/")
 		},
 	})
+}
+
+func TestErasureNamesTheOtherUIDs(t *testing.T) {
+	const other = "Another namespace with that name keeps its data: pr-7/1 (dumps: 1).\n"
+	l := newLife(t).crashed("pr-7/1").crashed("pr-7/2")
+	l.erase(0, "pr-7/2", "--dry-run").prints(other).erase(0, "pr-7/2").prints(other).kept("pr-7/1").
+		says("Removed the data of 1 namespace, with 1 dump. Data of 1 other UID with the same name stays.").
+		erase(1, "pr-7/2").prints(other).erase(0, "pr-7/1").says("Removed the data of 1 namespace, with 1 dump.")
+}
+
+func TestErasureReadsTheDumpsOfANameOnce(t *testing.T) {
+	l := newLife(t)
+	var tenants []string
+	for i := range 20 {
+		tenants = append(tenants, fmt.Sprintf("%s/%d", []string{"pr-7", "pr-8"}[i%2], i))
+		l.core(tenants[i], "db-0", 1)
+	}
+	var reads atomic.Int32
+	l.fault = func(op storagetest.Op, _ string) error {
+		if op == storagetest.OpOpen {
+			reads.Add(1)
+		}
+		return nil
+	}
+	if l.erase(0, strings.Join(tenants, ",")).removed(tenants...); reads.Load() != 20 {
+		t.Errorf("gc reads %d objects, want each of the 20 descriptions once", reads.Load())
+	}
+}
+
+func TestErasureObeysAHoldThatArrivesMeanwhile(t *testing.T) {
+	l := newLife(t).crashed("shop/1").crashed("shop/2")
+	l.fault = func(op storagetest.Op, _ string) error {
+		if op == storagetest.OpDelete {
+			storagetest.Put(t, &l.objects, "_gc/holds/shop/blue.json", []byte("{}"))
+		}
+		return nil
+	}
+	l.erase(1, "shop/1,shop/2").prints("shop/2 is not erased").kept("shop/2")
 }
 
 func TestErasureFailsIfACoreIsPending(t *testing.T) {
