@@ -14,7 +14,8 @@
 //
 // fetch transfers a dump, and resumes after interruptions. dumpfiles arranges it and its programs
 // on this machine. gdbremote, debuginfod, symbolize and variables serve debuggers. cli and apierror
-// have what all commands share, and clustertest a fake API server for their tests.
+// have what all commands share, and clustertest a fake API server for their tests. installed finds
+// coredump's own objects for status and admin.
 //
 // Where to begin a change:
 //

@@ -128,6 +128,11 @@ func (s *Session) request(namespace, name, subresource string) *rest.Request {
 	return s.Dumps.CoredumpV1alpha1().RESTClient().Get().Namespace(namespace).Resource("coredumps").Name(name).SubResource(subresource)
 }
 
+// GetJSON returns a request for a path of kube-apiserver that the clients have no type for.
+func (s *Session) GetJSON(path ...string) *rest.Request {
+	return s.Core.CoreV1().RESTClient().Get().AbsPath(path...).SetHeader("Accept", "application/json")
+}
+
 // CrashContext returns the files in the crash context of a dump. Its errors are those of the API.
 func (s *Session) CrashContext(ctx context.Context, namespace, name string) ([]contextarchive.File, error) {
 	archive, err := s.request(namespace, name, "dump").Param("format", "context.tar.zst").Stream(ctx)

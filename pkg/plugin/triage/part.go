@@ -90,6 +90,11 @@ func (p Part) Explain(ctx context.Context, s *cluster.Session) {
 	}
 }
 
+// Describe returns a line with the state, and one with the best quote. The second can be empty.
+func (p Part) Describe(now time.Time) []string {
+	return []string{p.Workload + p.InContainer() + ": " + p.Summary(now), cli.Enclose("  ", cmp.Or(p.Quotes...), "")}
+}
+
 // InContainer returns a suffix such as " (sidecar proxy)" if the state and the quotes belong to one
 // of several containers, and otherwise "". A service mesh can add one to each pod.
 func (p Part) InContainer() string { return cli.Enclose(" (", p.w.containerName(), ")") }

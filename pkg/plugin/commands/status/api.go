@@ -19,6 +19,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/installed"
 	"example.io/coredump/pkg/plugin/triage"
 )
 
@@ -30,10 +31,10 @@ func (in *installation) checkAPI(ctx context.Context) (row, error) {
 	// The namespace controller needs only the discovery, which works without the store.
 	group := "/apis/" + v1alpha1.SchemeGroupVersion.String()
 	advice := "Until this is fixed, deleted namespaces stay Terminating. " + see("coredumpapiunavailable")
-	failure, err := try(ctx, getJSON(in.Session, group))
+	failure, err := try(ctx, in.GetJSON(group))
 	if failure == "" && err == nil {
 		advice = see("coredumpstorerequestsfailing")
-		records := getJSON(in.Session, group, "namespaces", in.Namespace, "podcrashes")
+		records := in.GetJSON(group, "namespaces", in.Namespace, "podcrashes")
 		failure, err = try(ctx, records.Param("limit", "1"))
 	}
 	if err != nil {
@@ -50,15 +51,15 @@ func (in *installation) checkAPI(ctx context.Context) (row, error) {
 	default:
 		r.add(broken, "the APIService is available, but requests fail", failure)
 	}
-	for _, d := range ofProgram(in.deployments, apiServer) {
-		p := triage.Assess(d, ofProgram(in.pods, apiServer), in.now)
+	for _, d := range installed.OfProgram(in.deployments, installed.APIServer) {
+		p := triage.Assess(d, installed.OfProgram(in.pods, installed.APIServer), in.now)
 		if p.Status == triage.Running {
 			continue
 		}
 		if failure != "" {
 			p.Explain(ctx, in.Session)
 		}
-		r.note(in.describe(p)...)
+		r.note(p.Describe(in.now)...)
 		if p.Status == triage.Starting && p.ReadyPods == 0 {
 			r.verdict = starting
 		}
@@ -93,13 +94,13 @@ func try(ctx context.Context, request *rest.Request) (failure string, err error)
 
 // checkStore returns a row if the store of quickStart exists, and is not ready.
 func (in *installation) checkStore(ctx context.Context) (rows []row) {
-	for _, s := range ofProgram(in.statefulSets, quickStart) {
+	for _, s := range installed.OfProgram(in.statefulSets, installed.QuickStart) {
 		p := triage.Assess(s, ownedBy(in.pods, s), in.now)
 		if p.Status == triage.Running {
 			continue
 		}
 		p.Explain(ctx, in.Session)
-		r := row{"Store", starting, in.describe(p)}
+		r := row{"Store", starting, p.Describe(in.now)}
 		if p.Status == triage.Starting {
 			r.add(starting, "The nodes and the API need this store. Try again in a minute.")
 		} else {

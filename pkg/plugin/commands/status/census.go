@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/installed"
 	"example.io/coredump/pkg/plugin/triage"
 )
 
@@ -61,7 +62,7 @@ func (f *fault) verdict() verdict {
 
 // takeCensus assesses each node. It sends no request.
 func (in *installation) takeCensus(d *appsv1.DaemonSet) (c census) {
-	pods := groupBy(ofProgram(in.pods, nodeHandler), nodeOf)
+	pods := groupBy(installed.OfProgram(in.pods, installed.NodeHandler), nodeOf)
 	events := groupBy(in.nodeEvents, func(e *corev1.Event) string { return e.InvolvedObject.Name })
 	for _, n := range in.nodes {
 		if !canRunHandler(n) {

@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"example.io/coredump/pkg/plugin/clustertest"
+	"example.io/coredump/pkg/plugin/installed"
 )
 
 const (
@@ -33,7 +34,7 @@ const (
 type fixture struct {
 	*clustertest.Cluster
 	*clustertest.Incident
-	service         *apiService
+	service         *installed.APIService
 	daemonSet       *appsv1.DaemonSet
 	deployment      *appsv1.Deployment
 	cronJob         *batchv1.CronJob
@@ -49,12 +50,12 @@ func ago(d time.Duration) metav1.Time { return metav1.NewTime(clustertest.Now.Ad
 func object(program, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Namespace: system, Name: name, UID: types.UID(name), CreationTimestamp: ago(10 * day),
-		Labels: map[string]string{programLabel: program},
+		Labels: map[string]string{installed.ProgramLabel: program},
 	}
 }
 
 func child(owner metav1.Object, name string) metav1.ObjectMeta {
-	m := object(owner.GetLabels()[programLabel], name)
+	m := object(owner.GetLabels()[installed.ProgramLabel], name)
 	m.OwnerReferences = []metav1.OwnerReference{{Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}}
 	return m
 }
@@ -65,17 +66,17 @@ func add[T any](f *fixture, resource string, o T) T {
 }
 
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{Cluster: clustertest.New(t, Command), service: &apiService{}}
+	f := &fixture{Cluster: clustertest.New(t, Command), service: &installed.APIService{}}
 	f.Incident = f.NewIncident()
 	serveObjects := f.Serve
 	f.Serve = func(w http.ResponseWriter, r *http.Request) bool { return f.serve(w, r) || serveObjects(w, r) }
 	f.service.Spec.Service.Namespace = system
 	f.service.Status.Conditions = []metav1.Condition{{Type: "Available", Status: "True"}}
-	f.daemonSet = add(f, "daemonsets", &appsv1.DaemonSet{ObjectMeta: object(nodeHandler, nodeHandler)})
+	f.daemonSet = add(f, "daemonsets", &appsv1.DaemonSet{ObjectMeta: object(installed.NodeHandler, installed.NodeHandler)})
 	f.setArgs("--capture-exits", "--workers=2", "/var/coredump")
-	f.deployment = add(f, "deployments", &appsv1.Deployment{ObjectMeta: object(apiServer, apiServer)})
+	f.deployment = add(f, "deployments", &appsv1.Deployment{ObjectMeta: object(installed.APIServer, installed.APIServer)})
 	f.server = f.addPod(f.deployment, "server", "node-1")
-	f.cronJob = add(f, "cronjobs", &batchv1.CronJob{ObjectMeta: object(gc, gc)})
+	f.cronJob = add(f, "cronjobs", &batchv1.CronJob{ObjectMeta: object(installed.GC, installed.GC)})
 	f.cronJob.Spec.Schedule = "17 * * * *"
 	f.cronJob.Status.LastSuccessfulTime = new(ago(14 * time.Minute))
 	f.node = f.addNode("node-1")
@@ -90,7 +91,7 @@ func (f *fixture) serve(w http.ResponseWriter, r *http.Request) bool {
 	switch name := path.Base(r.URL.Path); {
 	case f.Denied[name]:
 		clustertest.Refuse(w, apierrors.NewForbidden(corev1.Resource(name), "", errors.New("no")))
-	case name == apiServiceName && f.service != nil:
+	case name == installed.APIServiceName && f.service != nil:
 		clustertest.Reply(w, f.service)
 	case strings.HasPrefix(r.URL.Path, "/apis/coredump") && f.proxyError != "":
 		http.Error(w, f.proxyError, http.StatusServiceUnavailable)
@@ -178,8 +179,17 @@ func (f *fixture) addFailedJob(age time.Duration, lines ...string) {
 	f.exit(p, 1, lines...)
 }
 
+// addResult adds a pod of gc that started some time ago, and has ended with a termination message.
+// Its Job has no owner.
+func (f *fixture) addResult(name string, age time.Duration, message string) *corev1.ContainerStateTerminated {
+	p := add(f, "pods", &corev1.Pod{ObjectMeta: object(installed.GC, name)})
+	end := &corev1.ContainerStateTerminated{StartedAt: ago(age), FinishedAt: ago(age - time.Second), Message: message}
+	p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "proxy"}, {Name: "gc", State: corev1.ContainerState{Terminated: end}}}
+	return end
+}
+
 func (f *fixture) addStore() *appsv1.StatefulSet {
-	return add(f, "statefulsets", &appsv1.StatefulSet{ObjectMeta: object(quickStart, quickStart)})
+	return add(f, "statefulsets", &appsv1.StatefulSet{ObjectMeta: object(installed.QuickStart, installed.QuickStart)})
 }
 
 // warn adds a Warning Event for an object.

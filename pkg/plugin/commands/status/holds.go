@@ -4,64 +4,63 @@
 package status
 
 import (
-	"context"
-	"regexp"
+	"cmp"
+	"slices"
 	"strings"
-	"time"
 
-	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 
-	"example.io/coredump/pkg/plugin/cluster"
-	"example.io/coredump/pkg/plugin/podstate"
+	"example.io/coredump/pkg/plugin/installed"
+	"example.io/coredump/pkg/util/gcresult"
+	"example.io/coredump/pkg/util/words"
 )
 
-// These match fields of the last line in gc's log, as text or as JSON; see logSummary in
-// cmd/gc/app. A run omits the fields that it does not know.
-var (
-	holdsField  = regexp.MustCompile(`[ "]holds(?:=|":)"([a-z0-9_,-]*)"`)
-	hiddenField = regexp.MustCompile(`[ "]namespacesWithHiddenData(?:=|":)(\d+)`)
-)
-
-// retentionNotes returns what the newest finished run of gc knew about holds and hidden data,
-// whatever its exit code. It skips the runs that could not list the store. jobs are sorted, the
-// newest first.
-func (in *installation) retentionNotes(ctx context.Context, jobs []*batchv1.Job, suspended bool) (notes []string) {
-	ctx, cancel := context.WithTimeout(ctx, cluster.DetailTimeout)
-	defer cancel()
-	for _, job := range jobs {
-		summary, err := in.lastLogLine(ctx, job)
-		if err != nil {
-			return []string{"holds are unknown, because the log of job/" + job.Name + " cannot be read: " + err.Error()}
+// retentionNotes returns what the finished runs of gc have reported about holds and hidden data,
+// whatever their exit codes. For each, the run that started last counts, because an earlier one can
+// end later with older knowledge.
+func (in *installation) retentionNotes() (notes []string) {
+	var holds gcresult.Result
+	var hidden *int
+	for _, r := range in.gcResults() {
+		if r.HoldCount != nil {
+			holds = r
 		}
-		holds := holdsField.FindStringSubmatch(summary)
-		if holds == nil {
-			continue
-		}
-		if holds[1] != "" {
-			notes = append(notes, "holds in force: "+strings.ReplaceAll(holds[1], ",", ", "))
-		}
-		if hidden := hiddenField.FindStringSubmatch(summary); hidden != nil && hidden[1] != "0" {
-			notes = append(notes, "namespaces with earlier data that their users cannot see: "+hidden[1], see("dumps-are-missing-after-a-restore"))
-		}
-		return notes
+		hidden = cmp.Or(r.HiddenNamespaces, hidden)
 	}
-	if suspended { // its Jobs expire
-		return []string{"holds are unknown until gc runs again"}
+	switch {
+	case holds.HoldCount == nil:
+		return []string{"holds are unknown, and so is hidden data: no finished pod of gc reports them"}
+	case *holds.HoldCount > len(holds.Holds):
+		notes = append(notes, "holds in force: "+strings.Join(holds.Holds, ", ")+", and "+words.Number(*holds.HoldCount-len(holds.Holds))+" more",
+			"To list them all: "+in.admin("list"))
+	case *holds.HoldCount > 0:
+		notes = append(notes, "holds in force: "+strings.Join(holds.Holds, ", "))
 	}
-	return nil
+	switch {
+	case hidden == nil:
+		notes = append(notes, "hidden data is unknown: no finished pod of gc reports it")
+	case *hidden > 0:
+		notes = append(notes, "namespaces with earlier data that their users cannot see: "+words.Number(*hidden),
+			see("dumps-are-missing-after-a-restore"))
+	}
+	return notes
 }
 
-// lastLogLine returns the last line in the log of a Job, or "" if no container of it has ended.
-func (in *installation) lastLogLine(ctx context.Context, job *batchv1.Job) (string, error) {
-	for _, pod := range ownedBy(in.pods, job) {
-		for _, run := range podstate.RunsOf(pod) {
-			if run.Container != pod.Spec.Containers[0].Name || run.Terminated == nil {
-				continue
-			}
-			log, err := in.RunLog(ctx, &run, time.Time{})
-			text := strings.TrimSpace(string(log))
-			return text[strings.LastIndexByte(text, '\n')+1:], err
+// gcResults returns the results of gc's finished containers, in the order of their start.
+func (in *installation) gcResults() (results []gcresult.Result) {
+	var ends []*corev1.ContainerStateTerminated
+	for _, pod := range installed.OfProgram(in.pods, installed.GC) {
+		if end := installed.GCState(pod).Terminated; end != nil {
+			ends = append(ends, end)
 		}
 	}
-	return "", nil
+	slices.SortFunc(ends, func(a, b *corev1.ContainerStateTerminated) int {
+		return cmp.Or(a.StartedAt.Compare(b.StartedAt.Time), a.FinishedAt.Compare(b.FinishedAt.Time))
+	})
+	for _, end := range ends {
+		if r, err := gcresult.Decode(end.Message); err == nil { // gc 0.13.0 writes no result
+			results = append(results, r)
+		}
+	}
+	return results
 }

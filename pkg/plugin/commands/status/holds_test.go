@@ -9,40 +9,53 @@ import (
 )
 
 func TestHoldsAndHiddenData(t *testing.T) {
-	const summary = `I1121 04:10:00.0 1 summary.go:1] "[coredump] Finished garbage collection" exitCode=0 `
-	succeed := func(f *fixture, name string, age time.Duration, lines ...string) {
-		job := f.addJob(name, age)
-		job.Status.CompletionTime = new(ago(age))
-		f.exit(f.addPod(job, name+"-x", "node-1"), 0, lines...)
-	}
+	const (
+		shop = `{"holdCount":1,"holds":["shop"],"hiddenNamespaces":2}`
+		none = `{"holdCount":0,"hiddenNamespaces":0}`
+	)
 	runCases(t, map[string]func(*fixture){
 		"both fail nothing": func(f *fixture) {
-			succeed(f, "last", time.Hour, summary+`namespacesWithHiddenData=187 holds="bank,shop"`)
-			f.expect(0, "holds in force: bank, shop$", "cannot see: 187$", "#dumps-are-missing-after-a-restore")
+			f.addResult("last", time.Hour, `{"holdCount":2,"holds":["bank","shop"],"hiddenNamespaces":187,"new":1}`)
+			f.expect(0, "holds in force: bank, shop$", "cannot see: 187$", "#dumps-are-missing-after-a-restore", "!unknown")
 		},
-		"JSON": func(f *fixture) {
-			succeed(f, "last", time.Hour, `{"msg":"Finished","namespacesWithHiddenData":2,"holds":"shop"}`)
-			f.expect(0, "holds in force: shop$", "cannot see: 2$")
+		"more holds than names": func(f *fixture) {
+			f.addResult("last", time.Hour, `{"holdCount":12,"holds":["bank","shop"]}`)
+			f.expect(0, "holds in force: bank, shop, and 10 more$", "kubectl coredump admin list$")
 		},
 		"only the newest run counts": func(f *fixture) {
-			succeed(f, "older", 2*time.Hour, summary+`namespacesWithHiddenData=1 holds="shop"`)
-			succeed(f, "last", time.Hour, `earlier line holds="bank"`, summary+`namespacesWithHiddenData=0 holds=""`)
-			f.expect(0, "!holds", "!cannot see")
+			f.addResult("last", time.Hour, none)
+			f.addResult("older", 2*time.Hour, shop)
+			f.expect(0, "!holds", "!cannot see", "!unknown")
+		},
+		"an earlier prune ends after a hold": func(f *fixture) {
+			f.addResult("hold", 30*time.Minute, `{"holdCount":1,"holds":["shop"]}`)
+			f.addResult("prune", time.Hour, `{"holdCount":0,"hiddenNamespaces":3}`).FinishedAt = ago(time.Minute)
+			f.expect(0, "holds in force: shop$", "cannot see: 3$")
 		},
 		"the newest run has failed": func(f *fixture) {
-			succeed(f, "older", time.Hour, summary+`holds="shop"`)
-			f.addFailedJob(5*time.Minute, summary+`holds="bank,shop"`)
-			f.expect(1, "holds in force: bank, shop$")
-		},
-		"no Job is left": func(f *fixture) {
-			f.cronJob.Spec.Suspend = new(true)
-			f.expect(0, "holds are unknown")
+			f.addResult("older", time.Hour, none)
+			f.addResult("last", time.Minute, shop).ExitCode = 1
+			f.expect(0, "holds in force: shop$")
 		},
 		"the newest runs know nothing": func(f *fixture) {
-			succeed(f, "older", time.Hour, summary+`holds="shop"`)
-			f.addFailedJob(5*time.Minute, `"[coredump] Failed to finish garbage collection" err="list: access denied"`)
+			f.addResult("older", time.Hour, shop)
+			f.addResult("denied", 5*time.Minute, `{"message":"list: access denied"}`)
 			f.addPod(f.addJob("running", time.Minute), "running-x", "node-1")
-			f.expect(0, "holds in force: shop$")
+			f.expect(0, "holds in force: shop$", "cannot see: 2$")
+		},
+		"only a hold has run": func(f *fixture) {
+			f.addResult("hold", time.Minute, `{"holdCount":1,"holds":["shop"]}`)
+			f.expect(0, "holds in force: shop$", "hidden data is unknown")
+		},
+		"no pod is left": func(f *fixture) { f.expect(0, "holds are unknown, and so is hidden data") },
+		"gc 0.13.0 has only a log": func(f *fixture) {
+			f.addResult("last", time.Hour, "")
+			f.addFailedJob(time.Hour, `I1121 04:10:00.0 1 summary.go:1] "Finished garbage collection" holds="shop"`)
+			f.expect(0, "holds are unknown", "!in force")
+		},
+		"control characters": func(f *fixture) {
+			f.addResult("last", time.Hour, `{"holdCount":1,"holds":["\u001b[2J\nshop"]}`)
+			f.expect(0, "holds in force: .*shop$")
 		},
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/installed"
 	"example.io/coredump/pkg/plugin/triage"
 	"example.io/coredump/pkg/util/words"
 )
@@ -28,7 +29,7 @@ const (
 
 // checkNodes checks the node handlers of all Ready nodes.
 func (in *installation) checkNodes(ctx context.Context) row {
-	sets := ofProgram(in.daemonSets, nodeHandler)
+	sets := installed.OfProgram(in.daemonSets, installed.NodeHandler)
 	if len(sets) == 0 {
 		return row{"Nodes", broken, []string{"the DaemonSet does not exist. " + in.reinstall()}}
 	}
@@ -70,7 +71,7 @@ func (in *installation) explainMissing(ctx context.Context, r *row, sets []*apps
 		if wanted := d.Status.DesiredNumberScheduled + d.Status.NumberMisscheduled; len(ownedBy(in.pods, d)) < int(wanted) {
 			p := triage.Assess(d, nil, in.now)
 			p.Explain(ctx, in.Session)
-			lacking.add(starting, in.describe(p)...)
+			lacking.add(starting, p.Describe(in.now)...)
 			if p.Status == triage.Failing {
 				lacking.add(problem, see(handlerSection))
 			}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.io/coredump/pkg/plugin/cli"
-	"example.io/coredump/pkg/plugin/triage"
+	"example.io/coredump/pkg/plugin/installed"
 	"example.io/coredump/pkg/util/duration"
 	"example.io/coredump/pkg/util/safetext"
 )
@@ -84,16 +84,16 @@ func printLine(w io.Writer, prefix, line string) {
 	fmt.Fprint(w, cli.Enclose(prefix, safetext.Short(strings.ReplaceAll(line, "\n", " "), maxLine), "\n"))
 }
 
-// describe returns a line with the state of a workload, and one with its best quote.
-func (in *installation) describe(p triage.Part) []string {
-	return []string{p.Workload + p.InContainer() + ": " + p.Summary(in.now), cli.Enclose("  ", cmp.Or(p.Quotes...), "")}
+// admin returns a command of kubectl coredump admin for the same cluster.
+func (in *installation) admin(command string) string {
+	return "kubectl coredump admin " + command + in.App.ClusterFlags()
 }
 
 func (in *installation) ago(t time.Time) string { return duration.Words(in.now.Sub(t)) + " ago" }
 
 // reinstall returns the advice for an object of the installation that does not exist.
 func (in *installation) reinstall() string {
-	if in.apiService != nil && len(ofProgram(in.deployments, apiServer)) == 0 {
+	if in.apiService != nil && len(installed.OfProgram(in.deployments, installed.APIServer)) == 0 {
 		return see("the-namespace-was-deleted") // the APIService blocks the removal of the namespace
 	}
 	return "Repeat the installation."

@@ -15,6 +15,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/plugin/installed"
 )
 
 const (
@@ -33,6 +35,7 @@ func TestInstallation(t *testing.T) {
 	runCases(t, map[string]func(*fixture){
 		"healthy": func(f *fixture) {
 			f.addPod(f.addStore(), "store-0", "node-1")
+			f.addResult("last", time.Hour, `{"holdCount":0,"hiddenNamespaces":0}`)
 			f.expect(0, `\Acoredump in dumps works.
 Nodes  ok     1 of 1 store cores and exits \(mode pipe\)
 API    ok     lists records
@@ -113,7 +116,7 @@ func TestNodes(t *testing.T) {
 		},
 		"a second DaemonSet lacks a pod": func(f *fixture) {
 			f.addNode("node-2")
-			second := add(f, "daemonsets", &appsv1.DaemonSet{ObjectMeta: object(nodeHandler, "second")})
+			second := add(f, "daemonsets", &appsv1.DaemonSet{ObjectMeta: object(installed.NodeHandler, "second")})
 			second.Status.DesiredNumberScheduled = 1
 			f.expect(0, "No node handler yet: node-2")
 			f.warn(second, "exceeded quota")
@@ -275,7 +278,7 @@ func TestGC(t *testing.T) {
 		"has not run yet": func(f *fixture) {
 			f.cronJob.Status.LastSuccessfulTime = nil
 			f.cronJob.CreationTimestamp = ago(6 * time.Hour)
-			f.expect(0, `has not run yet.*\n +To run it now: kubectl create job .* --from=cronjob/coredump-gc -n dumps$`, "!download")
+			f.expect(0, `has not run yet.*\n +To run it now: kubectl coredump admin prune$`, "!download")
 			f.cronJob.CreationTimestamp = ago(6*time.Hour + time.Second)
 			f.expect(1, "^gc     FAILS")
 			f.addJob("manual", time.Hour).Status.CompletionTime = new(ago(5 * time.Minute))
@@ -291,11 +294,11 @@ func TestGC(t *testing.T) {
 		},
 		"lowered limit": func(f *fixture) {
 			f.addFailedJob(5*time.Minute, logOfGC(t, "lowered")...)
-			f.expect(1, "job/first: exit code 1", `confirm it with --force" namespace="b" limits=."maxAge=3d18h instead of 90d"`, "gcfailing")
+			f.expect(1, "job/first: exit code 1", `confirm it with kubectl coredump admin prune .*" namespace="b" limits=."maxAge=3d18h instead of 90d"`, "gcfailing")
 		},
 		"another cluster": func(f *fixture) {
 			f.addFailedJob(5*time.Minute, logOfGC(t, "another-cluster")...)
-			f.expect(1, `delete its state from the store, and then use --force" clusterUID="aaaa.* state="_gc/aaaa`)
+			f.expect(1, `delete its state from the store, and then run kubectl coredump admin prune" clusterUID="aaaa.* state="_gc/aaaa`)
 		},
 		"failure before the last success": func(f *fixture) {
 			f.addFailedJob(time.Hour, "Error: access denied")
@@ -327,7 +330,7 @@ func TestGC(t *testing.T) {
 
 func TestMissingPermissionIsExitCode3(t *testing.T) {
 	const resources = " nodes pods daemonsets deployments statefulsets cronjobs jobs events podcrashes "
-	for denied := range strings.FieldsSeq(apiServiceName + resources + "default " + system) {
+	for denied := range strings.FieldsSeq(installed.APIServiceName + resources + "default " + system) {
 		f := newFixture(t)
 		f.Denied[denied] = true
 		f.expect(3, "is forbidden", "!not installed|works| ok ")

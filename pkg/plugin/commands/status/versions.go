@@ -12,6 +12,7 @@ import (
 
 	"example.io/coredump/pkg/crash/crashversion"
 	"example.io/coredump/pkg/plugin/cli"
+	"example.io/coredump/pkg/plugin/installed"
 	"example.io/coredump/pkg/util/words"
 )
 
@@ -19,22 +20,22 @@ import (
 // template has it, or a pod of the node handler or the API server.
 func (in *installation) describeImages() string {
 	specs := map[string][]corev1.PodSpec{}
-	for _, d := range ofProgram(in.daemonSets, nodeHandler) {
-		specs[nodeHandler] = append(specs[nodeHandler], d.Spec.Template.Spec)
+	for _, d := range installed.OfProgram(in.daemonSets, installed.NodeHandler) {
+		specs[installed.NodeHandler] = append(specs[installed.NodeHandler], d.Spec.Template.Spec)
 	}
-	for _, d := range ofProgram(in.deployments, apiServer) {
-		specs[apiServer] = append(specs[apiServer], d.Spec.Template.Spec)
+	for _, d := range installed.OfProgram(in.deployments, installed.APIServer) {
+		specs[installed.APIServer] = append(specs[installed.APIServer], d.Spec.Template.Spec)
 	}
-	for _, c := range ofProgram(in.cronJobs, gc) {
-		specs[gc] = append(specs[gc], c.Spec.JobTemplate.Spec.Template.Spec)
+	for _, c := range installed.OfProgram(in.cronJobs, installed.GC) {
+		specs[installed.GC] = append(specs[installed.GC], c.Spec.JobTemplate.Spec.Template.Spec)
 	}
 	for _, p := range in.pods {
-		if program := p.Labels[programLabel]; program != gc && p.Status.Phase == corev1.PodRunning {
+		if program := p.Labels[installed.ProgramLabel]; program != installed.GC && p.Status.Phase == corev1.PodRunning {
 			specs[program] = append(specs[program], p.Spec)
 		}
 	}
 	var texts []string
-	for _, program := range []string{nodeHandler, apiServer, gc} {
+	for _, program := range []string{installed.NodeHandler, installed.APIServer, installed.GC} {
 		name := strings.TrimPrefix(program, "coredump-")
 		if tags := tagsOf(name, specs[program]); tags != nil {
 			texts = append(texts, name+" "+strings.Join(words.Some(tags, maxNames), " and "))
@@ -70,10 +71,10 @@ func (in *installation) describeRollouts() string {
 			texts = append(texts, workload+" has "+words.Count(int(all-updated), "old pod"))
 		}
 	}
-	for _, d := range ofProgram(in.daemonSets, nodeHandler) {
+	for _, d := range installed.OfProgram(in.daemonSets, installed.NodeHandler) {
 		add("daemonset/"+d.Name, d.Status.UpdatedNumberScheduled, d.Status.CurrentNumberScheduled)
 	}
-	for _, d := range ofProgram(in.deployments, apiServer) {
+	for _, d := range installed.OfProgram(in.deployments, installed.APIServer) {
 		add("deployment/"+d.Name, d.Status.UpdatedReplicas, d.Status.Replicas)
 	}
 	return cli.Enclose("Unfinished rollout: ", strings.Join(texts, ", and "), "")
