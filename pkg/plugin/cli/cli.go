@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
@@ -32,6 +33,8 @@ type App struct {
 	// TerminalWidth returns the width of the terminal that w writes to, or 0 if w is not a
 	// terminal.
 	TerminalWidth func(w io.Writer) int
+	// Interactive is true if In and Out are terminals, so that the user can answer a question.
+	Interactive bool
 	// Exec runs another program. Its error may be an *exec.ExitError.
 	Exec func(ctx context.Context, p Program) error
 	// PollInterval is the time between requests while the plugin waits for a change.
@@ -51,6 +54,7 @@ func New() *App {
 		System:        runtime.GOOS,
 		Now:           time.Now,
 		TerminalWidth: help.Columns,
+		Interactive:   term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd())),
 		Exec:          execute,
 		PollInterval:  5 * time.Second,
 		ProgramCache:  programCache(),

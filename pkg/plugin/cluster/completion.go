@@ -48,6 +48,13 @@ func Complete(a *cli.App, find candidates) cobra.CompletionFunc {
 	}
 }
 
+// CompleteEach is like Complete, for any argument or for the value of a flag.
+func CompleteEach(a *cli.App, find candidates) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		return Complete(a, find)(cmd, nil, prefix)
+	}
+}
+
 // asTyped returns the candidates with their kind as a prefix spells it, such as deploy/.
 func asTyped(descriptions map[string]string, prefix string) map[string]string {
 	kind, begun, _ := splitKind(prefix)
@@ -164,9 +171,7 @@ func isController(workload string) bool {
 
 // CompleteFlags completes the values of --namespace and --context.
 func CompleteFlags(a *cli.App, root *cobra.Command) {
-	_ = root.RegisterFlagCompletionFunc("namespace", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		return Complete(a, namespaceNames)(cmd, nil, prefix)
-	})
+	_ = root.RegisterFlagCompletionFunc("namespace", CompleteEach(a, NamespaceNames))
 	_ = root.RegisterFlagCompletionFunc("context", func(_ *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		config, _ := a.Config.ToRawKubeConfigLoader().RawConfig() // without a kubeconfig, there are no contexts
 		names := map[string]string{}
@@ -177,9 +182,9 @@ func CompleteFlags(a *cli.App, root *cobra.Command) {
 	})
 }
 
-// namespaceNames are the candidates for namespaces. Most tenants cannot list them, and get those
+// NamespaceNames are the candidates for namespaces. Most tenants cannot list them, and get those
 // that their kubeconfig names for the cluster.
-func namespaceNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
+func NamespaceNames(ctx context.Context, s *Session, _ string) (map[string]string, error) {
 	names := map[string]string{}
 	add := func(name string) {
 		if storage.ValidNamespace(name) {
@@ -200,4 +205,19 @@ func namespaceNames(ctx context.Context, s *Session, _ string) (map[string]strin
 		}
 	}
 	return names, err
+}
+
+// NamespaceUIDs are the candidates of the form NAME/UID for the namespaces that exist.
+func NamespaceUIDs(ctx context.Context, s *Session, _ string) (map[string]string, error) {
+	list, err := s.Core.CoreV1().Namespaces().List(ctx, metav1.ListOptions{Limit: completionLimit})
+	if err != nil {
+		return nil, err
+	}
+	names := map[string]string{}
+	for _, n := range list.Items {
+		if storage.ValidNamespace(n.Name) && storage.ValidUID(string(n.UID)) {
+			names[n.Name+"/"+string(n.UID)] = "the namespace that exists now"
+		}
+	}
+	return names, nil
 }

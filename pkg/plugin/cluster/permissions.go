@@ -42,6 +42,14 @@ var (
 		{verb: "delete", resource: "pods", role: "edit"},
 		{verb: "create", resource: "pods", subresource: "exec", role: "edit"},
 	}
+	// JobPermissions are required to run a Job from a CronJob, and to follow it.
+	JobPermissions = []permission{
+		{verb: "create", group: "batch", resource: "jobs", role: "edit"},
+		{verb: "delete", group: "batch", resource: "jobs", role: "edit"},
+		{verb: "list", group: "batch", resource: "cronjobs", role: "edit"},
+		{verb: "list", resource: "pods", role: "edit"},
+		{verb: "get", resource: "pods", subresource: "log", role: "edit"},
+	}
 )
 
 func dumpPermission(verb, subresource, role string) permission {

@@ -27,6 +27,9 @@ func (c *Cluster) App() *cli.App {
 	if c.stdout != nil {
 		a.Out = c.stdout
 	}
+	if a.Interactive = c.Keyboard != nil; a.Interactive {
+		a.In = c.Keyboard
+	}
 	a.Now = func() time.Time { return Now.Add(c.Elapsed + c.ClockError) }
 	a.TerminalWidth = func(io.Writer) int { return c.TerminalWidth }
 	a.System = cmp.Or(c.System, a.System)

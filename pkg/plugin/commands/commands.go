@@ -14,6 +14,7 @@ import (
 
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/plugin/cluster"
+	"example.io/coredump/pkg/plugin/commands/admin"
 	"example.io/coredump/pkg/plugin/commands/compare"
 	"example.io/coredump/pkg/plugin/commands/debug"
 	"example.io/coredump/pkg/plugin/commands/download"
@@ -48,7 +49,7 @@ Exit codes:
   2    invalid command line
   3    a permission is missing or your login has expired; see the message
   4    the crash, dump or log does not exist, or is not uploaded yet; for gate: there is no pod of the new version
-  5    the server is unreachable or the connection failed; run the same command to resume
+  5    the server is unreachable or the connection failed; run the same command to resume; for admin: gc has not finished
   6    the dump in the object store is damaged or has changed; the download is deleted
   7    the disk is full; free some space and run the same command to resume
   8    for gate: the new version has a new crash
@@ -89,7 +90,7 @@ func Command(a *cli.App) *cobra.Command {
 	addGroup(cmd, "Basic Commands:", info.Command(a), list.Command(a), logs.Command(a), report.Command(a), ui.Command(a))
 	addGroup(cmd, "Debugging Commands:", compare.Command(a), debug.Command(a), download.Command(a), snapshot.Command(a))
 	addGroup(cmd, "Rollout and Alerting Commands:", gate.Command(a), notify.Command(a))
-	addGroup(cmd, "Other Commands:", help.Options(), status.Command(a), version.Command(a))
+	addGroup(cmd, "Other Commands:", admin.Command(a), help.Options(), status.Command(a), version.Command(a))
 	help.AddFlags(cmd, cliflag.NamedFlagSets{})
 	return cmd
 }
@@ -112,4 +113,7 @@ func addVerbosity(command *cobra.Command) {
 		return new(klog.Level).Set(level)
 	})
 	command.Flags().Lookup("v").Hidden = true
+	for _, sub := range command.Commands() {
+		addVerbosity(sub)
+	}
 }
