@@ -113,7 +113,7 @@ func newFixture(t *testing.T, scripts ...*script) *fixture {
 	return f
 }
 
-// answer gives the user a terminal, and types a line.
+// answer sets a terminal on which the user types a line.
 func (f *fixture) answer(line string) *fixture {
 	f.Keyboard = strings.NewReader(line + "\n")
 	return f

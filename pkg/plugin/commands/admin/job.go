@@ -95,7 +95,10 @@ func (r *runner) run(ctx context.Context, op operation) (o *outcome, err error) 
 		fmt.Fprintf(r.App.ErrOut, "Created job/%s in namespace %s.\n", job.Name, r.Namespace)
 		o, err = r.follow(ctx, created, op)
 	}
-	if err != nil || !op.changesData() {
+	switch {
+	case err != nil && r.delete(ctx, job.Name):
+		fmt.Fprintf(r.App.ErrOut, "Deleted job/%s with its pod.\n", job.Name)
+	case err == nil && !op.changesData():
 		r.delete(ctx, job.Name)
 	}
 	return o, err
@@ -148,14 +151,16 @@ func (r *runner) create(ctx context.Context, job *batchv1.Job) (*batchv1.Job, er
 	return created, nil
 }
 
-// delete deletes a Job with its pod, even after Ctrl-C. It prints a failure, which the error of an
-// interrupted command would not show.
-func (r *runner) delete(ctx context.Context, name string) {
+// delete deletes a Job with its pod, even after Ctrl-C, and reports whether it has done so. It
+// prints a failure, which the error of an interrupted command would not show.
+func (r *runner) delete(ctx context.Context, name string) (deleted bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cluster.DetailTimeout)
 	defer cancel()
 	withPod := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
-	if err := r.Core.BatchV1().Jobs(r.Namespace).Delete(ctx, name, withPod); err != nil && !apierrors.IsNotFound(err) {
+	err := r.Core.BatchV1().Jobs(r.Namespace).Delete(ctx, name, withPod)
+	if err != nil && !apierrors.IsNotFound(err) {
 		fmt.Fprintf(r.App.ErrOut, "warning: delete job/%s: %s\nTo delete it, run kubectl delete job/%[1]s %[3]s\n",
 			name, cli.Message(err), r.App.Scope(r.Namespace))
 	}
+	return err == nil
 }

@@ -232,8 +232,8 @@ func TestCtrlCDeletesTheJobWithItsPod(t *testing.T) {
 			if state == nil {
 				f.onCreate = interrupt
 			}
-			if got := f.RunIn(ctx, "prune", "--yes"); got != 130 {
-				t.Errorf("prune exits with %d, want 130:\n%s", got, &f.Err)
+			if got := f.RunIn(ctx, "prune", "--yes"); got != 130 || !strings.Contains(f.Err.String(), "Deleted job/") {
+				t.Errorf("prune exits with %d, want 130 and the deleted Job:\n%s", got, &f.Err)
 			}
 			f.expectJobs("deleted: --dry-run=false")
 		})
