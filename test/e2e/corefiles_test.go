@@ -87,7 +87,7 @@ func TestWayOfCoreFiles(t *testing.T) {
 }
 
 // prune makes the dumps of a namespace two days old, and runs the CronJob with limits for them,
-// which --force confirms.
+// which apply at once.
 func (f *fixture) prune(t *testing.T, namespace, limits string) {
 	t.Helper()
 	objects, err := filepath.Glob(filepath.Join(f.store.Data(), namespace, "*/*/*"))
@@ -102,7 +102,7 @@ func (f *fixture) prune(t *testing.T, namespace, limits string) {
 	defer setPolicy("")
 	job := filepath.Join(t.TempDir(), "job.json")
 	manifest := f.admin(t, "create", "job", namespace, system, "--from=cronjob/coredump-gc", "--dry-run=client", "--output=json")
-	required.NoError(t, os.WriteFile(job, []byte(strings.Replace(manifest, `"args": [`, `"args": ["--force",`, 1)), 0o600))
+	required.NoError(t, os.WriteFile(job, []byte(strings.Replace(manifest, `"--max-delete-percent=50"`, `"--max-delete-percent=100"`, 1)), 0o600))
 	f.admin(t, "create", system, "--filename="+job)
 	f.admin(t, "wait", "job/"+namespace, system, "--for=condition=Complete", "--timeout="+waitTimeout.String())
 }

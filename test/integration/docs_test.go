@@ -17,7 +17,7 @@ import (
 )
 
 // documents are the documents with tested shell blocks, in the order of the tests.
-var documents = []string{"README.md", "docs/getting-started.md", "docs/api.md", "docs/plugin.md", "docs/groups.md", "docs/install/stores.md", "docs/install.md", "docs/install/kustomize.md", "docs/nodes.md", "docs/operations.md", "docs/retention.md", "docs/settings.md", "docs/troubleshooting.md", "docs/migrate.md"}
+var documents = []string{"README.md", "docs/getting-started.md", "docs/api.md", "docs/plugin.md", "docs/groups.md", "docs/install/stores.md", "docs/install.md", "docs/install/kustomize.md", "docs/nodes.md", "docs/operations.md", "docs/settings.md", "docs/troubleshooting.md", "docs/migrate.md"}
 
 // block is a shell block. The comment before it contains the user who runs it.
 type block struct{ as, commands string }
@@ -44,7 +44,6 @@ func TestDocumentedCommandsSucceed(t *testing.T) {
 		for _, b := range readBlocks(t, filepath.Join(f.repo, document)) {
 			commands := strings.ReplaceAll(b.commands, "NAME", d.Name)
 			switch {
-			case removesWorkload(b): // needs a running installation, and has its own test
 			case b.as == "tenant":
 				f.run(t, document, tenant, work, "HOME=$PWD\n"+commands) // they can write below ~
 			case b.as == "administrator":

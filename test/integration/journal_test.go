@@ -41,7 +41,7 @@ func TestNodeWritesAJournalAndGCRemovesIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out, err := f.system.GC(t.Context(), "--max-age=87600h", "--force"); err != nil || journals() != "" {
+	if out, err := f.system.GC(t.Context(), "--max-age=87600h", "--max-delete-percent=100"); err != nil || journals() != "" {
 		t.Errorf("after gc, the journals contain %q, want none: %v\n%s", journals(), err, out)
 	}
 }

@@ -7,6 +7,7 @@ package integration
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -21,6 +22,7 @@ import (
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
+	"example.io/coredump/pkg/util/gcresult"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/released"
 	"example.io/coredump/test/required"
@@ -40,44 +42,58 @@ func (f *fixture) runJob(t *testing.T, job string, flags ...string) (string, err
 	return f.system.GC(t.Context(), append(strings.Fields(args), flags...)...)
 }
 
-// documentedJob runs the commands that create a Job, and then the Job.
-func (f *fixture) documentedJob(t *testing.T, dir, commands, job string) (string, error) {
+// readResult reads the --result-file of gc.
+func readResult(t *testing.T, file string) gcresult.Result {
 	t.Helper()
-	f.run(t, "the manual", f.cluster.Admin, dir, commands)
+	data, err := os.ReadFile(file)
+	required.NoError(t, err)
+	result, err := gcresult.Decode(string(data))
+	required.NoError(t, err)
+	return result
+}
+
+// runAdmin starts a command of "kubectl coredump admin", and passes its first Job to runJob. It
+// then interrupts the plugin, which would wait for a pod.
+func (f *fixture) runAdmin(t *testing.T, args ...string) (string, gcresult.Result, error) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	plugin := f.pluginCommand(ctx, f.cluster.Admin, t.TempDir(), append([]string{"admin"}, args...)...)
+	plugin.Stdout, plugin.Stderr = t.Output(), t.Output()
+	required.NoError(t, plugin.Start())
+	defer func() {
+		_ = plugin.Process.Signal(os.Interrupt)
+		_ = plugin.Wait() // reports the interruption
+	}()
+	var job string
+	required.NoError(t, cluster.Poll(ctx, func(context.Context) error {
+		jobs := f.admin(t, "get", "jobs", "-n", cluster.SystemNamespace, "-o", "jsonpath={.items[*].metadata.name}")
+		if job = regexp.MustCompile(`coredump-gc-` + args[0] + `-\S+`).FindString(jobs); job == "" {
+			return fmt.Errorf("the Jobs are %q, want one of admin %s", jobs, args[0])
+		}
+		return nil
+	}))
+	file := filepath.Join(t.TempDir(), "result")
+	out, err := f.runJob(t, "job/"+job, "--result-file="+file)
+	return out, readResult(t, file), err
+}
+
+// runRecipe passes a flag to gc with the commands in the reference, which need no plugin.
+func (f *fixture) runRecipe(t *testing.T, flag string) (string, error) {
+	t.Helper()
+	const document, job = "docs/reference/retention.md", "job/gc-manual"
+	text, err := os.ReadFile(filepath.Join(f.repo, document))
+	required.NoError(t, err)
+	m := regexp.MustCompile("(?s)\nflag=\\S+\n(.*?)```").FindSubmatch(text)
+	if m == nil {
+		t.Fatalf("%s has no block that begins with flag=", document)
+	}
+	f.run(t, document, f.cluster.Admin, t.TempDir(), "flag="+flag+"\n"+string(m[1]))
 	defer f.admin(t, "delete", job, "-n", cluster.SystemNamespace)
 	if owners := f.admin(t, "get", job, "-n", cluster.SystemNamespace, "-o", "jsonpath={.metadata.ownerReferences}"); owners != "" {
-		t.Errorf("%s has the owners %s, want none, so that the CronJob does not delete its log", job, owners)
+		t.Errorf("%s has the owners %s, want none, so that it does not end the alert", job, owners)
 	}
 	return f.runJob(t, job)
-}
-
-// documented returns the block of a document that contains a text.
-func (f *fixture) documented(t *testing.T, document, text string) string {
-	t.Helper()
-	data, err := os.ReadFile(filepath.Join(f.repo, "docs", document))
-	required.NoError(t, err)
-	for _, m := range regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(data), -1) {
-		if strings.Contains(m[1], text) {
-			return m[1]
-		}
-	}
-	t.Fatalf("%s has no block with %q", document, text)
-	return ""
-}
-
-// followRunbook takes the steps of "Dumps are missing after a restore". selection is the command
-// that writes restore.txt into dir.
-func (f *fixture) followRunbook(t *testing.T, dir, selection string, want ...string) {
-	t.Helper()
-	log, err := f.runJob(t, "cronjob/coredump-gc")
-	required.NoError(t, err)
-	required.NoError(t, os.WriteFile(filepath.Join(dir, "gc.log"), []byte(log), 0o600))
-	if got := strings.Fields(shell(t, dir, "", selection+"cat restore.txt")); !slices.Equal(got, want) {
-		t.Fatalf("restore.txt has %q, want %q\n%s", got, want, log)
-	}
-	if out, err := f.documentedJob(t, dir, f.documented(t, "runbook.md", "--restore-namespace"), "job/gc-restore"); err != nil {
-		t.Fatalf("the restore has failed: %v\n%s", err, out)
-	}
 }
 
 // wantCore waits until a user gets a core with kubectl get --raw.
@@ -131,21 +147,24 @@ func TestTenantGetsItsDumpsBackAfterARestoreAndCanBeErased(t *testing.T) {
 	alice = f.recreate(t, "shop", "alice")
 	second := f.tenant(t, "shop")
 	f.wantNothing(t, alice, c)
-	dir := t.TempDir()
-	f.followRunbook(t, dir, f.documented(t, "runbook.md", "deleted=true"), first)
+	out, err := f.runRecipe(t, "--list")
+	required.NoError(t, err)
+	contains(t, out, first, "deleted")
+	if out, err := f.runRecipe(t, "--restore-namespace="+first); err != nil {
+		t.Fatalf("the restore has failed: %v\n%s", err, out)
+	}
 	f.wantCore(t, alice, c)
 	if counts, err := f.kubectl(t, alice, "get", "crashgroups", "-n", "shop", "-o", "jsonpath={..status.count}"); err != nil || counts != "1" {
 		t.Errorf("the groups have the counts %q, %v; want one crash", counts, err)
 	}
 
 	stranger := f.recreate(t, "shop", "mallory")
-	out, err := f.documentedJob(t, dir, f.documented(t, "runbook.md", "--restore-namespace"), "job/gc-restore")
+	out, err = f.runRecipe(t, "--restore-namespace="+first)
 	wantError(t, err, "exit status 1")
 	contains(t, out, "its data was given to "+second)
 	f.wantNothing(t, stranger, c)
 
-	erase := regexp.MustCompile(`data=\S+`).ReplaceAllString(f.documented(t, "retention.md", "--remove-namespace"), "data="+first+","+second)
-	out, err = f.documentedJob(t, dir, erase, "job/gc-erase")
+	out, err = f.runRecipe(t, "--remove-namespace="+first+","+second)
 	left, listErr := f.store.Keys(t.Context(), "")
 	left = slices.DeleteFunc(left, func(key string) bool {
 		return !strings.Contains(key, "shop/") || strings.HasPrefix(key, "_gc/restored/")
@@ -162,11 +181,9 @@ func TestNewClusterRestoresTheNamespacesOfTheOldBucket(t *testing.T) {
 	old.recreate(t, "shop", "mallory")
 	old.dump(t, stranger)
 	cores := []core{{namespace: "bank", pod: "web-0", container: "app", seed: 1}, {namespace: "shop", pod: "web-0", container: "app", seed: 2}}
-	var tenants []string
 	for _, c := range cores {
 		old.recreate(t, c.namespace, "alice")
 		old.dump(t, c)
-		tenants = append(tenants, old.tenant(t, c.namespace))
 	}
 	_, err := old.runJob(t, "cronjob/coredump-gc")
 	required.NoError(t, err)
@@ -185,8 +202,13 @@ func TestNewClusterRestoresTheNamespacesOfTheOldBucket(t *testing.T) {
 		alice = f.recreate(t, c.namespace, "alice")
 		f.wantNothing(t, alice, c)
 	}
-	selection := strings.ReplaceAll(f.documented(t, "runbook.md", "OLD-CLUSTER-UID"), "OLD-CLUSTER-UID", oldCluster)
-	f.followRunbook(t, t.TempDir(), selection, tenants...)
+	out, dryRun, err := f.runAdmin(t, "restore", "--from-cluster="+oldCluster, "--dry-run")
+	if err != nil || dryRun.Confirm == "" {
+		t.Fatalf("the dry run returns %+v, %v; want a code\n%s", dryRun, err, out)
+	}
+	if out, _, err = f.runAdmin(t, "restore", "--from-cluster="+oldCluster, "--confirm="+dryRun.Confirm); err != nil {
+		t.Fatalf("the restore has failed: %v\n%s", err, out)
+	}
 	for _, c := range cores {
 		f.wantCore(t, alice, c)
 	}
@@ -223,27 +245,32 @@ func TestHoldOfHelmOutlivesItsNamespaceAndItsEntry(t *testing.T) {
 	}
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
 	const values = "--set=image.registry=coredump.invalid,store.url=s3://coredumps,gc.extraArgs={--min-retention=0}"
-	gc := func(flags []string, want ...string) {
+	gc := func(want ...string) {
 		t.Helper()
-		out, _ := f.runJob(t, "cronjob/coredump-gc", flags...)
+		out, _ := f.runJob(t, "cronjob/coredump-gc")
 		contains(t, out, want...)
 	}
 	f.mustHelm(t, "install", "coredump", chart, values, "--set=retention.namespaces.shop.hold=true")
-	gc(nil, "exitCode=0", " kept=2 ", `hold="shop"`)
+	gc("exitCode=0", " kept=2 ", `hold="shop"`)
 	f.ageGracePeriods(t)
-	gc(nil, "exitCode=0", " removed=1 ", " kept=1 ", `key="bank/web-0/`)
+	gc("exitCode=0", " removed=1 ", " kept=1 ", `key="bank/web-0/`)
 	f.mustHelm(t, "upgrade", "coredump", chart, values)
 	f.ageGracePeriods(t)
-	gc([]string{"--force"}, "exitCode=1", " kept=1 ", "A saved hold still applies")
+	gc("exitCode=0", " kept=1 ", `hold="shop"`)
 
 	f.system.Bin = released.Programs(t) // a rollback
-	gc(nil, "exitCode=1", " kept=1 ", "A saved hold still applies")
+	gc("exitCode=1", " kept=1 ", "A saved hold still applies")
 	f.system.Bin = f.bin
 
 	f.mustHelm(t, "upgrade", "coredump", chart, values, "--set=retention.namespaces.shop.hold=false")
-	gc([]string{"--force"}, "exitCode=0", " kept=1 ", ` holds=""`)
+	gc("exitCode=0", " kept=1 ", `hold="shop"`)
+	out, err := f.runJob(t, "cronjob/coredump-gc", "--release=shop")
+	if err != nil {
+		t.Fatalf("the release has failed: %v\n%s", err, out)
+	}
+	gc("exitCode=0", " kept=1 ", ` holds=""`)
 	f.ageGracePeriods(t)
-	gc(nil, "exitCode=0", " removed=1 ", " kept=0 ")
+	gc("exitCode=0", " removed=1 ", " kept=0 ")
 }
 
 // killAtWrite runs gc, and kills it with SIGKILL when the store has executed a number of its

@@ -156,7 +156,7 @@ func (s *store) removeAllDumps(t *testing.T) {
 	t.Helper()
 	url := fmt.Sprintf("s3://%s/%s?endpoint=%s", bucket, s.prefix, s.Endpoint)
 	cmd := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("COREDUMP_BIN"), "gc"), "--store="+url,
-		"--max-bytes=1Mi", "--min-retention=0s", "--force")
+		"--max-bytes=1Mi", "--min-retention=0s", "--max-delete-percent=100")
 	cmd.Env = s.EnvOf(gc, s.secret(gc))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("gc returns %v, want success:\n%s", err, out)
