@@ -19,6 +19,9 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/storage/storagetest"
@@ -185,9 +188,14 @@ func TestNewClusterRestoresTheNamespacesOfTheOldBucket(t *testing.T) {
 		old.recreate(t, c.namespace, "alice")
 		old.dump(t, c)
 	}
+	teams := old.createTeams(t, 200-len(cores))
+	oldCluster := old.uid(t, "kube-system")
+	bucket := old.bucket(t)
+	for name, uid := range teams {
+		commitDump(t, bucket, name, uid, oldCluster)
+	}
 	_, err := old.runJob(t, "cronjob/coredump-gc")
 	required.NoError(t, err)
-	oldCluster := old.uid(t, "kube-system")
 	old.system.Stop()
 	old.cluster.Stop()
 	old.system, old.cluster = nil, nil
@@ -202,9 +210,10 @@ func TestNewClusterRestoresTheNamespacesOfTheOldBucket(t *testing.T) {
 		alice = f.recreate(t, c.namespace, "alice")
 		f.wantNothing(t, alice, c)
 	}
+	f.createTeams(t, len(teams))
 	out, dryRun, err := f.runAdmin(t, "restore", "--from-cluster="+oldCluster, "--dry-run")
-	if err != nil || dryRun.Confirm == "" {
-		t.Fatalf("the dry run returns %+v, %v; want a code\n%s", dryRun, err, out)
+	if err != nil || dryRun.Confirm == "" || !strings.Contains(dryRun.Message, " 200 names") {
+		t.Fatalf("the dry run returns %+v, %v; want a code for 200 names\n%s", dryRun, err, out)
 	}
 	if out, _, err = f.runAdmin(t, "restore", "--from-cluster="+oldCluster, "--confirm="+dryRun.Confirm); err != nil {
 		t.Fatalf("the restore has failed: %v\n%s", err, out)
@@ -214,6 +223,34 @@ func TestNewClusterRestoresTheNamespacesOfTheOldBucket(t *testing.T) {
 	}
 	_, err = f.kubectl(t, alice, "get", "--raw", dumpPath(stranger.namespace, stranger.pod, ""))
 	wantError(t, err, "NotFound")
+	out, err = f.runJob(t, "cronjob/coredump-gc", "--list")
+	if visible := strings.Count(out, " visible "); err != nil || visible != 200 {
+		t.Errorf("gc --list returns %v with %d visible UIDs, want 200:\n%s", err, visible, out)
+	}
+}
+
+// createTeams creates n namespaces, and returns their UIDs by name.
+func (f *fixture) createTeams(t *testing.T, n int) map[string]string {
+	t.Helper()
+	client, err := f.cluster.Client(f.cluster.Admin)
+	required.NoError(t, err)
+	uids := map[string]string{}
+	for i := range n {
+		ns, err := client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{Name: fmt.Sprint("team-", i)}, metav1.CreateOptions{})
+		required.NoError(t, err)
+		uids[ns.Name] = string(ns.UID)
+	}
+	return uids
+}
+
+// commitDump stores a small dump without a node.
+func commitDump(t *testing.T, bucket storage.Bucket, namespace, namespaceUID, clusterUID string) {
+	t.Helper()
+	k := storage.Key{Namespace: namespace, Pod: "web-0", Container: "app", ID: storage.NewID(time.Now())}
+	d := storagetest.Record(k, 0)
+	d.Spec.NamespaceUID, d.Spec.ClusterUID = namespaceUID, clusterUID
+	body := storage.Body{Reader: strings.NewReader("core"), Codec: storage.CodecZstd}
+	required.NoError(t, storage.NewDumps(bucket).Commit(t.Context(), k, body, func(storage.Object) (*v1alpha1.CoreDump, error) { return d, nil }))
 }
 
 // ageGracePeriods changes the state of gc, as if the namespaces had been missing for a month.
@@ -236,11 +273,7 @@ func TestHoldOfHelmOutlivesItsNamespaceAndItsEntry(t *testing.T) {
 	f.admin(t, "create", "namespace", cluster.SystemNamespace)
 	for _, namespace := range []string{"shop", "bank"} {
 		f.admin(t, "create", "namespace", namespace)
-		k := storage.Key{Namespace: namespace, Pod: "web-0", Container: "app", ID: storage.NewID(time.Now())}
-		d := storagetest.Record(k, 0)
-		d.Spec.NamespaceUID, d.Spec.ClusterUID = f.uid(t, namespace), f.uid(t, "kube-system")
-		body := storage.Body{Reader: strings.NewReader("core"), Codec: storage.CodecZstd}
-		required.NoError(t, storage.NewDumps(f.bucket(t)).Commit(t.Context(), k, body, func(storage.Object) (*v1alpha1.CoreDump, error) { return d, nil }))
+		commitDump(t, f.bucket(t), namespace, f.uid(t, namespace), f.uid(t, "kube-system"))
 		f.admin(t, "delete", "namespace", namespace, "--wait", "--timeout=120s") // the API of the chart would block that
 	}
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
