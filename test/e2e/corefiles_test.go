@@ -94,17 +94,21 @@ func (f *fixture) prune(t *testing.T, namespace, limits string) {
 	required.NoError(t, err)
 	makeOld(t, objects...) // gc keeps a dump for a day after its upload
 	system := "--namespace=" + cluster.SystemNamespace
-	policy := f.admin(t, "get", "cronjob/coredump-gc", system, "--output=jsonpath={..configMap.name}")
-	setPolicy := func(namespaces string) {
-		f.admin(t, "patch", "configmap", policy, system, `--patch={"data": {"gc-policy.yaml": "namespaces: {`+namespaces+`}"}}`)
-	}
-	setPolicy(namespace + ": {" + limits + "}")
-	defer setPolicy("")
+	f.setPolicy(t, namespace+": {"+limits+"}")
+	defer f.setPolicy(t, "")
 	job := filepath.Join(t.TempDir(), "job.json")
 	manifest := f.admin(t, "create", "job", namespace, system, "--from=cronjob/coredump-gc", "--dry-run=client", "--output=json")
 	required.NoError(t, os.WriteFile(job, []byte(strings.Replace(manifest, `"--max-delete-percent=50"`, `"--max-delete-percent=100"`, 1)), 0o600))
 	f.admin(t, "create", system, "--filename="+job)
 	f.admin(t, "wait", "job/"+namespace, system, "--for=condition=Complete", "--timeout="+waitTimeout.String())
+}
+
+// setPolicy replaces the entries in the policy file of gc.
+func (f *fixture) setPolicy(t *testing.T, namespaces string) {
+	t.Helper()
+	system := "--namespace=" + cluster.SystemNamespace
+	policy := f.admin(t, "get", "cronjob/coredump-gc", system, "--output=jsonpath={..configMap.name}")
+	f.admin(t, "patch", "configmap", policy, system, `--patch={"data": {"gc-policy.yaml": "namespaces: {`+namespaces+`}"}}`)
 }
 
 // makeOld sets the modification time of files to two days ago.

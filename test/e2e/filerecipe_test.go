@@ -51,7 +51,7 @@ func TestFileModeRecipe(t *testing.T) {
 			pod, err := f.client(t).CoreV1().Pods(shop).Get(t.Context(), "cart", metav1.GetOptions{})
 			required.NoError(t, err)
 			dump = f.awaitDump(t, file, f.cluster.Admin, pod)
-			f.storeOldCore(t, data, corefiletest.Samples()[0].Core)
+			f.storeOldCore(t, data, shop, corefiletest.Samples()[0].Core)
 		}
 		out := transcript.Screen(shell.run(t, values.Replace(c.Line)))
 		code := strings.TrimSpace(shell.run(t, "echo $?"))

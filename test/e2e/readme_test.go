@@ -57,28 +57,28 @@ func (f *fixture) cartCrashes(t *testing.T) {
 	dump := f.awaitDump(t, pipe, f.cluster.Admin, pod)
 	core, err := f.get(t.Context(), f.cluster.Admin, api+"/namespaces/"+shop+"/coredumps/"+dump.Name+"/dump?format=core")
 	required.NoError(t, err)
-	f.storeOldCore(t, f.store.Data(), core)
+	f.storeOldCore(t, f.store.Data(), shop, core)
 }
 
 // storeOldCore lets the node upload a core of cart-0 from 40 days ago, at the path that a pod
 // mounts. data is the directory with the objects of the store.
-func (f *fixture) storeOldCore(t *testing.T, data string, core []byte) {
+func (f *fixture) storeOldCore(t *testing.T, data, namespace string, core []byte) {
 	t.Helper()
-	mounted := filepath.Join(watched, shop, "cart-0", container)
+	mounted := filepath.Join(watched, namespace, "cart-0", container)
 	required.NoError(t, os.MkdirAll(mounted, 0o755))
-	t.Cleanup(func() { required.NoError(t, os.RemoveAll(filepath.Join(watched, shop))) })
+	t.Cleanup(func() { required.NoError(t, os.RemoveAll(filepath.Join(watched, namespace))) })
 	crashed := time.Now().AddDate(0, 0, -40)
 	name := fmt.Sprintf("core-crash-%d-1-11", crashed.Unix())
 	required.NoError(t, os.WriteFile(filepath.Join(mounted, name), core, 0o600))
 	await(t, func(ctx context.Context) error {
-		dumps, err := f.dumps(ctx, f.cluster.Admin, shop, "cart-0")
+		dumps, err := f.dumps(ctx, f.cluster.Admin, namespace, "cart-0")
 		if err == nil && len(dumps) == 0 {
 			return errNoDump
 		}
 		return err
 	})
 	// gc keeps a dump for a day after its upload, and the store reports the times of these files.
-	objects, err := filepath.Glob(filepath.Join(data, shop, "cart-0", container, "*"))
+	objects, err := filepath.Glob(filepath.Join(data, namespace, "cart-0", container, "*"))
 	required.NoError(t, err)
 	for _, object := range objects {
 		required.NoError(t, os.Chtimes(object, crashed, crashed))

@@ -6,72 +6,300 @@
 package e2e
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"fmt"
-	"os/exec"
+	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/klauspost/compress/zstd"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/test/cluster"
+	"example.io/coredump/test/required"
+	"example.io/coredump/test/transcript"
 )
 
-// runDocumentedJob runs the command of docs/retention.md that creates a Job, with variables such as
-// data=NAME/UID. It waits for a condition of the Job, deletes it, and returns its log.
-func (f *fixture) runDocumentedJob(t *testing.T, job, condition string, variables ...string) string {
-	t.Helper()
-	command := f.commandIn(t, "docs/retention.md", `(?ms)^kubectl create job `+job+` .*?kubectl create -f -$`)
-	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", command)
-	cmd.Env = append(variables, "PATH="+f.path(), "KUBECONFIG="+f.cluster.Admin, "HOME="+t.TempDir())
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("the documented command has failed: %v\n%s", err, out)
-	}
-	defer f.inSystem(t, "delete job/"+job)
-	f.inSystem(t, "wait job/"+job+" --timeout=2m --for=condition="+condition)
-	return f.admin(t, "logs", "-n", cluster.SystemNamespace, "job/"+job)
+// TestAdministratorFollowsTheManual runs the sessions of docs/retention.md and of the runbook with
+// kustomize. TestHelmChart repeats them with Helm.
+func TestAdministratorFollowsTheManual(t *testing.T) {
+	f := alone(t)
+	defer f.setPolicy(t, "")
+	f.followManual(t, transcript.Owned(t), f.store.Data(), func(namespace, maxAge string) {
+		f.setPolicy(t, namespace+": {maxAge: "+maxAge+"}")
+	})
 }
 
-func TestJobsOfTheManualHoldRestoreAndEraseANamespace(t *testing.T) {
-	f := alone(t)
-	ns := f.namespace(t, "evidence")
-	pod := f.create(t, pipe, crashing(ns, "cart-0", "/crash", "-m", "8"))
-	dump := f.awaitDump(t, pipe, f.user(t, ns), pod)
-	f.admin(t, "delete", "namespace", ns, "--timeout="+waitTimeout.String())
-	f.admin(t, "create", "namespace", ns)
-	user := f.user(t, ns)
-	if names := f.kubectl(t, user, "get", "coredumps", "-n", ns, "-o", "name"); names != "" {
-		t.Errorf("the new namespace shows %s, want nothing", names)
-	}
+// manual runs documented commands in the terminal of an administrator.
+type manual struct {
+	*fixture
+	shell *shell
+	// remaining are the commands that have not run yet.
+	remaining []transcript.Command
+	// names replaces the names and UIDs in the documents.
+	names *strings.Replacer
+	// data is the directory with the objects of the store.
+	data string
+	step func(what string)
+}
 
-	f.prune(t, ns, "hold: true, maxAge: 1h")
-	status, _, _ := f.runPlugin(t, f.cluster.Admin, "status")
-	if !regexp.MustCompile(`holds in force: ` + ns + `\n.*their users cannot see: [1-9]`).MatchString(status) {
-		t.Errorf("status prints this, want the hold and the hidden data:\n%s", status)
+// followManual runs all commands, and checks their effects. setMaxAge changes the policy file.
+func (f *fixture) followManual(t *testing.T, commands []transcript.Command, data string, setMaxAge func(namespace, maxAge string)) {
+	m := &manual{fixture: f, shell: newShell(t, t.TempDir(), f.path()), remaining: commands, data: data, step: stopwatch(t)}
+	m.shell.run(t, "export KUBECONFIG="+f.cluster.Admin)
+	payments := f.namespace(t, "payments")
+	earlier := f.recreateWithDumps(t, "shop", "bank", "ci")
+	shop, bank, ci := earlier[0], earlier[1], earlier[2]
+	ns := shop.Namespace
+	users := map[string]string{}
+	for _, d := range earlier {
+		users[d.Namespace] = f.user(t, d.Namespace)
 	}
-	earlier := ns + "/" + dump.Spec.NamespaceUID
-	if log := f.admin(t, "logs", "-n", cluster.SystemNamespace, "job/"+ns); !strings.Contains(log, `data="`+earlier+`"`) {
-		t.Errorf("gc logs this, want the value %s:\n%s", earlier, log)
-	}
-	f.inSystem(t, "delete job/"+ns)
+	m.names = strings.NewReplacer("shop", ns, "payments", payments, "=ci", "="+ci.Namespace,
+		"7f3f6c1e-58a5-4f0a-8a53-0d9c1f0e4b11", shop.Spec.NamespaceUID,
+		"5d20aa41-93c7-4be2-b1f6-7a08c3d9e254", shop.Spec.ClusterUID, "OLD-CLUSTER-UID", shop.Spec.ClusterUID,
+		"checkout.app.20261228t172056z-5e9adb6365", shop.Name, "3f9a1c2e71b04d55", "…")
 
-	f.runDocumentedJob(t, "gc-restore", "Complete", "data="+earlier)
-	await(t, func(ctx context.Context) error {
-		_, err := f.cluster.Kubectl(ctx, user, "get", "coredump", dump.Name, "-n", ns)
-		return err
-	})
-	f.download(t, user, dump)
+	m.run(t, `"suspend":true`) // so no hourly run interferes
+	defer f.inSystem(t, `patch cronjob coredump-gc -p {"spec":{"suspend":false}}`)
+	setMaxAge(payments, "90d")
+	f.storeOldCore(t, data, payments, corefiletest.Samples()[0].Core)
+	m.checkOnlyAPruneEndsTheAlert(t)
+	m.run(t, "admin list")
 
-	both := fmt.Sprintf("data=%s,%s/%s", earlier, ns, f.admin(t, "get", "namespace", ns, "-o", "jsonpath={.metadata.uid}"))
-	if log := f.runDocumentedJob(t, "gc-erase", "Failed", both); !strings.Contains(log, "has a hold") {
-		t.Errorf("the erasure prints this, want a refusal:\n%s", log)
-	}
-	f.prune(t, ns, "hold: false")
-	f.inSystem(t, "delete job/"+ns)
-	log := f.runDocumentedJob(t, "gc-erase", "Complete", both)
-	for _, pattern := range []string{ns + "/*/*/*", "_*/" + ns + "/*/*", "_gc/history/" + ns + "/*/*"} {
-		if left, _ := filepath.Glob(filepath.Join(f.store.Data(), pattern)); len(left) > 0 {
-			t.Errorf("the store still has %q, want nothing of the namespace:\n%s", left, log)
+	m.run(t, "admin hold")
+	f.awaitStatus(t, 0, "holds in force: "+ns, "their users cannot see")
+	f.expectAdmin(t, f.cluster.Admin, "delete "+shop.Name+" -n "+ns+" --yes", 1, "has a hold")
+	setMaxAge(payments, "90h") // a typo
+	m.run(t, "admin release")
+	f.expectAdmin(t, f.cluster.Admin, "prune --yes", 1, "instead of 90d")
+	m.expectCores(t, "after the release of another name and prune --yes", payments, 1)
+	m.expectCores(t, "after the release", ns, 1)
+	setMaxAge(payments, "7d")
+	m.run(t, "admin prune\n")
+	m.expectCores(t, "after the confirmation", payments, 0)
+	f.awaitStatus(t, 0, "works.")
+
+	f.expectHidden(t, users[ns], shop)
+	m.run(t, "admin restore shop/")
+	f.awaitRestored(t, users[ns], shop)
+	m.run(t, "--from-cluster")
+	f.awaitRestored(t, users[bank.Namespace], bank)
+	f.expectHidden(t, users[ci.Namespace], ci)
+
+	m.checkSecretIsDeleted(t, ns)
+	m.expectCores(t, "after the deletion of another workload", ns, 1)
+	m.run(t, "admin delete checkout")
+	m.expectCores(t, "after the deletion of the crash", ns, 0)
+
+	f.awaitDump(t, pipe, f.cluster.Admin, f.create(t, pipe, crashing(payments, "cart-1", "/crash")))
+	f.awaitUploads(t)
+	m.run(t, "uid=")
+	m.run(t, "admin erase")
+	for _, pattern := range []string{payments + "/*/*/*", "_*/" + payments + "/*/*", "_gc/history/" + payments + "/*/*"} {
+		if left, _ := filepath.Glob(filepath.Join(data, pattern)); len(left) > 0 {
+			t.Errorf("after the erasure, the store still has %q, want nothing of the namespace", left)
 		}
 	}
+	for _, c := range m.remaining {
+		t.Errorf("%s: the test has not run %s", c.Path, c.Line)
+	}
+}
+
+// run runs the command that contains a text, and answers a question with yes. The command must
+// succeed, and print each documented line. In those, "…" stands for any text.
+func (m *manual) run(t *testing.T, text string) {
+	t.Helper()
+	i := slices.IndexFunc(m.remaining, func(c transcript.Command) bool { return strings.Contains(c.Line+"\n", text) })
+	if i < 0 {
+		t.Fatalf("the manual has no further command with %q", text)
+	}
+	c := m.remaining[i]
+	m.remaining = slices.Delete(m.remaining, i, i+1)
+
+	const question = "[y/N]"
+	asked := strings.Count(m.shell.screen.String(), question)
+	m.step("prepare the next command")
+	m.shell.start(t, m.names.Replace(c.Line))
+	var out string
+	await(t, func(context.Context) error {
+		select {
+		case out = <-m.shell.printed:
+			return nil
+		default:
+		}
+		screen := m.shell.screen.String()
+		if strings.Count(screen, question) > asked {
+			asked++
+			m.shell.typeKeys(t, "y\n")
+		}
+		return fmt.Errorf("%s has not ended:\n%s", c.Line, screen)
+	})
+	m.step(c.Line)
+	out = transcript.Screen(out)
+	t.Log("\n" + out)
+	if code := strings.TrimSpace(m.shell.run(t, "echo $?")); code != "0" {
+		t.Fatalf("%s: $ %s\nexited with %s, want 0", c.Path, c.Line, code)
+	}
+	for line := range strings.Lines(m.names.Replace(c.Output)) {
+		pattern := strings.Join(strings.Fields(regexp.QuoteMeta(line)), " +")
+		if !regexp.MustCompile("(?m)^" + strings.ReplaceAll(pattern, "…", ".*") + "$").MatchString(out) {
+			t.Errorf("%s: $ %s\nhas not printed the documented line %q", c.Path, c.Line, line)
+		}
+	}
+}
+
+// expectCores checks the number of cores that a namespace has in the store.
+func (m *manual) expectCores(t *testing.T, when, namespace string, n int) {
+	t.Helper()
+	if cores, _ := filepath.Glob(filepath.Join(m.data, namespace, "*/*/*.core.zst")); len(cores) != n {
+		t.Errorf("%s, %s has the cores %q, want %d", when, namespace, cores, n)
+	}
+}
+
+// checkOnlyAPruneEndsTheAlert checks the CronJob's last success, which CoredumpGCFailing reads.
+func (m *manual) checkOnlyAPruneEndsTheAlert(t *testing.T) {
+	t.Helper()
+	lastSuccess := func() string {
+		return m.admin(t, "get", "cronjob/coredump-gc", "-n", cluster.SystemNamespace, "-o=jsonpath={.status.lastSuccessfulTime}")
+	}
+	before := lastSuccess()
+	m.expectAdmin(t, m.cluster.Admin, "prune --dry-run", 0, "Would ")
+	m.awaitNoJobOf(t, "prune")
+	if got := lastSuccess(); got != before {
+		t.Errorf("after a dry run, the last success is %q, want still %q", got, before)
+	}
+	m.run(t, "admin prune --yes")
+	await(t, func(context.Context) error {
+		if got := lastSuccess(); got <= before {
+			return fmt.Errorf("after a prune, the last success is %q, want a time after %q", got, before)
+		}
+		return nil
+	})
+}
+
+// checkSecretIsDeleted lets the Deployment pay crash in a loop, with a secret in its memory and in
+// its log. After the documented command, no object may contain the secret.
+func (m *manual) checkSecretIsDeleted(t *testing.T, namespace string) {
+	t.Helper()
+	const secret = "walnut-4711-orchard"
+	m.load(t, shellImage)
+	pod := crashing(namespace, "pay", "sh", "-c", `echo "FATAL: password $PASSWORD refused" >&2; sh -c 'kill -SEGV $$$$'; exit`)
+	pod.Labels = map[string]string{"app": "pay"}
+	pod.Spec.RestartPolicy = corev1.RestartPolicyAlways
+	pod.Spec.Containers[0].Image = shellImage
+	pod.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "PASSWORD", Value: secret}}
+	_, err := m.client(t).AppsV1().Deployments(namespace).Create(t.Context(), &appsv1.Deployment{
+		Name: pod.Name,
+		Spec: appsv1.DeploymentSpec{
+			Selector: &metav1.LabelSelector{MatchLabels: pod.Labels},
+			Template: corev1.PodTemplateSpec{Labels: pod.Labels, Spec: pod.Spec},
+		},
+	}, metav1.CreateOptions{})
+	required.NoError(t, err)
+	await(t, func(context.Context) error {
+		if cores, _ := filepath.Glob(filepath.Join(m.data, namespace, "pay-*/*/*.core.zst")); len(cores) < 2 {
+			return fmt.Errorf("the loop has the cores %q, want at least two", cores)
+		}
+		return nil
+	})
+	m.admin(t, "delete", "deployment/pay", "-n", namespace, "--cascade=foreground")
+	m.awaitUploads(t)
+
+	before := objectsWith(t, m.data, namespace, secret)
+	for _, suffix := range []string{".core.zst", ".context.tar.zst"} {
+		if !slices.ContainsFunc(before, func(name string) bool { return strings.HasSuffix(name, suffix) }) {
+			t.Errorf("the secret is in %q, want it also in an object %s", before, suffix)
+		}
+	}
+	m.run(t, "admin delete deployment/pay")
+	if left := objectsWith(t, m.data, namespace, secret); len(left) > 0 {
+		t.Errorf("the secret is still in %q, want it in no object", left)
+	}
+}
+
+// objectsWith returns the objects below data that contain a text, even in compressed form. It skips
+// the cores and programs of other namespaces, which can be large.
+func objectsWith(t *testing.T, data, namespace, text string) (found []string) {
+	t.Helper()
+	required.NoError(t, filepath.WalkDir(data, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || strings.HasSuffix(path, ".zst") && !strings.Contains(path, "/"+namespace+"/") {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		if err == nil {
+			content, err = decompress(content)
+		}
+		if bytes.Contains(content, []byte(text)) {
+			found = append(found, path)
+		}
+		return err
+	}))
+	return found
+}
+
+// decompress returns content unchanged unless it has the format of zstd or gzip.
+func decompress(content []byte) ([]byte, error) {
+	if r, err := gzip.NewReader(bytes.NewReader(content)); err == nil {
+		return io.ReadAll(r)
+	}
+	if new(zstd.Header).Decode(content) != nil {
+		return content, nil
+	}
+	r, err := zstd.NewReader(nil)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return r.DecodeAll(content, nil)
+}
+
+// recreateWithDumps stores a dump for each of several new namespaces, and returns these dumps. It
+// then deletes the namespaces, and creates them again.
+func (f *fixture) recreateWithDumps(t *testing.T, prefixes ...string) (dumps []v1alpha1.CoreDump) {
+	t.Helper()
+	var names []string
+	var pods []*corev1.Pod
+	for _, prefix := range prefixes {
+		ns := f.namespace(t, prefix)
+		names = append(names, ns)
+		pods = append(pods, f.create(t, pipe, crashing(ns, "checkout", "/crash")))
+	}
+	for _, pod := range pods {
+		dumps = append(dumps, f.awaitDump(t, pipe, f.cluster.Admin, pod))
+	}
+	f.admin(t, append([]string{"delete", "namespace", "--timeout=" + waitTimeout.String()}, names...)...)
+	for _, ns := range names {
+		f.admin(t, "create", "namespace", ns)
+	}
+	return dumps
+}
+
+// expectHidden checks that a user sees no dump in the namespace of an earlier one.
+func (f *fixture) expectHidden(t *testing.T, user string, d v1alpha1.CoreDump) {
+	t.Helper()
+	if names := f.kubectl(t, user, "get", "coredumps", "-n", d.Namespace, "-o", "name"); names != "" {
+		t.Errorf("the new namespace %s shows %s, want nothing", d.Namespace, names)
+	}
+}
+
+// awaitRestored waits until a user sees a dump, and downloads it.
+func (f *fixture) awaitRestored(t *testing.T, user string, d v1alpha1.CoreDump) {
+	t.Helper()
+	await(t, func(ctx context.Context) error {
+		_, err := f.get(ctx, user, api+"/namespaces/"+d.Namespace+"/coredumps/"+d.Name)
+		return err
+	})
+	f.download(t, user, d)
 }

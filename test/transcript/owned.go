@@ -14,18 +14,24 @@ import (
 
 // Owned returns the commands of all documents that name the calling test, in the order of the paths
 // and then of the lines. It ends the test if there are none.
-func Owned(t testing.TB) (owned []Command) {
+func Owned(t testing.TB) []Command {
+	t.Helper()
+	return OwnedBy(t, t.Name())
+}
+
+// OwnedBy is Owned for a test that repeats the sessions of another one.
+func OwnedBy(t testing.TB, test string) (owned []Command) {
 	t.Helper()
 	for _, path := range files(t, ".md") {
 		for _, c := range parseCommands(read(t, path)) {
-			if c.Test == t.Name() {
+			if c.Test == test {
 				c.Path = path
 				owned = append(owned, c)
 			}
 		}
 	}
 	if len(owned) == 0 {
-		t.Fatalf("no document has a session after <!-- test: %s -->", t.Name())
+		t.Fatalf("no document has a session after <!-- test: %s -->", test)
 	}
 	return owned
 }
