@@ -51,8 +51,8 @@ var collectingTests = []string{
 // lastTests run in this order, after all other tests. They must not depend on those tests, because
 // GROUP=4, E2E=NAME and SHORT=1 can leave them out.
 var lastTests = []string{
-	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestJobsOfTheManualHoldRestoreAndEraseANamespace",
-	"TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
+	"TestWayOfACoreInTheREADME", "TestKeptCoreKeepsItsProgram", "TestAdministratorFollowsTheManual",
+	"TestAdminReportsTheProblemsOfItsJob", "TestCoreIsWholeWithoutSpace", "TestWayOfCoreFiles",
 	"TestUninstallRestoresHostAfterKillAndUpgrade", "TestKustomizeRestoresThePatternOfFileMode",
 	"TestHelmChart", "TestRelease", "TestTemporaryStore",
 	"TestUpgradeFromReleaseWithKustomize", "TestUpgradeFromReleaseWithHelm",

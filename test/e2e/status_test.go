@@ -8,7 +8,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,11 +41,11 @@ func TestStatus(t *testing.T) {
 		}
 	})
 	t.Run("gc has not run yet, and has a wrong key", func(t *testing.T) {
-		out := f.awaitStatus(t, 0, "has not run yet")
+		f.awaitStatus(t, 0, "has not run yet", "To run it now: kubectl coredump admin prune")
 		defer f.useWrongKey(t, "gc")()
-		f.runSteps(t, regexp.MustCompile("kubectl create job .*").FindString(out))
-		defer f.inSystem(t, "delete job gc-first")
-		f.awaitStatus(t, 1, "has a problem", "job/gc-first: exit code", "does not accept the credentials")
+		f.expectAdmin(t, f.cluster.Admin, "prune --yes", 5, "does not accept the credentials")
+		defer f.inSystem(t, "delete jobs --all")
+		f.awaitStatus(t, 1, "has a problem", "job/coredump-gc-prune-", "does not accept the credentials")
 	})
 	t.Run("a node is down", func(t *testing.T) {
 		node := &corev1.Node{}

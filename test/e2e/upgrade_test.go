@@ -156,8 +156,7 @@ func testUpgradeWithKustomize(t *testing.T, u *upgrade) {
 		f.admin(t, "apply", "-k", overlay)
 	}
 	u.upgradeWith(t, func() { apply(f.repo, releaseTag, currentTag) })
-	f.runSteps(t, fmt.Sprintf("echo 'namespaces: {%s: {hold: true}}' >>%s/artifacts/base/gc-policy.yaml", u.ns, work))
-	f.admin(t, "apply", "-k", overlay)
+	f.expectAdmin(t, f.cluster.Admin, "hold "+u.ns, 0, u.ns+" is held")
 	u.downgradeWith(t, func() { apply(old, currentTag, releaseTag) })
 	f.awaitUploads(t) // the next installation has another store
 }
@@ -193,9 +192,14 @@ func newUpgrade(t *testing.T, m mode) *upgrade {
 	return u
 }
 
-// upgradeWith lets a namespace opt out, and upgrades with change.
+// upgradeWith lets a namespace opt out, and upgrades with change. Before that, the plugin meets gc
+// 0.13.0, which writes no result.
 func (u *upgrade) upgradeWith(t *testing.T, change func()) {
 	t.Helper()
+	u.runGC(t, "Complete")
+	u.awaitStatus(t, 0, "holds are unknown")
+	u.expectAdmin(t, u.cluster.Admin, "list", 1, "upgrade")
+	u.inSystem(t, "delete job gc")
 	u.optedOut = u.namespace(t, "upgrade-vault")
 	u.admin(t, "label", "namespace", u.optedOut, optout.Key+"="+optout.Disabled)
 	u.changeTo(t, currentTag, change)
@@ -204,12 +208,17 @@ func (u *upgrade) upgradeWith(t *testing.T, change func()) {
 	u.checkOptOut(t, "after-upgrade")
 }
 
-// downgradeWith saves the configured hold, and returns to the release with change. The release's
-// values lack the hold, which must still apply.
+// downgradeWith saves the hold of ns, and returns to the release with change. The release's values
+// lack the hold, which must still apply.
 func (u *upgrade) downgradeWith(t *testing.T, change func()) {
 	t.Helper()
 	u.runGC(t, "Complete")
 	u.awaitStatus(t, 0, "holds in force: "+u.ns)
+	status, err := u.cluster.ProgramCommand(t.Context(), u.cluster.Admin,
+		filepath.Join(released.Programs(t), "kubectl-coredump"), "status").CombinedOutput()
+	if err != nil || !strings.Contains(string(status), "holds in force: "+u.ns) {
+		t.Errorf("status of the release returns %v, want success and the hold of %s:\n%s", err, u.ns, status)
+	}
 	u.changeTo(t, releaseTag, change)
 	u.runGC(t, "Failed", "A saved hold still applies", `holds="`+u.ns+`"`)
 	u.inSystem(t, "delete job gc")
