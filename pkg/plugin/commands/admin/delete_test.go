@@ -22,6 +22,7 @@ const unidentified = "_unknown/node-1.unknown.20261121t041500z-0123456789"
 func (f *fixture) addRecords() map[string]string {
 	ofPay := func(d *v1alpha1.CoreDump) string {
 		d.Spec.Owner = &v1alpha1.OwnerReference{Kind: "StatefulSet", Name: "pay"}
+		d.Spec.ContainerID = "containerd://" + d.Spec.PodName // all heap dumps seem to share a run
 		return d.Name
 	}
 	f.EmptyPages = true
