@@ -70,7 +70,8 @@ func TestDeleteRemovesOnlyWhatItHasShown(t *testing.T) {
 	f.answer("n").expect(1, "delete cart")
 	f.Keyboard = typing(func() { f.Dump("cart", time.Second, nil) })
 	f.expect(0, "delete cart")
-	f.expectOutput(name + "\nWould delete 1 record of pod cart in namespace shop, including dumps and logs. Continue? [y/N] Done.\n")
+	f.expectOutput(name + "\nWould delete 1 record of pod cart in namespace shop, including dumps and logs. " +
+		"Continue? [y/N] Done.\n")
 	f.expectJobs("--remove-crash=" + name + " --dry-run=false")
 }
 
@@ -91,7 +92,8 @@ func TestDeleteFindsNothing(t *testing.T) {
 	f.Dump("run-x7k2p", time.Hour, nil).Spec.WorkloadName = "run"
 	f.Group("run-1", "parse", 1, time.Hour).Spec.Workload = "pod/run"
 	for _, target := range []string{
-		"pod/pay", "pod/run", "deployment/pay", "group/pay", "-l app=none", strings.Replace(names["exit"], "pay-0", "pay-9", 1),
+		"pod/pay", "pod/run", "deployment/pay", "group/pay", "-l app=none",
+		strings.Replace(names["exit"], "pay-0", "pay-9", 1),
 	} {
 		f.expect(4, "delete --yes "+target)
 	}
