@@ -86,8 +86,12 @@ func countText(n int64) string { return strconv.FormatInt(n, 10) }
 func sizeText(bytes int64) string { return resource.NewQuantity(bytes, resource.BinarySI).String() }
 
 func durationText(d int64) string {
-	if d == 0 {
+	const day = int64(24 * time.Hour)
+	switch {
+	case d == 0:
 		return "0"
+	case d%day == 0: // not as weeks or years
+		return countText(d/day) + "d"
 	}
 	return model.Duration(d).String()
 }

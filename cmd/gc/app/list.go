@@ -42,7 +42,7 @@ func (l *listing) perform(ctx context.Context, bucket storage.Bucket) error {
 		if o.UID == "" {
 			data = o.Name
 		}
-		// Without the cluster, gc does not read the UIDs of dumps. They are usually those of the records.
+		// Without the cluster, gc reads no UID of a dump. It is usually that of the records.
 		if o.UID != "" || cluster != nil || !listed[o.Name] {
 			rows = append(rows, [4]string{data, cmp.Or(o.ClusterUID, none), state(o, cluster), yesOrNo(inv.Holds.Has(o.Name))})
 		}

@@ -97,10 +97,12 @@ func (a *App) execute(ctx context.Context, opts *options, flags *pflag.FlagSet, 
 		err = op.perform(ctx, bucket)
 	}
 	if errors.Is(err, retention.ErrWrongCode) {
-		return outcome{}, fmt.Errorf("--confirm=%s: %w; repeat the command with --dry-run. Nothing was changed", opts.confirm, err)
+		err = invalidError{fmt.Errorf("--confirm=%s: %w; repeat the command with --dry-run", opts.confirm, err)}
 	}
-	if _, invalid := errors.AsType[invalidError](err); invalid {
-		return outcome{}, err
+	if _, invalid := errors.AsType[invalidError](err); invalid { // the help would not explain it
+		message := err.Error() + ". Nothing was changed."
+		fmt.Fprintln(a.Err, message)
+		return outcome{gcresult.Result{Message: message}, exitUsage}, nil
 	}
 	return op.finish(ctx, err), nil
 }

@@ -37,7 +37,7 @@ func (r *clusterRestore) perform(ctx context.Context, bucket storage.Bucket) err
 	}
 	replaced, err := cluster.Replaces(r.restoreCluster, owners, r.excluded)
 	if err != nil {
-		return invalidError{fmt.Errorf("%s: %w; correct the name. Nothing was changed", label("exclude-namespaces"), err)}
+		return invalidError{fmt.Errorf("%s: %w; correct the name", label("exclude-namespaces"), err)}
 	}
 	for _, id := range replaced.Deleted {
 		fmt.Fprintf(r.Out, "Omitted %s: its cluster has seen its deletion, so it can be an earlier tenant's.\n", id)

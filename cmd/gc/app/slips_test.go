@@ -195,7 +195,7 @@ func TestLoweredLimitWaits(t *testing.T) {
 		{"keepLast", "01", 3, func(s *slips) { s.loop(3, 60*day).gc("keepLast: 3").gc("keepLast: 1") }},
 		{"--min-retention", "01", 1, func(s *slips) {
 			s.storedAt(now.Add(-2*day), s.dump("b/late/app", 60*day, 1))
-			s.gc("", "--min-retention=7d").gc("").logs("--min-retention=1d instead of 1w")
+			s.gc("", "--min-retention=7d").gc("").logs("--min-retention=1d instead of 7d")
 		}},
 		{"a flag", "01", 25, func(s *slips) {
 			s.usual(60*day).gc("keepLast: 0", "--max-age=90d").gc("keepLast: 0").
@@ -263,7 +263,7 @@ func TestLoweredMaxCrashAgeWaits(t *testing.T) {
 	e := afterRecords(t)
 	for range 3 {
 		typo(e, exitIncomplete, 1)
-		e.contains(e.log, `namespace="*" limits=["--max-crash-age=15d5h instead of 1y"]`)
+		e.contains(e.log, `namespace="*" limits=["--max-crash-age=15d5h instead of 365d"]`)
 	}
 	typo(e, exitDone, 0)
 	typo(afterRecords(t), exitDone, 0, confirm)
@@ -418,7 +418,7 @@ func TestClustersInOnePrefixKeepTheHigherLimits(t *testing.T) {
 		}},
 		{"the age of records", "01", 0, func(s *slips) {
 			s.crash("b", "1", 10*day)
-			both(s, 1, "--max-crash-age=3d").logs("--max-crash-age=3d instead of 1y", "keptCrashRecords=1")
+			both(s, 1, "--max-crash-age=3d").logs("--max-crash-age=3d instead of 365d", "keptCrashRecords=1")
 		}},
 		{"a hold", "01", 25, func(s *slips) { s.usual(60*day).gc(hold).in(staging).gc("", confirm) }},
 		{"a hold that waits in the other cluster", "011", 25, func(s *slips) {
