@@ -3,10 +3,16 @@
 # docs/reference/<program>.txt.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-program=_output/bin/$1
-"$program" --help
-for command in $("$program" --help | sed -n '/^[A-Z].* Commands:$/,/^$/s/^  \([a-z]\{1,\}\) .*/\1/p'); do
-  [ "$command" != help ] || continue
-  printf '\n--- %s %s\n\n' "$1" "$command"
-  "$program" "$command" --help
-done
+# describe PROGRAM [COMMAND...]: prints the help of a command, and of all commands below it.
+describe() {
+  local help command
+  help=$("_output/bin/$1" "${@:2}" --help)
+  echo "$help"
+  for command in $(sed -n '/^[A-Z].* Commands:$/,/^$/s/^  \([a-z]\{1,\}\) .*/\1/p' <<<"$help"); do
+    case $command in help | bash | fish | powershell | zsh) continue ;; esac
+    printf '\n--- %s\n\n' "$* $command"
+    describe "$@" "$command"
+  done
+}
+
+describe "$1"

@@ -30,14 +30,12 @@ func TestFlagsOfReleasesExist(t *testing.T) {
 		"nodehandler":      nodehandler.NewCommand(t.Context()),
 	} {
 		flags = append(flags, list(name, cmd)...)
-		for _, sub := range cmd.Commands() {
-			flags = append(flags, list(name+" "+sub.Name(), sub)...)
-		}
 	}
 	released.CheckList(t, "flags.txt", flags)
 }
 
-// list returns the flags of a command, hidden ones too, such as "gc --max-age string".
+// list returns the flags of a command and its subcommands, hidden ones too, such as
+// "gc --max-age string".
 func list(name string, cmd *cobra.Command) (flags []string) {
 	add := func(f *pflag.Flag) {
 		kind, _ := pflag.UnquoteUsage(f)
@@ -47,5 +45,8 @@ func list(name string, cmd *cobra.Command) (flags []string) {
 		flags = append(flags, strings.Join([]string{name, "--" + f.Name, kind}, " "))
 	}
 	cmd.LocalFlags().VisitAll(add)
+	for _, sub := range cmd.Commands() {
+		flags = append(flags, list(name+" "+sub.Name(), sub)...)
+	}
 	return flags
 }

@@ -31,7 +31,7 @@ type follower struct {
 	// pod is the last state of the Job's pod, or nil before it exists.
 	pod *corev1.Pod
 	log logCopy
-	// explaining limits the requests for Events, and printed contains the reasons that the user knows.
+	// explaining limits the requests for Events, and printed contains the known reasons.
 	explaining rate.Sometimes
 	printed    map[string]bool
 }
