@@ -46,7 +46,7 @@ func (r Restore) GivesData() bool { return r.Refusal == nil && r.HeirUID != r.Ea
 // Restore plans the restore of one of the Named UIDs in a cluster.
 func (n *NamedData) Restore(uid string, c *Cluster) Restore {
 	r := Restore{
-		Grant:     storage.Grant{Namespace: n.Name, EarlierUID: uid, HeirUID: c.Namespaces[n.Name].UID, ClusterUID: c.UID},
+		Namespace: n.Name, EarlierUID: uid, HeirUID: c.Namespaces[n.Name].UID, ClusterUID: c.UID,
 		Dumps:     n.Dumps(uid),
 		inherited: n.grants.Inherited(n.Name, uid),
 	}

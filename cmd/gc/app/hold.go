@@ -19,7 +19,7 @@ type holding struct {
 }
 
 func newHolding(a *App, opts *options, p *problems) operation {
-	return &holding{errand{App: a, options: opts}, p.names("hold", opts.hold)}
+	return &holding{App: a, options: opts, names: p.names("hold", opts.hold)}
 }
 
 func (h *holding) perform(ctx context.Context, bucket storage.Bucket) error {

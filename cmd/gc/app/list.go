@@ -23,7 +23,7 @@ const none = "-"
 type listing struct{ errand }
 
 func newListing(a *App, opts *options, _ *problems) operation {
-	return &listing{errand{App: a, options: opts}}
+	return &listing{App: a, options: opts}
 }
 
 func (l *listing) perform(ctx context.Context, bucket storage.Bucket) error {

@@ -21,7 +21,7 @@ type release struct {
 }
 
 func newRelease(a *App, opts *options, p *problems) operation {
-	return &release{errand{App: a, options: opts}, p.names("release", opts.release), newRun(a, opts, opts.policy(p))}
+	return &release{App: a, options: opts, names: p.names("release", opts.release), prune: newRun(a, opts, opts.policy(p))}
 }
 
 func (r *release) perform(ctx context.Context, bucket storage.Bucket) error {

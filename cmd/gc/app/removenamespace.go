@@ -34,8 +34,8 @@ type erasure struct {
 
 func newErasure(a *App, opts *options, p *problems) operation {
 	return &erasure{
-		errand: errand{App: a, options: opts},
-		ids:    p.namespaceIDs("remove-namespace", opts.removeNamespace), configured: opts.configuredHolds(p),
+		App: a, options: opts,
+		ids: p.namespaceIDs("remove-namespace", opts.removeNamespace), configured: opts.configuredHolds(p),
 	}
 }
 

@@ -22,7 +22,7 @@ type restore struct {
 }
 
 func newRestore(a *App, opts *options, p *problems) operation {
-	return &restore{errand: errand{App: a, options: opts}, ids: p.namespaceIDs("restore-namespace", opts.restoreNamespace)}
+	return &restore{App: a, options: opts, ids: p.namespaceIDs("restore-namespace", opts.restoreNamespace)}
 }
 
 func (r *restore) perform(ctx context.Context, bucket storage.Bucket) error {

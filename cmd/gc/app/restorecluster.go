@@ -23,7 +23,7 @@ func newClusterRestore(a *App, opts *options, p *problems) operation {
 	if opts.confirm == "" && !opts.dryRun {
 		p.add("%s needs the code of its dry run; check the names with --dry-run, and then pass --confirm", label("restore-cluster"))
 	}
-	return &clusterRestore{restore{errand: errand{App: a, options: opts}}, p.names("exclude-namespaces", opts.excludeNamespaces)}
+	return &clusterRestore{App: a, options: opts, excluded: p.names("exclude-namespaces", opts.excludeNamespaces)}
 }
 
 func (r *clusterRestore) perform(ctx context.Context, bucket storage.Bucket) error {
