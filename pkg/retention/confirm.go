@@ -15,7 +15,7 @@ import (
 const CodeLength = 16
 
 // ErrWrongCode means that a code does not confirm what the run would do.
-var ErrWrongCode = errors.New("the code has expired, or is from a dry run that has shown other limits, holds or heirs")
+var ErrWrongCode = errors.New("the code has expired, or its dry run had another store, or other limits, holds or heirs")
 
 // Confirmation ties a run to what its dry run has shown. The code is a checksum of the store, the
 // cluster, the operation, the date, and the limits or heirs. It is not a secret, and no run stores

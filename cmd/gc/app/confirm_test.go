@@ -101,7 +101,7 @@ func TestCodeOfAPrune(t *testing.T) {
 			code := dryRun(l)
 			l.in(green).refuses(typo, code)
 		},
-		"belongs to its store": func(l *life) { l.refuses(typo, dryRun(l), "--store=file:///") },
+		"belongs to its store": func(l *life) { l.refuses(typo, dryRun(l), "--store=file:///dev").prints("another store") },
 		"belongs to a prune": func(l *life) {
 			code := dryRun(l)
 			l.create("bank/3").refuses(typo, code, "--restore-namespace=bank/2")
