@@ -9,13 +9,12 @@ import (
 	"encoding/json"
 	"errors"
 	"time"
+
+	"example.io/coredump/pkg/util/gcresult"
 )
 
-// CodeLength is the number of hexadecimal digits in the code of a Confirmation.
-const CodeLength = 16
-
 // ErrWrongCode means that a code does not confirm what the run would do.
-var ErrWrongCode = errors.New("the code has expired, or its dry run had another store, or other limits, holds or heirs")
+var ErrWrongCode = errors.New("the code has expired, or its dry run had another store, or other limits, holds or namespaces")
 
 // Confirmation ties a run to what its dry run has shown. The code is a checksum of the store, the
 // cluster, the operation, the date, and the limits or heirs. It is not a secret, and no run stores
@@ -49,5 +48,5 @@ func (c Confirmation) check(s subject) (code string, _ error) {
 func (c Confirmation) codeOf(day time.Time, s subject) string {
 	data, _ := json.Marshal([]any{c.Store, day.Format(time.DateOnly), s}) // it sorts maps, and these types cannot fail
 	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:])[:CodeLength]
+	return hex.EncodeToString(sum[:])[:gcresult.CodeLength]
 }

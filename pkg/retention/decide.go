@@ -86,7 +86,7 @@ func (s *State) Decide(
 	if !mode.DryRun {
 		d.Policy = earlier.apply(configured)
 	}
-	if cluster != nil || !confirmed && !mode.DryRun {
+	if obeysClusters := cluster != nil || !confirmed && !mode.DryRun; obeysClusters {
 		for _, c := range running {
 			d.Policy = d.Policy.atLeast(c.policy)
 		}

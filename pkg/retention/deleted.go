@@ -45,7 +45,7 @@ func (p *planner) deletedSince(namespace string, from *Origin) (since time.Time,
 	if c == nil || from == nil || p.grace(namespace, c) == 0 {
 		return time.Time{}, false
 	}
-	key := missingKey(namespace, from.NamespaceUID)
+	key := NamespaceID{namespace, from.NamespaceUID}.String()
 	if c.owns(from) {
 		return c.Missing[key], c.gone(namespace, from)
 	}

@@ -9,7 +9,7 @@ import "time"
 // apply.
 type Difference struct {
 	Namespace string
-	Limits    []Change
+	Limits    []RaisedLimit
 	// Until is the time from which they apply, if they wait.
 	Until time.Time
 	// ClusterUID and LastRun describe the other cluster, if the higher limits are that cluster's.
@@ -17,9 +17,9 @@ type Difference struct {
 	LastRun    time.Time
 }
 
-// Change is a configured limit, and the higher value that applies in its place. The name and the
+// RaisedLimit is a configured limit, and the higher value that applies in its place. The name and the
 // values are as users write them, such as maxAge, 3d18h and 90d.
-type Change struct{ Setting, Configured, Higher string }
+type RaisedLimit struct{ Setting, Configured, Higher string }
 
 // differences returns the configured limits that wait. l must be a result of State.lower for them.
 func (l lowered) differences(configured Policy) []Difference {
@@ -42,7 +42,7 @@ func (c runningCluster) differences(configured Policy) []Difference {
 // differences compares two policies. For a namespace, it omits what differs as in the default.
 func differences(lower, higher Policy) (all []Difference) {
 	for _, name := range limitNames(lower, higher) {
-		var changes []Change
+		var raised []RaisedLimit
 		for _, l := range limitTable {
 			values := func(name string) [2]int64 { return [2]int64{l.get(lower.bounds(name)), l.get(higher.bounds(name))} }
 			v := values(name)
@@ -53,10 +53,10 @@ func differences(lower, higher Policy) (all []Difference) {
 			if name == DefaultLimits || setting == "" {
 				setting = l.flag
 			}
-			changes = append(changes, Change{Setting: setting, Configured: l.text(v[0]), Higher: l.text(v[1])})
+			raised = append(raised, RaisedLimit{Setting: setting, Configured: l.text(v[0]), Higher: l.text(v[1])})
 		}
-		if len(changes) > 0 {
-			all = append(all, Difference{Namespace: name, Limits: changes})
+		if len(raised) > 0 {
+			all = append(all, Difference{Namespace: name, Limits: raised})
 		}
 	}
 	return all

@@ -15,13 +15,13 @@ import (
 )
 
 // Remains describes the data that can belong to the tenant of a UID, and that stays after the
-// erasure of all Named UIDs. pending is the number of its cores that wait on nodes; see Batch.
-func (n *NamedData) Remains(uid string, pending int) (left []string) {
+// erasure of all Requested UIDs. pending is the number of its cores that wait on nodes; see Batch.
+func (n *NamespaceData) Remains(uid string, pending int) (left []string) {
 	if dumps := n.Dumps(""); dumps > 0 {
 		left = append(left, fmt.Sprintf("dumps or cores without a UID below %s/ (%d)", n.Name, dumps))
 	}
 	for _, other := range n.linked(uid) {
-		if n.has(other) && !slices.Contains(n.Named, other) {
+		if n.has(other) && !slices.Contains(n.Requested, other) {
 			left = append(left, fmt.Sprintf("%s/%s, which a restore has linked to it", n.Name, other))
 		}
 	}
@@ -31,12 +31,12 @@ func (n *NamedData) Remains(uid string, pending int) (left []string) {
 	return left
 }
 
-// OtherUIDs returns the sorted UIDs that have objects, and are not Named. They can be other
+// OtherUIDs returns the sorted UIDs that have objects, and are not Requested. They can be other
 // tenants'.
-func (n *NamedData) OtherUIDs() []string {
+func (n *NamespaceData) OtherUIDs() []string {
 	uids := slices.AppendSeq(slices.Collect(maps.Keys(n.dumps)), maps.Keys(n.dirs))
 	slices.Sort(uids)
-	return slices.DeleteFunc(slices.Compact(uids), func(uid string) bool { return uid == "" || slices.Contains(n.Named, uid) })
+	return slices.DeleteFunc(slices.Compact(uids), func(uid string) bool { return uid == "" || slices.Contains(n.Requested, uid) })
 }
 
 // Batch contains objects that can be removed together.
@@ -50,7 +50,7 @@ type Batch struct {
 // Batches yields all objects of a UID in the order in which they must be removed. The record of a
 // dump follows its other objects, because a repeated run finds their UID only in the record.
 // The caller can remove each batch before it takes the next.
-func (n *NamedData) Batches(ctx context.Context, uid string) iter.Seq2[Batch, error] {
+func (n *NamespaceData) Batches(ctx context.Context, uid string) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		uploaded := map[string]bool{} // the IDs of the crashes with a dump
 		for dumps := range slices.Chunk(n.dumps[uid], batch) {
@@ -75,7 +75,7 @@ func (n *NamedData) Batches(ctx context.Context, uid string) iter.Seq2[Batch, er
 }
 
 // batchesIn is Batches for a directory below uidPrefixes.
-func (n *NamedData) batchesIn(ctx context.Context, dir string, uploaded map[string]bool) iter.Seq2[Batch, error] {
+func (n *NamespaceData) batchesIn(ctx context.Context, dir string, uploaded map[string]bool) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		var b Batch
 		var unknown []storage.Object // the records in b without a dump or a core record
@@ -110,7 +110,7 @@ func (n *NamedData) batchesIn(ctx context.Context, dir string, uploaded map[stri
 }
 
 // pending returns the names of the crashes with a record that still expects the core.
-func (n *NamedData) pending(ctx context.Context, records []storage.Object) (names []string, _ error) {
+func (n *NamespaceData) pending(ctx context.Context, records []storage.Object) (names []string, _ error) {
 	for l, err := range storage.NewCrashes(n.bucket).ReadAll(ctx, records) {
 		if err != nil {
 			return nil, err

@@ -19,7 +19,7 @@ import (
 type NamespaceID struct{ Name, UID string }
 
 // String returns NAME/UID.
-func (id NamespaceID) String() string { return missingKey(id.Name, id.UID) }
+func (id NamespaceID) String() string { return id.Name + "/" + id.UID }
 
 func (id NamespaceID) compare(other NamespaceID) int { return cmp.Compare(id.String(), other.String()) }
 

@@ -181,8 +181,8 @@ func TestGracePeriodsAreRespected(t *testing.T) {
 			if age := now.Sub(a.Created()); least > 0 && age <= least {
 				t.Errorf("%s removes %s after %v, minimum %v", a.Rule, id(a), age, least)
 			}
-			if a.Rule == RuleGoneNamespace && now.Sub(cluster.Missing[missingKey(a.Dump.Namespace, a.Dump.Origin.NamespaceUID)]) <= p.GoneNamespaceGrace {
-				t.Errorf("%s removes %s, namespace first missed at %v", a.Rule, id(a), cluster.Missing[missingKey(a.Dump.Namespace, a.Dump.Origin.NamespaceUID)])
+			if a.Rule == RuleGoneNamespace && now.Sub(cluster.Missing[NamespaceID{a.Dump.Namespace, a.Dump.Origin.NamespaceUID}.String()]) <= p.GoneNamespaceGrace {
+				t.Errorf("%s removes %s, namespace first missed at %v", a.Rule, id(a), cluster.Missing[NamespaceID{a.Dump.Namespace, a.Dump.Origin.NamespaceUID}.String()])
 			}
 			protected := p.limits(a.Key()).MinRetention
 			if byAge := a.Rule == RuleGoneNamespace || a.Rule == RuleMaxAge; byAge && protected > 0 && now.Sub(a.Dump.Stored) <= protected {

@@ -27,8 +27,9 @@ type Restore struct {
 	// Refusal is not nil if the restore can give the data to another tenant. It says what to do.
 	Refusal error
 	// FirstHeirs contains the grants of the data in other clusters, if this one would be a second
-	// heir. The restore then needs a Confirmation.
-	FirstHeirs []storage.Grant
+	// heir. Unconfirmed is then true, until Confirmation.CheckRestores has accepted a code.
+	FirstHeirs  []storage.Grant
+	Unconfirmed bool
 
 	// inherited contains the UIDs that the earlier namespace has inherited.
 	inherited storage.UIDs
@@ -43,8 +44,8 @@ func (r Restore) Heir() NamespaceID { return NamespaceID{r.Namespace, r.HeirUID}
 // GivesData reports whether the restore is neither refused nor needless.
 func (r Restore) GivesData() bool { return r.Refusal == nil && r.HeirUID != r.EarlierUID }
 
-// Restore plans the restore of one of the Named UIDs in a cluster.
-func (n *NamedData) Restore(uid string, c *Cluster) Restore {
+// PlanRestore plans the restore of one of the Requested UIDs in a cluster.
+func (n *NamespaceData) PlanRestore(uid string, c *Cluster) Restore {
 	r := Restore{
 		Namespace: n.Name, EarlierUID: uid, HeirUID: c.Namespaces[n.Name].UID, ClusterUID: c.UID,
 		Dumps:     n.Dumps(uid),
@@ -55,20 +56,20 @@ func (n *NamedData) Restore(uid string, c *Cluster) Restore {
 	switch {
 	case r.HeirUID == "":
 		r.Refusal = errors.New("the namespace does not exist; create it first")
-	case len(n.Named) > 1:
+	case len(n.Requested) > 1:
 		r.Refusal = errors.New("several UIDs of this name have data, and they can be different tenants; restore one at a time")
 	case r.HeirUID == uid || n.grants.Inherited(n.Name, r.HeirUID).Contains(uid):
 	case here >= 0:
 		r.Refusal = fmt.Errorf("its data was given to %s/%s in this cluster; if the name still has the same owner, restore that UID",
 			n.Name, earlier[here].HeirUID)
 	default:
-		r.FirstHeirs = earlier
+		r.FirstHeirs, r.Unconfirmed = earlier, len(earlier) > 0
 	}
 	return r
 }
 
 // CheckRestores returns the code that confirms the restores, or "" if none gives data. It returns
-// ErrWrongCode if c has a code for other restores.
+// ErrWrongCode if c has a code for other restores. With the right one, it confirms them.
 func (c Confirmation) CheckRestores(cluster *Cluster, restores []Restore) (code string, err error) {
 	var grants []storage.Grant
 	for _, r := range restores {
@@ -79,16 +80,22 @@ func (c Confirmation) CheckRestores(cluster *Cluster, restores []Restore) (code 
 	for i := range grants {
 		grants[i].Saved = time.Time{} // a repeat writes them again
 	}
-	if code, err = c.check(subject{"restore", cluster.UID, grants}); len(grants) == 0 {
+	if code, err = c.check(subject{"restore", cluster.UID, grants}); err != nil || len(grants) == 0 {
 		return "", err
 	}
-	return code, err
+	for i := range restores {
+		restores[i].Unconfirmed = restores[i].Unconfirmed && c.Code == ""
+	}
+	return code, nil
 }
 
 // Execute saves the grant, and one for each UID that the earlier namespace has inherited. It then
 // adds the history. The first grant comes first, so that an interrupted restore cannot get a second
-// heir. A repeat finishes it.
+// heir. A repeat finishes it. Execute fails for a restore that gives no data or is unconfirmed.
 func (r Restore) Execute(ctx context.Context, b storage.Bucket) error {
+	if !r.GivesData() || r.Unconfirmed {
+		return fmt.Errorf("the restore of %s is not allowed", r.Earlier())
+	}
 	for _, uid := range slices.AppendSeq([]string{r.EarlierUID}, r.inherited.All()) {
 		each := r.Grant
 		if each.EarlierUID = uid; uid != r.HeirUID {

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Replacement contains the namespaces of a cluster whose names have other UIDs in this one.
-type Replacement struct {
+// ClusterRestore contains the namespaces of a cluster whose names have other UIDs in this one.
+type ClusterRestore struct {
 	// Selected are to be restored. It includes restored ones, so that a repeat finishes an
 	// interrupted restore. A name can have several.
 	Selected []NamespaceID
@@ -20,14 +20,14 @@ type Replacement struct {
 	DeletionsUnknown bool
 }
 
-// Replaces selects the owners that belong to a cluster, which can be c itself, except for some
+// PlanRestore selects the owners that belong to a cluster, which can be c itself, except for some
 // names. It returns an error if the cluster has no data of such a name, which is then probably
 // misspelled.
-func (c *Cluster) Replaces(clusterUID string, owners []Owner, excluded []string) (r Replacement, _ error) {
+func (c *Cluster) PlanRestore(clusterUID string, owners []Owner, excluded []string) (r ClusterRestore, _ error) {
 	owners = slices.DeleteFunc(slices.Clone(owners), func(o Owner) bool { return o.ClusterUID != clusterUID })
 	for _, name := range excluded {
 		if !slices.ContainsFunc(owners, func(o Owner) bool { return o.Name == name }) {
-			return Replacement{}, fmt.Errorf("the cluster %s has no data of %s", clusterUID, name)
+			return ClusterRestore{}, fmt.Errorf("the cluster %s has no data of %s", clusterUID, name)
 		}
 	}
 	var selected []Owner

@@ -27,7 +27,7 @@ const (
 // If it differs from the local time by more than maxClockDifference, one of them is wrong. clock
 // then sets AgesUnknown in the policy, and returns the later time, so that no delay of postponed
 // removals appears to begin in the future. It does the same if the time of the store is unknown.
-func (r *run) clock(ctx context.Context, b storage.Bucket) time.Time {
+func (r *prune) clock(ctx context.Context, b storage.Bucket) time.Time {
 	local := r.Now()
 	now, err := b.ServerTime(ctx)
 	if err != nil && r.dryRun { // such as a read-only file system; a dry run removes nothing

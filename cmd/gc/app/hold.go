@@ -6,6 +6,7 @@ package app
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
@@ -14,7 +15,7 @@ import (
 // holding is the operation --hold. It does not read --config, so that an error there cannot delay a
 // hold.
 type holding struct {
-	errand
+	adminOperation
 	names []string
 }
 
@@ -34,11 +35,11 @@ func (h *holding) perform(ctx context.Context, bucket storage.Bucket) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, retention.ErrUnknownName) && clusterErr != nil:
-			h.report("%s is not held, because it has no data, and gc does not know whether the namespace exists: %v.", name, clusterErr)
+			h.reportProblem("%s is not held, because it has no data, and gc does not know whether the namespace exists: %v.", name, clusterErr)
 		case errors.Is(err, retention.ErrUnknownName):
-			h.report("%s is not held, because %v. Correct the name.", name, err)
+			h.reportProblem("%s is not held, because %v. Correct the name.", name, err)
 		case err != nil:
-			h.report("%s is not held. Set hold: true for it in gc's policy file, which needs no write. The error is: %v.", name, err)
+			h.reportProblem("%s is not held. Set hold: true for it in gc's policy file, which needs no write. The error is: %v.", name, err)
 		case isNew && h.dryRun:
 			planned = append(planned, name)
 		default:
@@ -47,15 +48,23 @@ func (h *holding) perform(ctx context.Context, bucket storage.Bucket) error {
 	}
 	switch {
 	case len(held) == 1:
-		h.says("%s is held.", held[0])
+		h.addMessage("%s is held.", held[0])
 	case len(held) > 1:
-		h.says("%s are held.", enumerate(held))
+		h.addMessage("%s are held.", enumerate(held))
 	}
 	if len(planned) > 0 {
-		h.changes("Would hold %s.", enumerate(planned))
+		h.addChange("Would hold %s.", enumerate(planned))
 	}
 	if !h.dryRun {
 		h.result.SetHolds(holds.Names())
 	}
 	return nil
+}
+
+// holdAdvice explains an error of retention.Holds.Check.
+func holdAdvice(name string, err error) error {
+	if errors.Is(err, retention.ErrConfiguredHold) {
+		return fmt.Errorf("the namespace %s %w; first remove hold: true there, and run %s", name, err, label("release"))
+	}
+	return fmt.Errorf("the namespace %s %w; first end it with %s", name, err, label("release"))
 }

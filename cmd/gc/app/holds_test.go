@@ -95,7 +95,7 @@ func TestHoldOutlivesItsEntry(t *testing.T) {
 			l.heldShop().gc(0, unheld, confirm, "--max-age=1d").days(8, 0, unheld, "--max-delete-percent=100").kept("shop/1").logs(` holds="shop"`)
 		},
 		"a dry run of a prune": func(l *life) {
-			l.heldShop().unchanged(func() { l.gc(0, unheld, "--dry-run").prints("Would keep 1 dumps").logs(` holds="shop"`) })
+			l.heldShop().unchanged(func() { l.gc(0, unheld, "--dry-run").prints("Would keep 1 dump,").logs(` holds="shop"`) })
 		},
 		"a dry run of a release": func(l *life) {
 			l.heldShop().unchanged(func() { l.release(0, "shop", "--dry-run") }).days(2, 0, "").kept("shop/1")

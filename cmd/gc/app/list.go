@@ -20,7 +20,7 @@ import (
 const none = "-"
 
 // listing is the operation --list. It changes nothing.
-type listing struct{ errand }
+type listing struct{ adminOperation }
 
 func newListing(a *App, opts *options, _ *problems) operation {
 	return &listing{App: a, options: opts}
@@ -54,7 +54,7 @@ func (l *listing) perform(ctx context.Context, bucket storage.Bucket) error {
 		}
 	}
 	if len(rows) == 0 {
-		l.says("No namespace has data or a hold.")
+		l.addMessage("No namespace has data or a hold.")
 		return nil
 	}
 	slices.SortFunc(rows, func(a, b [4]string) int { return cmp.Compare(a[0], b[0]) })

@@ -11,71 +11,58 @@ import (
 
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/util/gcresult"
-	"example.io/coredump/pkg/util/safetext"
 	"example.io/coredump/pkg/util/words"
 )
 
 // describe returns the result of a prune. err is the error that has ended it early.
-func (r *run) describe(err error) (result gcresult.Result) {
+func (r *prune) describe(err error) (result gcresult.Result) {
 	if !r.dryRun && r.scanned {
 		result.SetHolds(r.inventory.Holds.Names())
 	}
 	if !r.dryRun && r.hidden != nil {
 		result.HiddenNamespaces = new(len(r.hidden))
 	}
+	waits, others := r.shortfalls()
 	switch {
 	case err != nil:
-		result.Message = "Failed to finish: " + safetext.Line(err.Error(), maxLine) + "."
+		result.Message = failureMessage(err)
 	case r.dryRun:
 		result.Proceed = true
 		if len(r.decision.Confirmable) > 0 || r.plan.HasPostponed() {
 			result.Confirm = r.decision.Code
 		}
-		result.Message = strings.TrimSpace(r.problem() + " " + r.wouldDo())
+		result.Message = strings.TrimSpace(cmp.Or(others...) + " " + r.wouldDo())
 	default:
-		result.Message = strings.TrimSpace(cmp.Or(r.waits(), r.problem()) + " " + r.hasDone())
+		result.Message = strings.TrimSpace(cmp.Or(slices.Concat(waits, others)...) + " " + r.hasDone())
 	}
 	return result
 }
 
-// waits says what a confirmation would end, if that lets the run fail.
-func (r *run) waits() string {
-	switch d := r.decision; {
-	case len(d.Lowered) > 0:
-		return "A lowered limit waits for 3 days; restore it, or confirm it with " + confirmedPrune + "."
-	case len(d.Overruled) > 0 && r.cluster == nil:
-		return "The higher limits of a cluster apply, because gc does not know its own cluster."
-	case r.plan.HasPostponed():
-		return "A large removal waits for 3 days; check the limits, or confirm it with " + confirmedPrune + "."
+// shortfalls returns the reasons for which a finished prune exits with 1, the main one first. A
+// confirmation ends the waits.
+func (r *prune) shortfalls() (waits, others []string) {
+	add := func(to *[]string, applies bool, text string) {
+		if applies {
+			*to = append(*to, text)
+		}
 	}
-	return ""
-}
-
-// problem returns the main other reason for which the run is incomplete, if there is one.
-func (r *run) problem() string {
-	switch {
-	case len(r.holds.unknown) > 0:
-		return fmt.Sprintf("The hold of %s is not saved, because %v.", enumerate(r.holds.unknown), retention.ErrUnknownName)
-	case r.holds.err != nil:
-		return "A hold is not saved in the store."
-	case len(r.decision.Overruled) > 0 && r.cluster != nil:
-		return "The higher limits of the cluster " + r.decision.Overruled[0].ClusterUID + " apply."
-	case len(r.result.Failed) > 0, r.result.FailedCrashes.N > 0, r.result.FailedLogs.N > 0, r.removalDenied:
-		return "Some removals have failed."
-	case len(r.skipped) > 0:
-		return fmt.Sprintf("The rule %s was skipped because of an error.", r.skipped[0])
-	case r.plan.Overflows():
-		return "Held dumps take more than half of --max-bytes."
-	case r.unsaved:
-		return "The state is not saved in the store."
-	case r.metricsLost:
-		return "The metrics were not delivered."
-	}
-	return ""
+	d, removals := r.decision, r.result
+	add(&waits, len(d.Lowered) > 0, loweredLimitWaits+".")
+	add(&waits, len(d.Overruled) > 0 && r.cluster == nil, "The higher limits of a cluster apply, because gc does not know its own cluster.")
+	add(&waits, r.plan.HasPostponed(), "A large removal waits for 3 days; check the limits, or confirm it with "+confirmedPrune+".")
+	add(&others, len(r.holds.unknown) > 0, fmt.Sprintf("The hold of %s is not saved, because %v.", enumerate(r.holds.unknown), retention.ErrUnknownName))
+	add(&others, r.holds.err != nil, "A hold is not saved in the store.")
+	add(&others, len(d.Overruled) > 0 && r.cluster != nil, "The higher limits of another cluster apply.")
+	add(&others, len(removals.Failed)+removals.FailedCrashes.N+removals.FailedLogs.N > 0 || r.removalDenied, "Some removals have failed.")
+	add(&others, len(r.skipped) > 0, fmt.Sprintf("The rules %v were skipped because of an error.", r.skipped))
+	add(&others, r.plan.HoldsExceedHalf(), "Held dumps take more than half of --max-bytes.")
+	add(&others, r.unsaved, "The state is not saved in the store.")
+	add(&others, r.metricsLost, "The metrics were not delivered.")
+	return waits, others
 }
 
 // wouldDo says what the prune of a dry run does after a confirmation.
-func (r *run) wouldDo() string {
+func (r *prune) wouldDo() string {
 	p := r.plan
 	crashes, logs := slices.Concat(p.Crashes.Actions, p.Crashes.Postponed), slices.Concat(p.Logs.Actions, p.Logs.Postponed)
 	objects := objectCounts(countDumps(slices.Concat(p.Actions, p.Postponed)),
@@ -86,7 +73,7 @@ func (r *run) wouldDo() string {
 	return "Would remove " + objects + "."
 }
 
-func (r *run) hasDone() string {
+func (r *prune) hasDone() string {
 	objects := objectCounts(r.result.RemovedDumps, r.result.RemovedCrashes.N, r.result.RemovedLogs)
 	if limits := r.confirmableLimits(); limits != "" && r.confirm != "" {
 		return "Confirmed " + limits + ", and removed " + objects + "."
@@ -95,7 +82,7 @@ func (r *run) hasDone() string {
 }
 
 // confirmableLimits returns a text such as "2 lowered limits", or "" if there is none.
-func (r *run) confirmableLimits() string {
+func (r *prune) confirmableLimits() string {
 	n := 0
 	for _, d := range r.decision.Confirmable {
 		n += len(d.Limits)

@@ -129,7 +129,7 @@ func (a *App) newOperation(opts *options, flags *pflag.FlagSet, p *problems) ope
 		if opts.policyFile == "" && flags.Changed("config") {
 			p.warn("--config is empty, so the flags apply to all namespaces; if that is intended, remove it")
 		}
-		return newRun(a, opts, opts.policy(p))
+		return newPrune(a, opts, opts.policy(p))
 	case 1:
 		return operations[selected[0]](a, opts, p)
 	}
@@ -152,10 +152,16 @@ func failureCode(ctx context.Context) int {
 	return exitUnavailable
 }
 
+// isInPod reports whether gc runs in a container of Kubernetes.
+func (a *App) isInPod() bool {
+	_, err := os.Stat(a.TerminationLog)
+	return err == nil
+}
+
 // writeResult writes the result to the file for --result-file. A failure changes no exit code.
 func (a *App) writeResult(file string, result gcresult.Result) {
 	if file == "" {
-		if _, err := os.Stat(a.TerminationLog); err != nil {
+		if !a.isInPod() {
 			return
 		}
 		file = a.TerminationLog

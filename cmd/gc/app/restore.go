@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 
+	"k8s.io/client-go/rest"
+
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
 	"example.io/coredump/pkg/util/words"
@@ -15,7 +17,7 @@ import (
 
 // restore is the operation --restore-namespace.
 type restore struct {
-	errand
+	adminOperation
 	ids []retention.NamespaceID
 	// given counts the names that have got data, and second those of them that have a first heir.
 	given, second int
@@ -26,7 +28,7 @@ func newRestore(a *App, opts *options, p *problems) operation {
 }
 
 func (r *restore) perform(ctx context.Context, bucket storage.Bucket) error {
-	cluster, err := r.describeCluster(ctx, r.options)
+	cluster, err := r.requireCluster(ctx)
 	if err != nil {
 		return err
 	}
@@ -36,9 +38,9 @@ func (r *restore) perform(ctx context.Context, bucket storage.Bucket) error {
 // restoreAll plans the restores of r.ids, checks the code, and then executes them.
 func (r *restore) restoreAll(ctx context.Context, bucket storage.Bucket, cluster *retention.Cluster) error {
 	var plan []retention.Restore
-	err := r.eachName(ctx, bucket, r.ids, func(data *retention.NamedData) error {
-		for _, uid := range data.Named {
-			plan = append(plan, data.Restore(uid, cluster))
+	err := r.forEachName(ctx, bucket, r.ids, func(data *retention.NamespaceData) error {
+		for _, uid := range data.Requested {
+			plan = append(plan, data.PlanRestore(uid, cluster))
 		}
 		return nil
 	})
@@ -58,10 +60,10 @@ func (r *restore) restoreAll(ctx context.Context, bucket storage.Bucket, cluster
 		}
 	}
 	if r.second > 0 {
-		r.says("Another cluster has already restored %s.", words.Count(r.second, "name"))
+		r.addMessage("Another cluster has already restored %s.", words.Count(r.second, "name"))
 	}
 	if r.given > 0 {
-		r.changes("%s the data of %s to %s present users.", r.tense("Would give", "Gave"), words.Count(r.given, "name"), itsOrTheir(r.given))
+		r.addChange("%s the data of %s to %s present users.", r.tense("Would give", "Gave"), words.Count(r.given, "name"), itsOrTheir(r.given))
 		r.notifyWatches(ctx, bucket)
 	}
 	return nil
@@ -71,25 +73,25 @@ func (r *restore) restoreAll(ctx context.Context, bucket storage.Bucket, cluster
 func (r *restore) restore(ctx context.Context, bucket storage.Bucket, each retention.Restore) error {
 	switch {
 	case each.Refusal != nil:
-		r.report("%s is not restored, because %v.", each.Earlier(), each.Refusal)
+		r.reportProblem("%s is not restored, because %v.", each.Earlier(), each.Refusal)
 		return nil
 	case !each.GivesData():
-		r.says("%s is the namespace that has the name now.", each.Earlier())
+		r.addMessage("%s is the namespace that has the name now.", each.Earlier())
 		return nil
-	case len(each.FirstHeirs) > 0:
-		first := each.FirstHeirs[0]
-		text := fmt.Sprintf("The data of %s was given to %s/%s in the cluster %s.", each.Earlier(), first.Namespace, first.HeirUID, first.ClusterUID)
-		if r.confirm != "" {
-			fmt.Fprintln(r.Out, text)
-		} else if r.report("%s If the name has the same owner here, restore that UID, or pass the code of a dry run to %s.",
-			text, label("restore-namespace")); !r.dryRun {
+	case each.Unconfirmed:
+		r.reportProblem("%s If the name has the same owner here, restore that UID, or pass the code of a dry run to %s.",
+			firstHeir(each), label("restore-namespace"))
+		if !r.dryRun {
 			return nil
 		}
+		r.second++
+	case len(each.FirstHeirs) > 0:
+		fmt.Fprintln(r.Out, firstHeir(each))
 		r.second++
 	}
 	if !r.dryRun {
 		if err := each.Execute(ctx, bucket); errors.Is(err, retention.ErrHistoryNotInherited) {
-			r.report("%s is restored, but %v.", each.Earlier(), err)
+			r.reportProblem("%s is restored, but %v.", each.Earlier(), err)
 		} else if err != nil {
 			return err
 		}
@@ -97,4 +99,18 @@ func (r *restore) restore(ctx context.Context, bucket storage.Bucket, each reten
 	r.given++
 	fmt.Fprintf(r.Out, "%s the data of %s to %s (dumps: %d).\n", r.tense("Would give", "Gave"), each.Earlier(), each.Heir(), each.Dumps)
 	return nil
+}
+
+func firstHeir(r retention.Restore) string {
+	first := r.FirstHeirs[0]
+	return fmt.Sprintf("The data of %s was given to %s/%s in the cluster %s.", r.Earlier(), first.Namespace, first.HeirUID, first.ClusterUID)
+}
+
+// requireCluster returns the cluster, without which no restore is possible.
+func (r *restore) requireCluster(ctx context.Context) (*retention.Cluster, error) {
+	cluster, err := r.describeCluster(ctx, r.options)
+	if errors.Is(err, rest.ErrNotInCluster) {
+		return nil, invalidError{errors.New("a restore needs the namespaces of the cluster; set --kubeconfig")}
+	}
+	return cluster, err
 }

@@ -27,7 +27,7 @@ func newClusterRestore(a *App, opts *options, p *problems) operation {
 }
 
 func (r *clusterRestore) perform(ctx context.Context, bucket storage.Bucket) error {
-	cluster, err := r.describeCluster(ctx, r.options)
+	cluster, err := r.requireCluster(ctx)
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (r *clusterRestore) perform(ctx context.Context, bucket storage.Bucket) err
 	if err != nil {
 		return err
 	}
-	replaced, err := cluster.Replaces(r.restoreCluster, owners, r.excluded)
+	replaced, err := cluster.PlanRestore(r.restoreCluster, owners, r.excluded)
 	if err != nil {
 		return invalidError{fmt.Errorf("%s: %w; correct the name", label("exclude-namespaces"), err)}
 	}
@@ -43,14 +43,14 @@ func (r *clusterRestore) perform(ctx context.Context, bucket storage.Bucket) err
 		fmt.Fprintf(r.Out, "Omitted %s: its cluster has seen its deletion, so it can be an earlier tenant's.\n", id)
 	}
 	if replaced.DeletionsUnknown {
-		r.says("The state of that cluster is missing, so earlier tenants can be among the names.")
+		r.addMessage("The state of that cluster is missing, so earlier tenants can be among the names.")
 	}
 	r.ids = replaced.Selected
 	if err := r.restoreAll(ctx, bucket, cluster); err != nil {
 		return err
 	}
 	if len(r.ids) == 0 {
-		r.report("The cluster %s has no data to restore for the namespaces of this cluster. Create them first, or see %s.",
+		r.reportProblem("The cluster %s has no data to restore for the namespaces of this cluster. Create them first, or see %s.",
 			r.restoreCluster, label("list"))
 	}
 	return nil

@@ -75,7 +75,7 @@ func (e *environment) runHanging(b hanging, args ...string) (code int) {
 		ctx := klog.NewContext(t.Context(), textlogger.NewLogger(textlogger.NewConfig(textlogger.Output(&lockedWriter{to: &log}))))
 		ctx, cancel := context.WithTimeout(ctx, opts.timeout)
 		defer cancel()
-		r := newRun(a, opts, opts.policy(&problems{}))
+		r := newPrune(a, opts, opts.policy(&problems{}))
 		code = r.finish(ctx, r.perform(ctx, b)).code
 	})
 	e.now = e.now.Add(time.Hour)

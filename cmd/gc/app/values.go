@@ -10,6 +10,7 @@ import (
 
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/gcresult"
 )
 
 // listValues yields the values of a flag that takes lists with commas, and omits repeated ones. A
@@ -32,7 +33,7 @@ func listValues(lists []string) iter.Seq[string] {
 func (p *problems) names(flag string, lists []string) []string {
 	names := slices.Collect(listValues(lists))
 	for _, name := range names {
-		if !storage.ValidNamespace(name) && name != storage.UnknownNamespace {
+		if !storage.ValidNamespaceOrUnknown(name) {
 			p.add("%s: %.200q: must be the name of a namespace without a UID, or %s", label(flag), name, storage.UnknownNamespace)
 		}
 	}
@@ -69,8 +70,8 @@ func (p *problems) crashNames(lists []string) (names []storage.Key) {
 
 // code parses the value of --confirm.
 func (p *problems) code(value string) string {
-	if len(value) != retention.CodeLength || strings.Trim(value, "0123456789abcdef") != "" {
-		p.add("--confirm %.80q: must be the %d hexadecimal digits that the same command prints with --dry-run", value, retention.CodeLength)
+	if !gcresult.ValidCode(value) {
+		p.add("--confirm %.80q: must be the %d hexadecimal digits that the same command prints with --dry-run", value, gcresult.CodeLength)
 	}
 	return value
 }

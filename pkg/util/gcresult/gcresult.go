@@ -8,6 +8,7 @@ package gcresult
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 )
 
 // MaxSize is the maximum size of an encoded result in bytes. The kubelet keeps 4,096 bytes of a
@@ -16,6 +17,14 @@ const MaxSize = 2048
 
 // maxHolds is the maximum length of Result.Holds.
 const maxHolds = 10
+
+// CodeLength is the number of hexadecimal digits in Result.Confirm.
+const CodeLength = 16
+
+// ValidCode reports whether s has the format of Result.Confirm.
+func ValidCode(s string) bool {
+	return len(s) == CodeLength && strings.Trim(s, "0123456789abcdef") == ""
+}
 
 // Result is the result of a run. A field that the run does not know is omitted.
 type Result struct {

@@ -33,8 +33,9 @@ to list CronJobs and pods, to read logs, and to create and delete Jobs.
 If the pod cannot start, admin prints the reason, and waits. Ctrl-C and SIGTERM delete the Job with its pod. If the
 plugin is killed, the Job stays, and can still run.
 
-The exit code is 1 if you answer no, or if gc refuses the command or a part of it. It is 4 if delete finds nothing. It
-is 5 if the Job ends in another way, for example because the store is unavailable.`
+The exit code is 1 if you answer no, or if gc refuses the command or a part of it. It is 2 for an invalid command line,
+3 for a missing permission, and 4 if delete finds nothing. It is 5 if the Job ends in another way, for example because
+the store is unavailable.`
 
 // Command returns the command admin.
 func Command(a *cli.App) *cobra.Command {

@@ -15,7 +15,9 @@ import (
 const listHelp = `list prints the NAME/UID of each namespace that has data in the store, and each held name. It changes nothing.
 
 STATE is visible if a namespace of this cluster sees the data, deleted if its own cluster has seen the deletion, and
-otherwise hidden. restore and erase take the values of DATA, and restore --from-cluster takes a value of CLUSTER.`
+otherwise hidden. It is unknown if gc cannot list the namespaces, and "-" for a hold without data.
+
+restore and erase take the values of DATA, and restore --from-cluster takes a value of CLUSTER.`
 
 func listCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{

@@ -14,7 +14,7 @@ import (
 
 const pruneHelp = `prune runs gc now, which removes the data beyond the limits. It first waits while another gc runs.
 
-A lowered limit waits for three days, and gc postpones a large removal. The dry run shows both, and prints a code. If you
+Most lowered limits wait for three days, and gc postpones a large removal. The dry run shows both, and prints a code. If you
 agree, or pass that code with --confirm, they apply at once. The code expires after the next day in UTC, or when a limit
 or a hold changes. --yes confirms nothing, so it works like a scheduled run.`
 

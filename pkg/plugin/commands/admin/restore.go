@@ -32,7 +32,7 @@ func restoreCommand(a *cli.App) *cobra.Command {
 	o := &restoreOptions{}
 	cmd := &cobra.Command{
 		Use:   "restore (NAME/UID... | --from-cluster=UID)",
-		Short: "Give earlier data to the namespaces that have its names now",
+		Short: "Give recreated namespaces their earlier data",
 		Long:  restoreHelp,
 		Example: "  kubectl coredump admin restore shop/7f3f6c1e-58a5-4f0a-8a53-0d9c1f0e4b11\n" +
 			"  kubectl coredump admin restore --from-cluster=5d20aa41-6c0e-4b7d-9f31-2a8e07c4d9b6",

@@ -4,13 +4,13 @@
 package admin
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"example.io/coredump/pkg/plugin/cli"
 	"example.io/coredump/pkg/storage"
+	"example.io/coredump/pkg/util/gcresult"
 )
 
 // format describes the valid values of an argument. Each value must have a format before it goes
@@ -21,15 +21,13 @@ type format struct {
 }
 
 var (
-	namespaceName = format{"the name of a namespace", func(s string) bool {
-		return storage.ValidNamespace(s) || s == storage.UnknownNamespace
-	}}
-	nameAndUID = format{"NAME/UID, as kubectl coredump admin list prints it", func(s string) bool {
+	namespaceName = format{"the name of a namespace", storage.ValidNamespaceOrUnknown}
+	nameAndUID    = format{"NAME/UID, as kubectl coredump admin list prints it", func(s string) bool {
 		name, uid, _ := strings.Cut(s, "/")
 		return storage.ValidNamespace(name) && storage.ValidUID(uid)
 	}}
 	clusterUID  = format{"the UID of a cluster, as kubectl coredump admin list prints it", storage.ValidUID}
-	confirmCode = format{"the 16 hexadecimal digits that a dry run has printed", regexp.MustCompile(`^[0-9a-f]{16}$`).MatchString}
+	confirmCode = format{"the 16 hexadecimal digits that a dry run has printed", gcresult.ValidCode}
 )
 
 // check returns an error for the first invalid value. what is a flag, or "argument".

@@ -21,7 +21,7 @@ const canRemainOfNamespace = `These can remain:
 
 // erasure is the operation --remove-namespace.
 type erasure struct {
-	errand
+	adminOperation
 	ids []retention.NamespaceID
 	// configured contains the holds of --config, which no run may have saved yet.
 	configured map[string]bool
@@ -40,14 +40,14 @@ func newErasure(a *App, opts *options, p *problems) operation {
 }
 
 func (e *erasure) perform(ctx context.Context, bucket storage.Bucket) error {
-	err := e.eachName(ctx, bucket, e.ids, func(data *retention.NamedData) error {
+	err := e.forEachName(ctx, bucket, e.ids, func(data *retention.NamespaceData) error {
 		before := e.erased
-		for _, uid := range data.Named {
+		for _, uid := range data.Requested {
 			if err := e.erase(ctx, bucket, data, uid); err != nil {
 				return err
 			}
 		}
-		if e.erased > before || len(data.Named) == 0 {
+		if e.erased > before || len(data.Requested) == 0 {
 			for _, uid := range data.OtherUIDs() {
 				e.others = append(e.others, fmt.Sprintf("%s/%s (dumps: %d)", data.Name, uid, data.Dumps(uid)))
 			}
@@ -59,27 +59,27 @@ func (e *erasure) perform(ctx context.Context, bucket storage.Bucket) error {
 	}
 	if e.erased > 0 {
 		fmt.Fprintln(e.Out, canRemainOfNamespace)
-		e.changes("%s the data of %s, with %s.", e.tense("Would remove", "Removed"), words.Count(e.erased, "namespace"), words.Count(e.dumps, "dump"))
+		e.addChange("%s the data of %s, with %s.", e.tense("Would remove", "Removed"), words.Count(e.erased, "namespace"), words.Count(e.dumps, "dump"))
 		e.notifyWatches(ctx, bucket)
 	}
 	for _, other := range e.others {
 		fmt.Fprintf(e.Out, "Another namespace with that name keeps its data: %s.\n", other)
 	}
 	if len(e.others) > 0 {
-		e.says("Data of %s with the same name stays.", words.Count(len(e.others), "other UID"))
+		e.addMessage("Data of %s with the same name stays.", words.Count(len(e.others), "other UID"))
 	}
 	return nil
 }
 
 // erase removes and prints the objects of a UID, unless its name has a hold now.
-func (e *erasure) erase(ctx context.Context, bucket storage.Bucket, data *retention.NamedData, uid string) error {
+func (e *erasure) erase(ctx context.Context, bucket storage.Bucket, data *retention.NamespaceData, uid string) error {
 	id := retention.NamespaceID{Name: data.Name, UID: uid}
 	saved, err := retention.ReadHolds(ctx, bucket)
 	if err != nil {
 		return err
 	}
-	if err := checkHold(saved, e.configured, id.Name); err != nil {
-		e.report("%s is not erased, because %v.", id, err)
+	if err := saved.Check(id.Name, e.configured); err != nil {
+		e.reportProblem("%s is not erased, because %v.", id, holdAdvice(id.Name, err))
 		return nil
 	}
 	verb := e.tense("Would remove", "Removed")
@@ -106,7 +106,7 @@ func (e *erasure) erase(ctx context.Context, bucket storage.Bucket, data *retent
 	e.erased++
 	e.dumps += data.Dumps(uid)
 	if left := data.Remains(uid, pending); len(left) > 0 {
-		e.report("%s: data stays that can be the same tenant's: %s.", id, strings.Join(left, "; "))
+		e.reportProblem("%s: data stays that can be the same tenant's: %s.", id, strings.Join(left, "; "))
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ const storedColumns = "custom-columns=NAME:.metadata.name,LOG:.status.log,CORE:.
 
 // removal is the operation --remove-crash.
 type removal struct {
-	errand
+	adminOperation
 	names []storage.Key
 
 	// removed counts the removed crashes, and onlyRecords those of them without a dump or a log.
@@ -56,8 +56,8 @@ func (r *removal) perform(ctx context.Context, bucket storage.Bucket) error {
 	}
 	configured := r.configuredHolds(&problems{}) // an error in the limits must not delay the removal of a secret
 	for _, k := range r.names {
-		if err := checkHold(saved, configured, k.Namespace); err != nil {
-			return invalidError{fmt.Errorf("%s: %w", label("remove-crash"), err)}
+		if err := saved.Check(k.Namespace, configured); err != nil {
+			return invalidError{fmt.Errorf("%s: %w", label("remove-crash"), holdAdvice(k.Namespace, err))}
 		}
 	}
 	for _, k := range r.names {
@@ -70,7 +70,7 @@ func (r *removal) perform(ctx context.Context, bucket storage.Bucket) error {
 	}
 	r.printRest()
 	if r.removed > 0 {
-		r.changes("%s %d of %s, %d of them with a dump or a log.",
+		r.addChange("%s %d of %s, %d of them with a dump or a log.",
 			r.tense("Would remove", "Removed"), r.removed, words.Count(len(r.names), "crash"), r.removed-r.onlyRecords)
 	}
 	return nil
@@ -86,12 +86,12 @@ func (r *removal) removeCrash(ctx context.Context, bucket storage.Bucket, k stor
 		r.unknown = append(r.unknown, fmt.Errorf("%s: %w", name, err))
 		return nil
 	case errors.Is(err, storage.ErrCorrupt):
-		r.report("Failed to check the name %s: %v. Delete that object with the tools of the store, and repeat the command.", name, err)
+		r.reportProblem("Failed to check the name %s: %v. Delete that object with the tools of the store, and repeat the command.", name, err)
 		return nil
 	case err != nil:
 		return err
 	case crash.CorePending: // printed first, because a repeated run no longer finds the record
-		r.report("The node has not uploaded the core yet, and can still do so. If %s appears again, repeat the command.", name)
+		r.reportProblem("The node has not uploaded the core yet, and can still do so. If %s appears again, repeat the command.", name)
 	}
 	for _, obj := range crash.Objects {
 		if !r.dryRun {

@@ -6,7 +6,6 @@ package app
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -24,7 +23,7 @@ type holdProblems struct {
 }
 
 // saveHolds saves the holds of the file for --config in the store.
-func (r *run) saveHolds(ctx context.Context, bucket storage.Bucket, configured map[string]bool) {
+func (r *prune) saveHolds(ctx context.Context, bucket storage.Bucket, configured map[string]bool) {
 	for _, name := range slices.Sorted(maps.Keys(configured)) {
 		_, err := r.inventory.Holds.Place(ctx, bucket, name, r.cluster, r.dryRun)
 		if !errors.Is(err, retention.ErrUnknownName) {
@@ -37,12 +36,12 @@ func (r *run) saveHolds(ctx context.Context, bucket storage.Bucket, configured m
 
 // logHolds logs the holds that the store has, and what an administrator must do about the others.
 // Call it at the end of the run, like logHigherLimits.
-func (r *run) logHolds(ctx context.Context) {
+func (r *prune) logHolds(ctx context.Context) {
 	log := klog.FromContext(ctx)
 	for _, name := range r.inventory.Holds.Names() {
 		log.Info("[coredump] A hold is in force", "hold", name, "bytes", r.plan.KeptBytes[name])
 	}
-	if r.plan.Overflows() {
+	if r.plan.HoldsExceedHalf() {
 		log.Error(nil, "[coredump] Held dumps take more than half of --max-bytes, so the store can exceed it; "+
 			"enlarge the store and that limit, or stop the capture in these namespaces",
 			"heldBytes", r.plan.HeldBytes, "maxBytes", r.policy.MaxTotalBytes)
@@ -54,16 +53,4 @@ func (r *run) logHolds(ctx context.Context) {
 	if r.holds.err != nil {
 		log.Error(r.holds.err, "[coredump] Failed to save a hold in the store; the next run tries again")
 	}
-}
-
-// checkHold returns an error if a name has a hold in the store, or one in the file for --config
-// that no run has saved yet.
-func checkHold(saved *retention.Holds, configured map[string]bool, name string) error {
-	switch {
-	case configured[name]:
-		return fmt.Errorf("the namespace %s has a hold; first remove hold: true from gc's policy file, and run %s", name, label("release"))
-	case saved.Has(name):
-		return fmt.Errorf("the namespace %s has a hold; first end it with %s", name, label("release"))
-	}
-	return nil
 }

@@ -6,6 +6,7 @@ package app
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"k8s.io/klog/v2"
@@ -15,8 +16,8 @@ import (
 	"example.io/coredump/pkg/storage/journal"
 )
 
-// run is a prune: an operation that applies the limits.
-type run struct {
+// prune is the operation that applies the limits.
+type prune struct {
 	*App
 	*options
 	// policy has the limits of the flags and the file, and after decide those that apply.
@@ -51,15 +52,15 @@ type run struct {
 	code        int
 }
 
-func newRun(a *App, opts *options, policy retention.Policy) *run {
-	return &run{
+func newPrune(a *App, opts *options, policy retention.Policy) *prune {
+	return &prune{
 		App: a, options: opts, policy: policy, started: time.Now(), skipped: []retention.Rule{},
 		inventory: &retention.Inventory{}, plan: &retention.Plan{Policy: policy},
 	}
 }
 
 // perform plans and executes the removals. In a dry run, it prints the plan instead.
-func (r *run) perform(ctx context.Context, bucket storage.Bucket) error {
+func (r *prune) perform(ctx context.Context, bucket storage.Bucket) error {
 	if err := r.read(ctx, bucket); err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func (r *run) perform(ctx context.Context, bucket storage.Bucket) error {
 		return err
 	}
 	r.sweep = r.newSweep(bucket)
-	if err := r.remove(ctx, bucket, r.state); err != nil {
+	if err := r.remove(ctx, bucket); err != nil {
 		return err
 	}
 	if r.dryRun {
@@ -94,7 +95,7 @@ func (r *run) perform(ctx context.Context, bucket storage.Bucket) error {
 }
 
 // read reads the time, the content of the bucket, the cluster and the state. It changes nothing.
-func (r *run) read(ctx context.Context, bucket storage.Bucket) error {
+func (r *prune) read(ctx context.Context, bucket storage.Bucket) error {
 	r.now = r.clock(ctx, bucket)
 	inventory, err := retention.Scan(ctx, bucket)
 	if err != nil {
@@ -109,11 +110,12 @@ func (r *run) read(ctx context.Context, bucket storage.Bucket) error {
 	return nil
 }
 
-// finish delivers the metrics, and ends the log with one line that summarizes the run.
-func (r *run) finish(ctx context.Context, err error) outcome {
-	if err != nil {
+// finish delivers the metrics, and ends the log with one line that summarizes the run. A dry run
+// then prints what to confirm.
+func (r *prune) finish(ctx context.Context, err error) outcome {
+	if waits, others := r.shortfalls(); err != nil {
 		r.code = failureCode(ctx)
-	} else if r.waits() != "" || r.problem() != "" {
+	} else if len(waits)+len(others) > 0 {
 		r.code = exitIncomplete
 	}
 	if !r.dryRun {
@@ -131,11 +133,14 @@ func (r *run) finish(ctx context.Context, err error) outcome {
 		r.printConfirmable()
 		printCode(r.Out, result.Confirm)
 	}
+	if result.Proceed {
+		fmt.Fprintln(r.Out, result.Message)
+	}
 	return outcome{result, r.code}
 }
 
 // skip logs rules that this run cannot apply.
-func (r *run) skip(ctx context.Context, err error, rules ...retention.Rule) {
+func (r *prune) skip(ctx context.Context, err error, rules ...retention.Rule) {
 	klog.FromContext(ctx).Error(err, "[coredump] Skipped some retention rules because of an error; all other rules apply",
 		"rules", rules)
 	r.skipped = append(r.skipped, rules...)
