@@ -5,6 +5,7 @@ package retention
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -60,7 +61,7 @@ func random(r *rand.Rand) (*Inventory, *Cluster) {
 		}
 	}
 	cluster.UpdateMissing(Policy{GoneNamespaceGrace: time.Hour}, inv, nil, now)
-	for key := range cluster.Missing {
+	for _, key := range slices.Sorted(maps.Keys(cluster.Missing)) { // so that a seed has one result
 		cluster.Missing[key] = now.Add(-time.Duration(r.IntN(40)) * day)
 	}
 	return inv, cluster
@@ -230,22 +231,23 @@ func TestSizeLimitsRemoveOnlyTheOldestUntilTheRestFits(t *testing.T) {
 	forAll(t, func(t *testing.T, _ *rand.Rand, inv *Inventory, cluster *Cluster, p Policy) {
 		plan := p.Plan(inv, cluster, now)
 		rest := after(inv, plan)
-		checkSizeLimit(t, "all", rest, plan, p.MaxTotalBytes, RuleMaxBytes, func(*Dump) bool { return true })
+		checkSizeLimit(t, "all", rest, plan, cluster, p.MaxTotalBytes, RuleMaxBytes, func(*Dump) bool { return true })
 		for i := range plan.Actions { // the limits of namespaces include the dumps that the last rule removes
 			if a := &plan.Actions[i]; a.Rule == RuleMaxBytes {
 				rest.Dumps = append(rest.Dumps, a.Dump)
 			}
 		}
 		for _, ns := range []string{"a", "a-b", "ab"} {
-			checkSizeLimit(t, ns, rest, plan, p.limits(Key{Namespace: ns}).MaxBytes, RuleMaxBytesPerNamespace, func(d *Dump) bool { return d.Namespace == ns })
+			checkSizeLimit(t, ns, rest, plan, nil, p.limits(Key{Namespace: ns}).MaxBytes, RuleMaxBytesPerNamespace, func(d *Dump) bool { return d.Namespace == ns })
 		}
 	})
 }
 
 // checkSizeLimit checks that the remaining dumps and modules fit into the limit, that the last
 // removed one would not fit, and that no older one of the same namespace remains. The surplus of
-// workloads, and modules, can have another place in that order.
-func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limit int64, rule Rule, in func(*Dump) bool) {
+// workloads, modules, and the dumps of the cluster's deleted namespaces can have another place in
+// that order.
+func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, cluster *Cluster, limit int64, rule Rule, in func(*Dump) bool) {
 	t.Helper()
 	var total int64
 	for i := range rest.Dumps {
@@ -258,10 +260,14 @@ func checkSizeLimit(t *testing.T, name string, rest *Inventory, plan *Plan, limi
 	}
 	newestRemoved := map[string]*Dump{}
 	var last int64 // the maximum size of the last removed one
+	isDeleted := func(d *Dump) bool {
+		_, deleted := (&planner{Policy: plan.Policy, cluster: cluster}).deletedSince(d.Namespace, d.Origin)
+		return deleted
+	}
 	for _, a := range plan.Actions {
 		switch {
 		case a.Rule != rule || !in(a.Dump) || a.Dump.Bytes > limit:
-		case a.surplus || a.Dump.Module:
+		case a.surplus || a.Dump.Module || isDeleted(a.Dump):
 			last = max(last, a.Dump.Bytes)
 		case newestRemoved[a.Dump.Namespace] == nil || newestFirst(a.Dump, newestRemoved[a.Dump.Namespace]) < 0:
 			newestRemoved[a.Dump.Namespace] = a.Dump
