@@ -6,6 +6,8 @@ package status
 import (
 	"testing"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
 func TestHoldsAndHiddenData(t *testing.T) {
@@ -17,6 +19,12 @@ func TestHoldsAndHiddenData(t *testing.T) {
 		"both fail nothing": func(f *fixture) {
 			f.addResult("last", time.Hour, `{"holdCount":2,"holds":["bank","shop"],"hiddenNamespaces":187,"new":1}`)
 			f.expect(0, "holds in force: bank, shop$", "cannot see: 187$", "#dumps-are-missing-after-a-restore", "!unknown")
+		},
+		"the Job of a prune has not completed yet": func(f *fixture) {
+			p := f.addPod(f.addJob("prune", 9*time.Second), "prune-x", "node-1")
+			end := &corev1.ContainerStateTerminated{FinishedAt: ago(2 * time.Second)}
+			p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "gc", State: corev1.ContainerState{Terminated: end}}}
+			f.expect(0, "last succeeded 2 seconds ago", "!job/prune")
 		},
 		"more holds than names": func(f *fixture) {
 			f.addResult("last", time.Hour, `{"holdCount":12,"holds":["bank","shop"]}`)
