@@ -107,9 +107,10 @@ func (s *State) Decide(
 // limitsSubject returns what the code of a prune confirms: the configured limits, the held names,
 // and the higher limits that apply in their place. An ordinary run does not change it.
 func (s *State) limitsSubject(configured Policy, higher []Difference) subject {
+	agesUnknown := configured.AgesUnknown
 	configured.AgesUnknown = false
 	for i := range higher {
 		higher[i].Until, higher[i].LastRun = time.Time{}, time.Time{}
 	}
-	return subject{"prune", s.cluster, []any{configured, higher}}
+	return subject{Operation: "prune", ClusterUID: s.cluster, Content: []any{configured, higher}, AgesUnknown: agesUnknown}
 }

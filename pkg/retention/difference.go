@@ -17,8 +17,8 @@ type Difference struct {
 	LastRun    time.Time
 }
 
-// RaisedLimit is a configured limit, and the higher value that applies in its place. The name and the
-// values are as users write them, such as maxAge, 3d18h and 90d.
+// RaisedLimit is a configured limit, and the higher value that applies in its place. The name and
+// the values are as users write them, such as maxAge, 3d18h and 90d.
 type RaisedLimit struct{ Setting, Configured, Higher string }
 
 // differences returns the configured limits that wait. l must be a result of State.lower for them.

@@ -37,7 +37,7 @@ type Owner struct {
 }
 
 // Owners returns the owners of the data in inv, sorted by name and UID. Unidentified dumps have
-// none. It reads only the states of other clusters.
+// none. It reads only the states of other clusters, so it can miss an owner that has only dumps.
 //
 // c is nil if the cluster is unknown. Owners then knows only the UIDs in the keys, and sets no
 // other field. Otherwise, call ReadOrigins first.
@@ -87,19 +87,9 @@ func (c *Cluster) ownerOrigins(inv *Inventory) map[NamespaceID]*Origin {
 	for _, crashes := range inv.Crashes {
 		addUnread(crashes.Namespace, crashes.Owner)
 	}
-	for dumps := range groups(inv.Dumps, func(a, b *Dump) bool { return a.Namespace == b.Namespace }) {
-		name := dumps[0].Namespace
-		areOwn := c != nil && c.has(name) && !c.needsOrigins(dumps)
-		for _, d := range dumps {
-			switch {
-			case d.Origin != nil, !d.isComplete():
-			case d.Module:
-				addUnread(name, path.Base(d.Dir))
-			case areOwn:
-				addUnread(name, c.Namespaces[name].UID)
-			case c == nil:
-				add(name, &Origin{})
-			}
+	for _, d := range inv.Dumps {
+		if d.Module && d.Origin == nil && d.isComplete() {
+			addUnread(d.Namespace, path.Base(d.Dir))
 		}
 	}
 	for name, from := range inv.origins() {

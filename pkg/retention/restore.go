@@ -22,7 +22,9 @@ var ErrHistoryNotInherited = errors.New("its groups do not count the earlier cra
 // owner of the name.
 type Restore struct {
 	storage.Grant
-	// Dumps is the number of dumps with the earlier UID.
+	// Inherited contains the UIDs that the earlier namespace has inherited. The heir gets them too.
+	Inherited []string
+	// Dumps is the number of dumps with the earlier UID or one of these.
 	Dumps int
 	// Refusal is not nil if the restore can give the data to another tenant. It says what to do.
 	Refusal error
@@ -30,9 +32,6 @@ type Restore struct {
 	// heir. Unconfirmed is then true, until Confirmation.CheckRestores has accepted a code.
 	FirstHeirs  []storage.Grant
 	Unconfirmed bool
-
-	// inherited contains the UIDs that the earlier namespace has inherited.
-	inherited storage.UIDs
 }
 
 // Earlier returns the namespace whose data the restore gives away.
@@ -48,8 +47,13 @@ func (r Restore) GivesData() bool { return r.Refusal == nil && r.HeirUID != r.Ea
 func (n *NamespaceData) PlanRestore(uid string, c *Cluster) Restore {
 	r := Restore{
 		Namespace: n.Name, EarlierUID: uid, HeirUID: c.Namespaces[n.Name].UID, ClusterUID: c.UID,
-		Dumps:     n.Dumps(uid),
-		inherited: n.grants.Inherited(n.Name, uid),
+		Dumps: n.Dumps(uid),
+	}
+	for other := range n.grants.Inherited(n.Name, uid).All() {
+		if other != r.HeirUID && !slices.Contains(r.Inherited, other) {
+			r.Inherited = append(r.Inherited, other)
+			r.Dumps += n.Dumps(other)
+		}
 	}
 	earlier := n.grants.Of(n.Name, uid)
 	here := slices.IndexFunc(earlier, func(g storage.Grant) bool { return g.ClusterUID == c.UID })
@@ -74,13 +78,13 @@ func (c Confirmation) CheckRestores(cluster *Cluster, restores []Restore) (code 
 	var grants []storage.Grant
 	for _, r := range restores {
 		if r.GivesData() {
-			grants = append(append(grants, r.Grant), r.FirstHeirs...)
+			grants = append(append(grants, r.grants()...), r.FirstHeirs...)
 		}
 	}
 	for i := range grants {
 		grants[i].Saved = time.Time{} // a repeat writes them again
 	}
-	if code, err = c.check(subject{"restore", cluster.UID, grants}); err != nil || len(grants) == 0 {
+	if code, err = c.check(subject{Operation: "restore", ClusterUID: cluster.UID, Content: grants}); err != nil || len(grants) == 0 {
 		return "", err
 	}
 	for i := range restores {
@@ -89,19 +93,27 @@ func (c Confirmation) CheckRestores(cluster *Cluster, restores []Restore) (code 
 	return code, nil
 }
 
-// Execute saves the grant, and one for each UID that the earlier namespace has inherited. It then
-// adds the history. The first grant comes first, so that an interrupted restore cannot get a second
-// heir. A repeat finishes it. Execute fails for a restore that gives no data or is unconfirmed.
+// grants returns the grant, and then one for each inherited UID.
+func (r Restore) grants() []storage.Grant {
+	all := []storage.Grant{r.Grant}
+	for _, uid := range r.Inherited {
+		g := r.Grant
+		g.EarlierUID = uid
+		all = append(all, g)
+	}
+	return all
+}
+
+// Execute saves the grants, and then adds the history. The grant of the earlier UID comes first, so
+// that an interrupted restore cannot get a second heir. A repeat finishes it. Execute fails for a
+// restore that gives no data or is unconfirmed.
 func (r Restore) Execute(ctx context.Context, b storage.Bucket) error {
 	if !r.GivesData() || r.Unconfirmed {
 		return fmt.Errorf("the restore of %s is not allowed", r.Earlier())
 	}
-	for _, uid := range slices.AppendSeq([]string{r.EarlierUID}, r.inherited.All()) {
-		each := r.Grant
-		if each.EarlierUID = uid; uid != r.HeirUID {
-			if err := each.Save(ctx, b); err != nil {
-				return err
-			}
+	for _, g := range r.grants() {
+		if err := g.Save(ctx, b); err != nil {
+			return err
 		}
 	}
 	err := history.Inherit(ctx, b, r.Grant)

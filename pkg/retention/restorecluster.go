@@ -44,5 +44,10 @@ func (c *Cluster) PlanRestore(clusterUID string, owners []Owner, excluded []stri
 	for _, o := range c.withoutInherited(selected) {
 		r.Selected = append(r.Selected, o.NamespaceID)
 	}
+	r.Deleted = slices.DeleteFunc(r.Deleted, func(id NamespaceID) bool { // restored since that cluster's last run
+		return slices.ContainsFunc(r.Selected, func(heir NamespaceID) bool {
+			return heir.Name == id.Name && c.grants.Inherited(heir.Name, heir.UID).Contains(id.UID)
+		})
+	})
 	return r, nil
 }

@@ -21,11 +21,17 @@ type runningCluster struct {
 	missing map[string]time.Time
 }
 
-// OtherClusters returns the UIDs of the other clusters in which gc has used the bucket within
-// RemovalDelay. p is the configured policy, and inv the result of Scan.
+// OtherClusters returns the UIDs of the other clusters in which gc has saved its state or a hold
+// within RemovalDelay. p is the configured policy, and inv the result of Scan.
 func (s *State) OtherClusters(ctx context.Context, p Policy, inv *Inventory, now time.Time) ([]string, error) {
 	running, err := s.readClusters(ctx, p, inv, now)
-	return clusterUIDs(running), err
+	uids := clusterUIDs(running)
+	for uid, placed := range inv.Holds.placed {
+		if uid != s.cluster && uid != noCluster && (p.AgesUnknown || now.Sub(placed) < RemovalDelay) {
+			uids = append(uids, uid)
+		}
+	}
+	return uids, err
 }
 
 func clusterUIDs(running []runningCluster) (uids []string) {

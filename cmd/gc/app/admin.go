@@ -67,6 +67,9 @@ func (e *adminOperation) finish(ctx context.Context, err error) outcome {
 		e.result.Message = e.reported[0]
 		return outcome{e.result, exitIncomplete}
 	case len(e.reported) > 0:
+		if len(e.sentences) == 0 {
+			e.addMessage("%s", e.reported[0])
+		}
 		e.addMessage("The log describes %s.", words.Count(len(e.reported), "problem"))
 		code = exitIncomplete
 	}

@@ -97,6 +97,19 @@ func TestCodeOfAPrune(t *testing.T) {
 			l.gc(1, typo, "--max-age=1y").refuses(typo, code)
 		},
 		"saves no hold if it is wrong": func(l *life) { l.refuses("bank: {maxAge: 90h, hold: true}", dryRun(l)) },
+		"of a wrong clock does not confirm the removals by age": func(l *life) {
+			l.typoWaits().storeTime = l.now.Add(2 * time.Hour)
+			code := l.gc(1, typo, "--dry-run").prints("clock is unknown or differs").code()
+			l.gc(1, typo, code).says("The store's clock is unknown or differs from gc's, so gc removes nothing by age. Removed 0 dumps.")
+			l.storeTime = time.Time{}
+			l.refuses(typo, code).kept("bank/2")
+		},
+		"shows the reason for a large removal": func(l *life) {
+			l.typoWaits().create("b/3").store("b", 25, -19*day, mebibyte/4)
+			l.gc(1, typo, "--max-bytes=1Mi").contains(l.result.Message, "A large removal waits")
+			l.gc(1, typo, "--max-bytes=1Mi", "--dry-run").prints("large removal: bucket has more than 1.0Mi (22 to remove)\n").
+				contains(l.result.Message, "Would confirm 1 lowered limit and a large removal")
+		},
 		"belongs to its cluster": func(l *life) {
 			code := dryRun(l)
 			l.in(green).refuses(typo, code)

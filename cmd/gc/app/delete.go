@@ -34,6 +34,8 @@ const storedColumns = "custom-columns=NAME:.metadata.name,LOG:.status.log,CORE:.
 type removal struct {
 	adminOperation
 	names []storage.Key
+	// configured contains the holds of --config, which no run may have saved yet.
+	configured map[string]bool
 
 	// removed counts the removed crashes, and onlyRecords those of them without a dump or a log.
 	removed, onlyRecords int
@@ -44,7 +46,10 @@ type removal struct {
 }
 
 func newRemoval(a *App, opts *options, p *problems) operation {
-	return &removal{App: a, options: opts, names: p.crashNames(opts.removeCrash), namespaces: map[string]bool{}}
+	return &removal{
+		App: a, options: opts, names: p.crashNames(opts.removeCrash), configured: opts.configuredHolds(p),
+		namespaces: map[string]bool{},
+	}
 }
 
 // perform removes the crashes. It returns an invalidError if a namespace has a hold, or if all
@@ -54,9 +59,8 @@ func (r *removal) perform(ctx context.Context, bucket storage.Bucket) error {
 	if err != nil {
 		return err
 	}
-	configured := r.configuredHolds(&problems{}) // an error in the limits must not delay the removal of a secret
 	for _, k := range r.names {
-		if err := saved.Check(k.Namespace, configured); err != nil {
+		if err := saved.Check(k.Namespace, r.configured); err != nil {
 			return invalidError{fmt.Errorf("%s: %w", label("remove-crash"), holdAdvice(k.Namespace, err))}
 		}
 	}

@@ -60,7 +60,7 @@ func TestNamedCrashIsRemovedWithItsDumpAndLog(t *testing.T) {
 	for _, key := range l.keys {
 		l.contains(l.out, "Would remove "+key+" (")
 	}
-	l.wantFiles(l.run(l.flag, "--max-age=1d", "--config=/missing"), exitDone, l.others)
+	l.wantFiles(l.run(l.flag, "--max-age=1d", policyFile(t, "namespaces: {bank: {maxAge: soon}}")), exitDone, l.others)
 	for _, key := range l.keys {
 		l.contains(l.out, "Removed "+key+" (")
 	}
@@ -68,6 +68,16 @@ func TestNamedCrashIsRemovedWithItsDumpAndLog(t *testing.T) {
 		l.contains(l.out, remains)
 	}
 	l.wantFiles(l.run(l.flag), exitUsage, l.others)
+}
+
+func TestPolicyFileThatCanHideAHoldRemovesNothing(t *testing.T) {
+	l := newLeak(t)
+	all := l.files()
+	for _, content := range []string{"{shop: {hold: true}, pay: {}, pay: {}}", "{shop: {hold: true}", "{shop: {hodl: true}}"} {
+		l.wantFiles(l.run(l.flag, policyFile(t, "namespaces: "+content)), exitUsage, all)
+	}
+	l.wantFiles(l.run(l.flag, "--config=/missing"), exitUsage, all)
+	l.contains(l.out, "--config")
 }
 
 func TestWrongNameRemovesNothing(t *testing.T) {

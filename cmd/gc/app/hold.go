@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 
+	"k8s.io/client-go/rest"
+
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
 )
@@ -51,6 +53,10 @@ func (h *holding) perform(ctx context.Context, bucket storage.Bucket) error {
 		h.addMessage("%s is held.", held[0])
 	case len(held) > 1:
 		h.addMessage("%s are held.", enumerate(held))
+	}
+	if len(held) > 0 && clusterErr != nil && !errors.Is(clusterErr, rest.ErrNotInCluster) {
+		h.reportProblem("gc does not know its cluster, so any cluster with this store can release these names. Repeat the command. "+
+			"The error is: %v.", clusterErr)
 	}
 	if len(planned) > 0 {
 		h.addChange("Would hold %s.", enumerate(planned))

@@ -39,6 +39,7 @@ func TestHoldCommand(t *testing.T) {
 		"ignores the policy file": func(l *life) { l.create("shop/1").gc(0, "shop: {maxAge: soon", "--hold=shop").holds("shop") },
 		"without the cluster": func(l *life) {
 			l.crashed("shop/1").create("bank/2").in(unknown).gc(1, "", "--hold=shop,bank").prints("does not know whether the namespace exists").
+				prints("any cluster with this store can release").
 				in(blue).after(400*day).gc(0, "").kept("shop/1").release(0, "shop").holds()
 		},
 		"in a full store": func(l *life) {
@@ -80,6 +81,10 @@ func TestReleaseCommand(t *testing.T) {
 		"counts the dumps of a deleted namespace": func(l *life) {
 			l.crashed("shop/1").delete("shop").gc(0, "").gc(0, "", "--hold=shop").after(8*day).
 				release(0, "shop", "--dry-run").says("Would release shop. The limits then select 1 of its dumps.")
+		},
+		"says when the data of a deleted namespace goes": func(l *life) {
+			l.crashed("shop/1").gc(0, "", "--hold=shop").delete("shop").gc(0, "").release(0, "shop", "--dry-run").
+				says("Would release shop. The limits then select 0 of its dumps. shop/1 is deleted, so all its data goes on 2026-11-28.")
 		},
 		"refuses hold: true and a name without a hold, and continues": func(l *life) {
 			l.heldShop().create("bank/2").gc(0, "", "--hold=bank").gc(1, held, "--release=shop,ci,bank").

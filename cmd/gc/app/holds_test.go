@@ -103,7 +103,12 @@ func TestHoldOutlivesItsEntry(t *testing.T) {
 		"a release in another cluster": func(l *life) {
 			l.heldShop().in(green).release(1, "shop").prints("stays held by the cluster blue").days(2, 0, "").kept("shop/1")
 		},
-		"a release by hand": func(l *life) { l.heldShop().in(unknown).release(1, "shop").in(blue).days(2, 0, "").kept("shop/1") },
+		"a release before the first prune of its cluster": func(l *life) {
+			l.crashed("shop/1").gc(0, "", "--hold=shop").in(green).release(1, "shop").holds("shop")
+		},
+		"a release by hand": func(l *life) {
+			l.heldShop().in(unknown).release(1, "shop").prints("gc cannot list the namespaces").in(blue).days(2, 0, "").kept("shop/1")
+		},
 		"a run that cannot read its state": func(l *life) {
 			l.heldShop().failing(fails(storage.ErrUnavailable, storagetest.OpOpen))
 			l.gc(3, held).logs(`hold="shop"`, ` holds="shop"`)
@@ -127,11 +132,11 @@ func TestReleaseEndsAHold(t *testing.T) {
 			l.heldShop().in(green).gc(0, held).release(1, "shop").prints("Ended 1 other hold of shop").gc(0, "").kept("shop/1").
 				in(blue).release(0, "shop").in(green).gc(0, "").in(blue).days(2, 0, "").removed("shop/1")
 		},
-		"after the state of a replaced cluster is deleted": func(l *life) {
-			l.heldShop().in(green).release(1, "shop").prints("delete _gc/blue.json from the store")
-			_, err := l.objects.Delete(l.t.Context(), retention.StateKey(blue))
+		"after the hold of a replaced cluster is deleted": func(l *life) {
+			l.heldShop().in(green).release(1, "shop").prints("delete _gc/holds/shop/blue.json from the store")
+			_, err := l.objects.Delete(l.t.Context(), "_gc/holds/shop/blue.json")
 			required.NoError(l.t, err)
-			l.release(0, "shop").gc(0, "").logs(` holds=""`)
+			l.gc(0, "").logs(` holds=""`)
 		},
 		"and the seven days begin again": func(l *life) {
 			l.crashed("shop/1").gc(0, "").delete("shop").days(6, 0, "").gc(0, held).after(10*day).release(0, "shop").gc(0, "").

@@ -7,7 +7,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"text/tabwriter"
 
 	"k8s.io/klog/v2"
@@ -20,10 +22,14 @@ import (
 const none = "-"
 
 // listing is the operation --list. It changes nothing.
-type listing struct{ adminOperation }
+type listing struct {
+	adminOperation
+	// configured contains the holds of --config, which no run may have saved yet.
+	configured map[string]bool
+}
 
-func newListing(a *App, opts *options, _ *problems) operation {
-	return &listing{App: a, options: opts}
+func newListing(a *App, opts *options, p *problems) operation {
+	return &listing{App: a, options: opts, configured: opts.configuredHolds(p)}
 }
 
 func (l *listing) perform(ctx context.Context, bucket storage.Bucket) error {
@@ -35,23 +41,20 @@ func (l *listing) perform(ctx context.Context, bucket storage.Bucket) error {
 	if err != nil {
 		return err
 	}
-	var rows [][4]string
-	listed := map[string]bool{}
-	for _, o := range slices.Backward(owners) { // the row without a UID comes last
-		data := o.String()
-		if o.UID == "" {
-			data = o.Name
-		}
-		// Without the cluster, gc reads no UID of a dump. It is usually that of the records.
-		if o.UID != "" || cluster != nil || !listed[o.Name] {
-			rows = append(rows, [4]string{data, cmp.Or(o.ClusterUID, none), state(o, cluster), yesOrNo(inv.Holds.Has(o.Name))})
-		}
-		listed[o.Name] = true
-	}
+	// These names get a row without a UID, unless they have an owner.
+	others := inv.Names()
+	delete(others, storage.UnknownNamespace)
+	maps.Copy(others, l.configured)
 	for _, name := range inv.Holds.Names() {
-		if !listed[name] {
-			rows = append(rows, [4]string{name, none, none, yesOrNo(true)})
-		}
+		others[name] = true
+	}
+	var rows [][4]string
+	for _, o := range owners {
+		rows = append(rows, [4]string{strings.TrimSuffix(o.String(), "/"), cmp.Or(o.ClusterUID, none), state(o, cluster), l.hold(inv, o.Name)})
+		delete(others, o.Name)
+	}
+	for name := range others {
+		rows = append(rows, [4]string{name, none, none, l.hold(inv, name)})
 	}
 	if len(rows) == 0 {
 		l.addMessage("No namespace has data or a hold.")
@@ -90,9 +93,12 @@ func state(o retention.Owner, cluster *retention.Cluster) string {
 	return "hidden"
 }
 
-func yesOrNo(b bool) string {
-	if b {
+func (l *listing) hold(inv *retention.Inventory, name string) string {
+	switch {
+	case inv.Holds.Has(name):
 		return "yes"
+	case l.configured[name]:
+		return "unsaved"
 	}
 	return "no"
 }

@@ -28,7 +28,7 @@ func (l *life) lists(want ...string) *life {
 func TestList(t *testing.T) {
 	runLives(t, map[string]func(*life){
 		"of one cluster": func(l *life) {
-			l.crashed("shop/1").crashed("shop/2").create("db/3").core("db/3", "db-0", 1).create("idle/4").gc(0, "", "--hold=shop,idle,_unknown").
+			l.crashed("shop/1").crashed("shop/2").create("db/3").core("db/3", "db-0", 1).gc(0, "").create("idle/4").gc(0, "", "--hold=shop,idle,_unknown").
 				lists("_unknown - - yes", "db/3 blue visible no", "idle - - yes", "shop/1 blue deleted yes", "shop/2 blue visible yes")
 		},
 		"of a replaced cluster": func(l *life) {
@@ -40,7 +40,13 @@ func TestList(t *testing.T) {
 		},
 		"without the cluster": func(l *life) {
 			l.crashed("shop/1").core("db/2", "db-0", 1).program("ci/3", "00ff", 1).in(unknown).
-				lists("ci/3 - unknown no", "db - unknown no", "shop/1 - unknown no")
+				lists("ci/3 - unknown no", "db - - no", "shop/1 - unknown no")
+		},
+		"with dumps that it has not read": func(l *life) {
+			l.in(green).create("shop/2").in(blue).create("shop/1").core("shop/1", "db-0", 1).in(green).lists("shop - - no")
+		},
+		"with a hold that is not saved": func(l *life) {
+			l.crashed("shop/1").gc(0, held, "--list").prints("visible  unsaved")
 		},
 		"of an empty store": func(l *life) { l.gc(0, "", "--list").says("No namespace has data or a hold.") },
 	})

@@ -33,7 +33,7 @@ func (r *prune) describe(err error) (result gcresult.Result) {
 		}
 		result.Message = strings.TrimSpace(cmp.Or(others...) + " " + r.wouldDo())
 	default:
-		result.Message = strings.TrimSpace(cmp.Or(slices.Concat(waits, others)...) + " " + r.hasDone())
+		result.Message = strings.TrimSpace(cmp.Or(strings.Join(waits, " "), cmp.Or(others...)) + " " + r.hasDone())
 	}
 	return result
 }
@@ -50,6 +50,7 @@ func (r *prune) shortfalls() (waits, others []string) {
 	add(&waits, len(d.Lowered) > 0, loweredLimitWaits+".")
 	add(&waits, len(d.Overruled) > 0 && r.cluster == nil, "The higher limits of a cluster apply, because gc does not know its own cluster.")
 	add(&waits, r.plan.HasPostponed(), "A large removal waits for 3 days; check the limits, or confirm it with "+confirmedPrune+".")
+	add(&others, r.policy.AgesUnknown, "The store's clock is unknown or differs from gc's, so gc removes nothing by age.")
 	add(&others, len(r.holds.unknown) > 0, fmt.Sprintf("The hold of %s is not saved, because %v.", enumerate(r.holds.unknown), retention.ErrUnknownName))
 	add(&others, r.holds.err != nil, "A hold is not saved in the store.")
 	add(&others, len(d.Overruled) > 0 && r.cluster != nil, "The higher limits of another cluster apply.")
@@ -67,15 +68,18 @@ func (r *prune) wouldDo() string {
 	crashes, logs := slices.Concat(p.Crashes.Actions, p.Crashes.Postponed), slices.Concat(p.Logs.Actions, p.Logs.Postponed)
 	objects := objectCounts(countDumps(slices.Concat(p.Actions, p.Postponed)),
 		retention.CountCrashes(crashes).N, retention.CountLogs(crashes)+retention.CountLogs(logs))
-	if limits := r.confirmableLimits(); limits != "" {
-		return "Would confirm " + limits + ", and remove " + objects + "."
+	if confirmed := r.confirmableLimits(); confirmed != "" {
+		if p.HasPostponed() {
+			confirmed += " and a large removal"
+		}
+		return "Would confirm " + confirmed + ", and remove " + objects + "."
 	}
 	return "Would remove " + objects + "."
 }
 
 func (r *prune) hasDone() string {
 	objects := objectCounts(r.result.RemovedDumps, r.result.RemovedCrashes.N, r.result.RemovedLogs)
-	if limits := r.confirmableLimits(); limits != "" && r.confirm != "" {
+	if limits := r.confirmableLimits(); limits != "" && r.confirm != "" && !r.policy.AgesUnknown && !r.unsaved {
 		return "Confirmed " + limits + ", and removed " + objects + "."
 	}
 	return "Removed " + objects + "."

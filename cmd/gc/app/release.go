@@ -6,6 +6,7 @@ package app
 import (
 	"context"
 	"slices"
+	"time"
 
 	"example.io/coredump/pkg/retention"
 	"example.io/coredump/pkg/storage"
@@ -68,8 +69,13 @@ func (r *release) perform(ctx context.Context, bucket storage.Bucket) error {
 // reportOtherClusters reports the running clusters that still hold a name.
 func (r *release) reportOtherClusters(name string, ended int, clusters []string) {
 	for _, uid := range clusters {
-		r.reportProblem("%s stays held by the cluster %s. Release it there. If that cluster no longer exists, delete %s from the store, "+
-			"and repeat the command.", name, uid, retention.StateKey(uid))
+		if r.next.cluster == nil {
+			r.reportProblem("%s stays held by the cluster %s. gc cannot list the namespaces, so it does not know whether that "+
+				"is its own cluster. Repeat the command, or set --kubeconfig.", name, uid)
+		} else {
+			r.reportProblem("%s stays held by the cluster %s. Release it there. If that cluster no longer exists, "+
+				"delete %s from the store.", name, uid, retention.HoldKey(name, uid))
+		}
 	}
 	if ended > 0 {
 		r.addChange("%s %s of %s.", r.tense("Would end", "Ended"), words.Count(ended, "other hold"), name)
@@ -92,5 +98,19 @@ func (r *release) countSelected(ctx context.Context, bucket storage.Bucket, name
 		r.reportProblem("The clocks differ, so the number of selected dumps omits those that are too old.")
 	}
 	r.addMessage("The limits then select %s of %s dumps.", words.Number(n), itsOrTheir(len(names)))
+	r.addDeletions(ctx, bucket, names)
 	return nil
+}
+
+// addDeletions says when gc removes the data of the deleted namespaces with the names.
+func (r *release) addDeletions(ctx context.Context, bucket storage.Bucket, names []string) {
+	next := r.next
+	if !next.hasOrigins {
+		return
+	}
+	for _, o := range next.cluster.Owners(ctx, bucket, next.inventory) {
+		if t := next.cluster.EarliestRemoval(next.policy, o.NamespaceID); t.After(next.now) && slices.Contains(names, o.Name) {
+			r.addMessage("%s is deleted, so all its data goes on %s.", o.NamespaceID, t.UTC().Format(time.DateOnly))
+		}
+	}
 }

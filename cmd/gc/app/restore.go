@@ -97,7 +97,11 @@ func (r *restore) restore(ctx context.Context, bucket storage.Bucket, each reten
 		}
 	}
 	r.given++
-	fmt.Fprintf(r.Out, "%s the data of %s to %s (dumps: %d).\n", r.tense("Would give", "Gave"), each.Earlier(), each.Heir(), each.Dumps)
+	data := each.Earlier().String()
+	for _, uid := range each.Inherited {
+		data += " and " + retention.NamespaceID{Name: each.Namespace, UID: uid}.String()
+	}
+	fmt.Fprintf(r.Out, "%s the data of %s to %s (dumps: %d).\n", r.tense("Would give", "Gave"), data, each.Heir(), each.Dumps)
 	return nil
 }
 

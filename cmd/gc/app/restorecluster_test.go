@@ -4,6 +4,7 @@
 package app
 
 import (
+	"strings"
 	"testing"
 
 	"example.io/coredump/pkg/retention"
@@ -40,6 +41,14 @@ func TestRestoreOfACluster(t *testing.T) {
 		"omits a UID that a selected one has inherited": func(l *life) {
 			l.crashed("shop/0").crashed("shop/1").restore(0, "shop/0").in(green).create("shop/11").
 				gc(0, "", fromBlue, confirm).inherits("shop/11", "0 1")
+		},
+		"shows and covers what a selected UID has inherited": func(l *life) {
+			code := replaced(l.crashed("shop/0")).gc(0, "", fromBlue, "--dry-run").code()
+			l.in(blue).restore(0, "shop/0").in(green).refuses("", fromBlue, code).gc(0, "", fromBlue, "--dry-run").
+				prints("Would give the data of shop/1 and shop/0 to shop/11 (dumps: 2).")
+			if strings.Contains(l.out, "Omitted") {
+				l.t.Errorf("gc calls a UID omitted that it would give:\n%s", l.out)
+			}
 		},
 		"says if the deletions are unknown, and skips a name with several UIDs": func(l *life) {
 			_, err := replaced(l.crashed("shop/0")).objects.Delete(l.t.Context(), retention.StateKey(blue))

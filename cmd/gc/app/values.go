@@ -52,11 +52,12 @@ func (p *problems) namespaceIDs(flag string, lists []string) (ids []retention.Na
 	return ids
 }
 
-// crashNames parses the values of --remove-crash, and omits repeated names.
+// crashNames parses the values of --remove-crash, and omits repeated names. It refuses an empty
+// one even at the end, because the crash of an empty variable would stay without a word.
 func (p *problems) crashNames(lists []string) (names []storage.Key) {
 	seen := map[storage.Key]bool{}
 	for value := range strings.SplitSeq(strings.Join(lists, ","), ",") {
-		namespace, name, _ := strings.Cut(value, "/")
+		namespace, name, _ := strings.Cut(strings.TrimSpace(value), "/")
 		k, err := storage.ParseName(namespace, name)
 		if err != nil {
 			p.add("%s: %.400q: must be NAMESPACE/POD.CONTAINER.ID, with a name from kubectl coredump list: %w", label("remove-crash"), value, err)

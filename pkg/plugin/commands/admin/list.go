@@ -15,7 +15,7 @@ import (
 const listHelp = `list prints the NAME/UID of each namespace that has data in the store, and each held name. It changes nothing.
 
 STATE is visible if a namespace of this cluster sees the data, deleted if its own cluster has seen the deletion, and
-otherwise hidden. It is unknown if gc cannot list the namespaces, and "-" for a hold without data.
+otherwise hidden. It is unknown if gc cannot list the namespaces, and "-" for a name without a known UID.
 
 restore and erase take the values of DATA, and restore --from-cluster takes a value of CLUSTER.`
 
