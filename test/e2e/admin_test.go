@@ -75,13 +75,13 @@ func TestAdminReportsTheProblemsOfItsJob(t *testing.T) {
 		end        func(t *testing.T, s *shell, job string)
 		code, text string
 	}{
-		{"Ctrl-C", func(t *testing.T, s *shell, _ string) { s.typeKeys(t, "\x03") }, "130", "Interrupted"},
+		{"Ctrl-C", func(t *testing.T, s *shell, _ string) { s.typeKeys(t, "\x03") }, "130", "Deleted job/"},
 		{"SIGTERM", func(t *testing.T, s *shell, _ string) {
 			var pid int
 			_, err := fmt.Sscanf(s.screen.String(), "\x1epid %d", &pid)
 			required.NoError(t, err)
 			required.NoError(t, syscall.Kill(pid, syscall.SIGTERM))
-		}, "130", "Interrupted"},
+		}, "130", "Deleted job/"},
 		{"the Job is deleted", func(t *testing.T, _ *shell, job string) { f.inSystem(t, "delete job "+job) }, "5", "deleted"},
 	} {
 		t.Run("the image is missing, and then "+c.name, func(t *testing.T) {
@@ -121,16 +121,15 @@ func (f *fixture) awaitNoJobOf(t *testing.T, command string) {
 	})
 }
 
-// changeGCPod changes the pod in the CronJob of gc, and suspends that, until the test ends.
+// changeGCPod changes the pod in the CronJob of gc until the test ends.
 func (f *fixture) changeGCPod(t *testing.T, change func(*corev1.PodSpec)) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	cronJobs := f.client(t).BatchV1().CronJobs(cluster.SystemNamespace)
 	original, err := cronJobs.Get(ctx, "coredump-gc", metav1.GetOptions{})
 	required.NoError(t, err)
-	original.ResourceVersion = "" // the controller updates the status meanwhile
+	original.ResourceVersion = "" // so that it can replace the changed object
 	changed := original.DeepCopy()
-	changed.Spec.Suspend = new(true)
 	change(&changed.Spec.JobTemplate.Spec.Template.Spec)
 	_, err = cronJobs.Update(ctx, changed, metav1.UpdateOptions{})
 	required.NoError(t, err)

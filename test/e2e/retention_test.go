@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/klauspost/compress/zstd"
 	appsv1 "k8s.io/api/apps/v1"
@@ -71,12 +72,11 @@ func (f *fixture) followManual(t *testing.T, commands []transcript.Command, data
 		"5d20aa41-93c7-4be2-b1f6-7a08c3d9e254", shop.Spec.ClusterUID, "OLD-CLUSTER-UID", shop.Spec.ClusterUID,
 		"checkout.app.20261228t172056z-5e9adb6365", shop.Name, "3f9a1c2e71b04d55", "…")
 
-	m.run(t, `"suspend":true`) // so no hourly run interferes
+	m.run(t, `"suspend":true`)
 	defer f.inSystem(t, `patch cronjob coredump-gc -p {"spec":{"suspend":false}}`)
 	setMaxAge(payments, "90d")
 	f.storeOldCore(t, data, payments, corefiletest.Samples()[0].Core)
 	m.checkOnlyAPruneEndsTheAlert(t)
-	m.run(t, "admin list")
 
 	m.run(t, "admin hold")
 	f.awaitStatus(t, 0, "holds in force: "+ns, "their users cannot see")
@@ -168,25 +168,32 @@ func (m *manual) expectCores(t *testing.T, when, namespace string, n int) {
 	}
 }
 
-// checkOnlyAPruneEndsTheAlert checks the CronJob's last success, which CoredumpGCFailing reads.
+// checkOnlyAPruneEndsTheAlert checks the CronJob's last success, which CoredumpGCFailing reads. The
+// CronJob must be suspended.
 func (m *manual) checkOnlyAPruneEndsTheAlert(t *testing.T) {
 	t.Helper()
+	controller, err := m.cluster.StartCronJobs(t.Context(), cluster.SystemNamespace)
+	required.NoError(t, err)
+	defer m.inSystem(t, "delete clusterrolebinding,rolebinding cronjobs-of-"+cluster.SystemNamespace)
+	defer controller.Kill()
 	lastSuccess := func() string {
 		return m.admin(t, "get", "cronjob/coredump-gc", "-n", cluster.SystemNamespace, "-o=jsonpath={.status.lastSuccessfulTime}")
 	}
-	before := lastSuccess()
-	m.expectAdmin(t, m.cluster.Admin, "prune --dry-run", 0, "Would ")
-	m.awaitNoJobOf(t, "prune")
-	if got := lastSuccess(); got != before {
-		t.Errorf("after a dry run, the last success is %q, want still %q", got, before)
-	}
+	began := time.Now().UTC().Format(time.RFC3339)
 	m.run(t, "admin prune --yes")
+	var pruned string
 	await(t, func(context.Context) error {
-		if got := lastSuccess(); got <= before {
-			return fmt.Errorf("after a prune, the last success is %q, want a time after %q", got, before)
+		if pruned = lastSuccess(); pruned < began {
+			return fmt.Errorf("after a prune, the last success is %q, want a time from %s on", pruned, began)
 		}
 		return nil
 	})
+	m.expectAdmin(t, m.cluster.Admin, "prune --dry-run", 0, "Would remove")
+	m.run(t, "admin list") // the controller has this long to notice the dry run
+	m.awaitNoJobOf(t, "list")
+	if got := lastSuccess(); got != pruned {
+		t.Errorf("after a dry run and a list, the last success is %s, want still %s", got, pruned)
+	}
 }
 
 // checkSecretIsDeleted lets the Deployment pay crash in a loop, with a secret in its memory and in

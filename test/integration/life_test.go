@@ -224,8 +224,8 @@ func TestNewClusterRestoresTheNamespacesOfTheOldBucket(t *testing.T) {
 	_, err = f.kubectl(t, alice, "get", "--raw", dumpPath(stranger.namespace, stranger.pod, ""))
 	wantError(t, err, "NotFound")
 	out, err = f.runJob(t, "cronjob/coredump-gc", "--list")
-	if visible := strings.Count(out, " visible "); err != nil || visible != 200 {
-		t.Errorf("gc --list returns %v with %d visible UIDs, want 200:\n%s", err, visible, out)
+	if visible := strings.Count(out, oldCluster+"  visible"); err != nil || visible != 200 {
+		t.Errorf("gc --list returns %v with %d visible UIDs of the old cluster, want 200:\n%s", err, visible, out)
 	}
 }
 
