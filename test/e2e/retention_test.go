@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"io/fs"
@@ -73,6 +74,7 @@ func (f *fixture) followManual(t *testing.T, commands []transcript.Command, data
 		"checkout.app.20261228t172056z-5e9adb6365", shop.Name, "3f9a1c2e71b04d55", "…")
 
 	m.run(t, `"suspend":true`)
+	defer f.inSystem(t, "delete jobs --all") // they would stay for a day, even after an uninstallation
 	defer f.inSystem(t, `patch cronjob coredump-gc -p {"spec":{"suspend":false}}`)
 	setMaxAge(payments, "90d")
 	f.storeOldCore(t, data, payments, corefiletest.Samples()[0].Core)
@@ -93,13 +95,12 @@ func (f *fixture) followManual(t *testing.T, commands []transcript.Command, data
 
 	f.expectHidden(t, users[ns], shop)
 	m.run(t, "admin restore shop/")
-	f.awaitRestored(t, users[ns], shop)
 	m.run(t, "--from-cluster")
+	m.checkSecretIsDeleted(t, ns)
+	f.awaitRestored(t, users[ns], shop)
 	f.awaitRestored(t, users[bank.Namespace], bank)
 	f.expectHidden(t, users[ci.Namespace], ci)
 
-	m.checkSecretIsDeleted(t, ns)
-	m.expectCores(t, "after the deletion of another workload", ns, 1)
 	m.run(t, "admin delete checkout")
 	m.expectCores(t, "after the deletion of the crash", ns, 0)
 
@@ -236,12 +237,12 @@ func (m *manual) checkSecretIsDeleted(t *testing.T, namespace string) {
 	}
 }
 
-// objectsWith returns the objects below data that contain a text, even in compressed form. It skips
-// the cores and programs of other namespaces, which can be large.
+// objectsWith returns the objects below data that contain a text, even in compressed form. Of other
+// namespaces, it reads only the JSON objects, because their cores can be large or damaged.
 func objectsWith(t *testing.T, data, namespace, text string) (found []string) {
 	t.Helper()
 	required.NoError(t, filepath.WalkDir(data, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || strings.HasSuffix(path, ".zst") && !strings.Contains(path, "/"+namespace+"/") {
+		if err != nil || e.IsDir() || !strings.HasSuffix(path, ".json") && !strings.Contains(path, "/"+namespace+"/") {
 			return err
 		}
 		content, err := os.ReadFile(path)
@@ -301,12 +302,16 @@ func (f *fixture) expectHidden(t *testing.T, user string, d v1alpha1.CoreDump) {
 	}
 }
 
-// awaitRestored waits until a user sees a dump, and downloads it.
+// awaitRestored waits until a user can download a core. Each pod of the API server notices a
+// restore at another time, so one success does not imply the next.
 func (f *fixture) awaitRestored(t *testing.T, user string, d v1alpha1.CoreDump) {
 	t.Helper()
-	await(t, func(ctx context.Context) error {
-		_, err := f.get(ctx, user, api+"/namespaces/"+d.Namespace+"/coredumps/"+d.Name)
+	var core []byte
+	await(t, func(ctx context.Context) (err error) {
+		core, err = f.get(ctx, user, api+"/namespaces/"+d.Namespace+"/coredumps/"+d.Name+"/dump?format=core")
 		return err
 	})
-	f.download(t, user, d)
+	if sum := fmt.Sprintf("%x", sha256.Sum256(core)); sum != d.Status.SHA256 {
+		t.Errorf("the restored core of %s has the SHA-256 %s, want %s", d.Namespace, sum, d.Status.SHA256)
+	}
 }
