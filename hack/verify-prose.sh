@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that comments and Markdown text are at most 100 columns wide. Code, tables, headings, and
 # single words such as URLs can be wider. Also checks that the manual does not name releases by
-# their commits, except on the page about earlier releases, and in links to it.
+# their commits.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -17,8 +17,7 @@ git ls-files --cached --others --exclude-standard '*.go' '*.sh' '*.yaml' '*.md' 
 
 # The directories in test/released are named after these commits.
 commits=$(git ls-files test/released | cut -d/ -f3 | grep -oE '^[0-9a-f]{7}' | sort -u)
-if git --no-pager grep --untracked -InF -e "$commits" -- README.md CHANGELOG.md SECURITY.md docs \
-  ':!docs/reference/earlier-releases.md' | grep -vF 'earlier-releases.md#from-'; then
-  echo "These lines name the commit of a release. Move what concerns it to docs/reference/earlier-releases.md." >&2
+if git --no-pager grep --untracked -InF -e "$commits" -- README.md CHANGELOG.md SECURITY.md docs; then
+  echo "These lines name the commit of a release. Name its version or its date instead." >&2
   exit 1
 fi
