@@ -104,7 +104,7 @@ func (in *installation) checkStore(ctx context.Context) (rows []row) {
 		if p.Status == triage.Starting {
 			r.add(starting, "The nodes and the API need this store. Try again in a minute.")
 		} else {
-			r.add(broken, "See docs/install.md#the-store-of-quickstart")
+			r.add(broken, "See docs/install/trial.md#the-store-of-quickstart")
 		}
 		rows = append(rows, r)
 	}
