@@ -40,6 +40,17 @@ func TestParse(t *testing.T) {
 	}
 }
 
+func TestSmallSizeNeedsAUnit(t *testing.T) {
+	for s, want := range map[string]int64{
+		"2048": 0, "0.2": 0, "1.0": 0, "+1": 0, "1e6": 0, "1048575": 0,
+		"1": 1, "1048576": 1 << 20, "2Ki": 2048, "0.2Gi": 214748365, "500k": 500e3, "1e9": 1e9,
+	} {
+		if got, err := ParsePositive(s); got != want || (err == nil) != (want > 0) {
+			t.Errorf("ParsePositive(%q) = %d, %v; want %d, or an error for 0", s, got, err, want)
+		}
+	}
+}
+
 func TestParsePositiveRejectsZeroAndFractions(t *testing.T) {
 	for _, s := range []string{"0", "0Gi", "much", "500m", "1500m", "1u"} {
 		if got, err := ParsePositive(s); err == nil {

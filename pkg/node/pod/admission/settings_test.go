@@ -43,8 +43,8 @@ func TestSettingsLowerTheSizeLimit(t *testing.T) {
 		{"", "-1", 1},
 		{"", "500k", 500e3},
 		{"100Ki", "", 100 << 10},
-		{"", "1e6", 1e6},
-		{"", "100", 100},
+		{"", "2e6", 2e6},
+		{"", "100", 1},
 	} {
 		config := Config{MaxSize: 1 << 30}
 		if got := config.settingsFor(withSetting(KeyMaxSize, c.label, c.annotation)).maxSize; got != c.want {
@@ -68,7 +68,8 @@ func TestMisspelledSizeNeverStoresMore(t *testing.T) {
 		"20 Ki":        {20 << 10, "write it as 20Ki; using a limit of 20480 bytes"},
 		" 1.5 MiB\n":   {3 << 19, "write it as 1.5Mi; using a limit of 1572864 bytes"},
 		"500m":         {500e6, "write it as 500M; using a limit of 500000000 bytes"},
-		"4096 bytes":   {4096, "write it as 4096; using a limit of 4096 bytes"},
+		"4096 bytes":   {1, unclear},
+		"2048":         {1, unclear},
 		"2tb":          {1 << 30, "write it as 2T; using a limit of 1073741824 bytes"},
 		"0":            {1 << 30, zero},
 		"0 MB":         {1 << 30, zero},
@@ -92,8 +93,9 @@ func TestMisspelledSizeNeverStoresMore(t *testing.T) {
 
 func TestIgnoredAnnotationReportsLimitOfNamespace(t *testing.T) {
 	c := Config{MaxSize: 1 << 30, MaxPerHour: 10}
-	for key, want := range map[string]string{KeyMaxSize: "using a limit of 5 bytes", KeyMaxPerHour: "using a limit of 5 dumps"} {
-		if got := c.settingsFor(withSetting(key, "5", "0")).invalid; len(got) != 1 || !strings.HasSuffix(got[0].Problem, want) {
+	for key, limit := range map[string]struct{ value, text string }{KeyMaxSize: {"5k", "5000 bytes"}, KeyMaxPerHour: {"5", "5 dumps"}} {
+		want := "using a limit of " + limit.text
+		if got := c.settingsFor(withSetting(key, limit.value, "0")).invalid; len(got) != 1 || !strings.HasSuffix(got[0].Problem, want) {
 			t.Errorf("%s: got %+v, want %q", key, got, want)
 		}
 	}
