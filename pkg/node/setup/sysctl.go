@@ -103,7 +103,11 @@ func (s *Settings) set(k Sysctl, value string) error {
 	// EINVAL means that this is not the initial mount namespace; see proc_dostring_coredump in
 	// fs/coredump.c of the kernel.
 	name = "/proc/sys/" + string(k)
-	if err := osthread.InMountNamespace(s.Namespaces, write); err != nil {
+	switch err := osthread.InMountNamespace(s.Namespaces, write); {
+	case errors.Is(err, unix.EINVAL): // the node's PID 1 has its own mount namespace too
+		return fmt.Errorf("%w: %w; if the kubelet runs in a container, as on Talos 1.14 or later, set kernel.core_pattern "+
+			"to %s in the machine configuration, and remove it after an uninstallation", errSetSocket, err, value)
+	case err != nil:
 		return fmt.Errorf("%w: %w", errSetSocket, err)
 	}
 	return nil
