@@ -100,7 +100,7 @@ func TestFlagsOfGCKeepTheirMeaning(t *testing.T) {
 	}
 }
 
-// docs/reference/earlier-releases.md lists these exceptions.
+// docs/reference/retention.md lists these exceptions.
 func TestGCRejectsLimitsWithLikelyWrongUnit(t *testing.T) {
 	for _, flag := range []string{"--max-bytes=100Ki", "--max-bytes-per-namespace=500m", "--max-age=1y6m"} {
 		s := newStore(t, "shop")

@@ -23,7 +23,8 @@ func TestAnnotationsOfReleasesKeepTheirMeaning(t *testing.T) {
 		{admission.KeyMaxSize, "500k", "500000 bytes"},
 		{admission.KeyMaxSize, "100Ki", "102400 bytes"},
 		{admission.KeyMaxSize, "1e9", "1000000000 bytes"},
-		{admission.KeyMaxSize, "4096", "4096 bytes"},
+		{admission.KeyMaxSize, "1048576", "1048576 bytes"},
+		{admission.KeyMaxSize, "1", "1 bytes"},
 		{admission.KeyMaxSize, "0", "9223372036854775807 bytes"}, // the limit of the node
 		{admission.KeyMaxPerHour, "1", "one an hour"},
 	} {
