@@ -15,11 +15,11 @@ import (
 	"example.io/coredump/test/required"
 )
 
-// admissionObjects returns the policies and their bindings as JSON.
-func admissionObjects(t *testing.T, all objects) (found []string) {
+// admissionObjects returns the policy and the binding with a name as JSON.
+func admissionObjects(t *testing.T, all objects, name string) (found []string) {
 	t.Helper()
 	for _, u := range list[*unstructured.Unstructured](all) {
-		if strings.HasPrefix(u.GetKind(), "ValidatingAdmissionPolicy") {
+		if strings.HasPrefix(u.GetKind(), "ValidatingAdmissionPolicy") && u.GetName() == name {
 			found = append(found, jsonText(t, u))
 		}
 	}
@@ -31,7 +31,7 @@ func TestChartHasThePolicyForClaimsInModeFile(t *testing.T) {
 	t.Parallel()
 	example, err := os.ReadFile("examples/claim-policy.yaml")
 	required.NoError(t, err)
-	policy := admissionObjects(t, decode(t, []byte(strings.ReplaceAll(string(example), "coredump-claims", "coredump-volumes"))))
+	policy := admissionObjects(t, decode(t, []byte(strings.ReplaceAll(string(example), "coredump-claims", "coredump-volumes"))), "coredump-volumes")
 	if len(policy) != 2 {
 		t.Fatalf("the example has the objects %q, want a policy and its binding", policy)
 	}
@@ -40,7 +40,7 @@ func TestChartHasThePolicyForClaimsInModeFile(t *testing.T) {
 		"--set=capture.mode=file --kube-version=v1.29.9":       nil,
 		"--set=capture.mode=pipe":                              nil,
 	} {
-		if got := admissionObjects(t, render(t, strings.Fields(args)...)); !slices.Equal(got, want) {
+		if got := admissionObjects(t, render(t, strings.Fields(args)...), "coredump-volumes"); !slices.Equal(got, want) {
 			t.Errorf("with %s, the chart has\n%q, want\n%q", args, got, want)
 		}
 	}

@@ -11,11 +11,12 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 
 	"example.io/coredump/test/required"
 )
 
-// featureFlags returns the flags of the four features of "recommended" that the values turn on.
+// featureFlags returns the flags of the four features that the values turn on.
 func featureFlags(t *testing.T, values string) string {
 	t.Helper()
 	feature := regexp.MustCompile(`^--(capture-exit|store-modules|max-records-per-group)`)
@@ -24,42 +25,87 @@ func featureFlags(t *testing.T, values string) string {
 	return strings.Join(flags, " ")
 }
 
-func TestRecommendedOverridesNoValue(t *testing.T) {
-	const logs, exits, records, modules = "--capture-exit-logs ", "--capture-exits ", "--max-records-per-group=20 ", "--store-modules"
-	for _, c := range []struct{ values, off, others string }{
-		{"", "capture.exitLogs=false", exits + records + modules},
-		{"", "capture.exits=false", logs + records + modules},
-		{"", "capture.storeModules=false", logs + exits + records},
-		{"", "retention.maxRecordsPerGroup=0", logs + exits + modules},
-		{"capture.exits=true,retention.maxRecordsPerGroup=50,", "capture.exitLogs=false", exits + "--max-records-per-group=50 " + modules},
-		{"capture.mode=none,", "capture.exitLogs=false", exits + records},
-	} {
-		t.Run(c.values+c.off, func(t *testing.T) {
-			t.Parallel() // it mostly waits for Helm
-			values := "image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls,recommended=true," + c.values + c.off
-			out, err := helm(t, "template", chart, "--set="+values).CombinedOutput()
-			refusal := regexp.MustCompile(`(?s)contradicts ` + c.off + `\..*--reset-then-reuse-values.*--set (\S+)`).FindSubmatch(out)
-			if err == nil || refusal == nil {
-				t.Fatalf("Helm returns %v, want a refusal with the value, the flag for upgrades and other values:\n%.1000s", err, out)
-			}
-			if got := featureFlags(t, values+","+string(refusal[1])); got != strings.TrimSpace(c.others) {
-				t.Errorf("with the advice %s, the flags are %q, want %q", refusal[1], got, c.others)
-			}
-		})
-	}
+const logsFlag, exitsFlag, recordsFlag, modulesFlag = "--capture-exit-logs ", "--capture-exits ", "--max-records-per-group=20 ", "--store-modules"
+
+func TestDefaultsOverrideNoValue(t *testing.T) {
 	for values, want := range map[string]string{
-		"":                 "",
-		"recommended=true": logs + exits + records + modules,
-		// In these modes, "recommended" would not turn on what is off.
-		"recommended=true,capture.mode=file,capture.exitLogs=false,retention.maxRecordsPerGroup=0": "",
-		"recommended=true,capture.mode=none,capture.exits=false,capture.storeModules=false":        logs + exits + records,
+		"":                      exitsFlag + recordsFlag + modulesFlag,
+		"capture.exitLogs=true": logsFlag + exitsFlag + recordsFlag + modulesFlag,
+		"capture.mode=file":     recordsFlag,
+		"capture.mode=none":     exitsFlag + recordsFlag,
+		"capture.exits=false":   recordsFlag + modulesFlag,
+
+		"capture.storeModules=false,retention.maxRecordsPerGroup=0":                     exitsFlag,
+		"retention.maxRecordsPerGroup=1000000":                                          exitsFlag + "--max-records-per-group=1000000 " + modulesFlag,
+		"capture.exits=null,capture.exitLogs=null,recommended=null,inspectCluster=null": exitsFlag + recordsFlag + modulesFlag,
 	} {
 		t.Run(values, func(t *testing.T) {
-			t.Parallel()
+			t.Parallel() // it mostly waits for Helm
 			if got := featureFlags(t, values); got != strings.TrimSpace(want) {
 				t.Errorf("the flags are %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// Ignoring recommended would lose the logs of exits, or store what it has turned off.
+func TestChartRefusesValuesThatWouldNotApply(t *testing.T) {
+	const valid = "image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls,"
+	const optOuts = "capture.exits=false, capture.storeModules=false or retention.maxRecordsPerGroup=0"
+	for values, want := range map[string]string{
+		"recommended=true":                      "set capture.exitLogs=true",
+		"recommended=false":                     optOuts,
+		"recommended=true,capture.mode=file":    optOuts,
+		"inspectCluster=false":                  "inspectCluster no longer exist",
+		"capture.mode=none,capture.exits=false": "records only exits",
+		"apiserver.port=null":                   "apiserver.port is empty: set it to a port",
+		"capture.default=off":                   "one of 'enabled', 'disabled'",
+
+		"image.registry=registry.example.io/coredump": "anybody can register that domain",
+	} {
+		t.Run(values, func(t *testing.T) {
+			t.Parallel()
+			checkRejected(t, map[string]string{valid + values: want})
+		})
+	}
+}
+
+func TestCaptureCanBeOffByDefault(t *testing.T) {
+	t.Parallel()
+	all := render(t, "--set=capture.default=disabled")
+	checkFlags(t, all)
+	if args := programArgs(t, all); !slices.Contains(args, "--capture-default=disabled") {
+		t.Errorf("the programs have the arguments %q, want --capture-default=disabled", args)
+	}
+}
+
+func TestOwnServiceAccountKeepsItsBinding(t *testing.T) {
+	t.Parallel()
+	all := render(t, "--set=gc.serviceAccount.create=false")
+	var accounts []string
+	for _, account := range list[*corev1.ServiceAccount](all) {
+		accounts = append(accounts, account.Name)
+	}
+	subject := get[*rbacv1.ClusterRoleBinding](t, all, "coredump-gc").Subjects[0].Name
+	if slices.Contains(accounts, "coredump-gc") || !slices.Contains(accounts, "coredump-apiserver") ||
+		subject != "coredump-gc" || pod(t, all, "gc").Spec.ServiceAccountName != subject {
+		t.Errorf("the chart creates %q and binds %s, want no account of gc, but its binding and its name in the pod", accounts, subject)
+	}
+}
+
+func TestOnlyHelmGuardsTheNamespaceFromKubernetes130(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		all  objects
+		want int
+	}{
+		"1.30":      {render(t, "--kube-version=v1.30.0-eks-1"), 2},
+		"1.29":      {render(t, "--kube-version=v1.29.9"), 0},
+		"kustomize": {build(t, "overlays/self-signed"), 0},
+	} {
+		if got := admissionObjects(t, c.all, "coredump-namespace"); len(got) != c.want {
+			t.Errorf("%s: the policy for the namespace has the objects %q, want %d", name, got, c.want)
+		}
 	}
 }
 

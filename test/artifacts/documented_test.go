@@ -21,8 +21,8 @@ var (
 	ownValues      = regexp.MustCompile(`(?s)cat > my-values.yaml <<'END'\n(.*?)END\n`)
 )
 
-func TestDocumentedInstallationsHaveTheRecommendedSettings(t *testing.T) {
-	for _, document := range []string{"../README.md", "../docs/install.md", chart + "/README.md", "examples/kind.yaml"} {
+func TestDocumentedInstallationsHaveAllFeatures(t *testing.T) {
+	for _, document := range []string{"../README.md", "../docs/install.md", "../docs/install/trial.md", chart + "/README.md", "examples/kind.yaml"} {
 		t.Run(document, func(t *testing.T) {
 			t.Parallel() // it mostly waits for Helm
 			for _, flags := range installations(t, document) {
@@ -32,7 +32,7 @@ func TestDocumentedInstallationsHaveTheRecommendedSettings(t *testing.T) {
 				if err != nil {
 					t.Fatalf("the chart cannot be rendered with %q: %v", flags, err)
 				}
-				checkRecommended(t, decode(t, out))
+				checkFeatures(t, decode(t, out))
 			}
 		})
 	}
@@ -41,7 +41,7 @@ func TestDocumentedInstallationsHaveTheRecommendedSettings(t *testing.T) {
 		example, err := os.ReadFile("examples/my-cluster.yaml")
 		required.NoError(t, err)
 		_, lines, _ := strings.Cut(strings.ReplaceAll(string(example), "../artifacts/", "../../"), "/self-signed\n")
-		checkRecommended(t, buildWith(t, lines, "overlays/self-signed"))
+		checkFeatures(t, buildWith(t, lines, "overlays/self-signed"))
 	})
 }
 
@@ -49,7 +49,7 @@ func TestDocumentedInstallationsHaveTheRecommendedSettings(t *testing.T) {
 func TestDocumentedVolumesHaveALimitThatFits(t *testing.T) {
 	t.Parallel()
 	withVolume := regexp.MustCompile(`--set[ =]([\w.,=]*quickStart\.(?:enabled=true|temporary=false|size=)[\w.,=]*)`)
-	for _, document := range []string{"../README.md", "../docs/install.md", chart + "/README.md", "examples/kind.yaml"} {
+	for _, document := range []string{"../README.md", "../docs/install/trial.md", chart + "/README.md", "examples/kind.yaml"} {
 		text, err := os.ReadFile(document)
 		required.NoError(t, err)
 		commands := withVolume.FindAllSubmatch(text, -1)
@@ -126,7 +126,7 @@ func programArgs(t *testing.T, all objects) []string {
 	return slices.Concat(pod(t, all, "nodehandler").Spec.Containers[0].Args, pod(t, all, "gc").Spec.Containers[0].Args)
 }
 
-func checkRecommended(t *testing.T, all objects) {
+func checkFeatures(t *testing.T, all objects) {
 	t.Helper()
 	args := programArgs(t, all)
 	for flag, want := range map[string]bool{
@@ -139,25 +139,9 @@ func checkRecommended(t *testing.T, all objects) {
 	}
 }
 
-func TestRecommendedKeepsAnOwnLimitOfRecords(t *testing.T) {
-	t.Parallel()
-	args := programArgs(t, render(t, "--set=recommended=true,retention.maxRecordsPerGroup=1000000"))
-	if want := "--max-records-per-group=1000000"; !slices.Contains(args, want) {
-		t.Errorf("the programs have the arguments %q, want %s", args, want)
-	}
-}
-
-func TestRecommendedChangesNothingInFileMode(t *testing.T) {
-	t.Parallel()
-	got := programArgs(t, render(t, "--set=capture.mode=file,recommended=true"))
-	if want := programArgs(t, render(t, "--set=capture.mode=file")); !slices.Equal(got, want) {
-		t.Errorf("the programs have the arguments %q, want %q", got, want)
-	}
-}
-
 // Without --wait, Helm prints "deployed" even if the images do not exist.
 func TestDocumentedInstallationsWithOwnImagesWait(t *testing.T) {
-	for _, document := range []string{"../README.md", "../docs/install.md", "../docs/nodes.md", chart + "/README.md"} {
+	for _, document := range []string{"../README.md", "../docs/install.md", "../docs/install/trial.md", "../docs/nodes.md", chart + "/README.md"} {
 		text, err := os.ReadFile(document)
 		required.NoError(t, err)
 		for _, m := range installCommand.FindAllStringSubmatch(continuedLine.ReplaceAllString(string(text), ""), -1) {

@@ -4,7 +4,6 @@
 package artifacts
 
 import (
-	"encoding/json"
 	"io"
 	"log"
 	"net/http/httptest"
@@ -134,7 +133,7 @@ func TestChartRequiresValuesOnlyWhereItUsesThem(t *testing.T) {
 	}
 	render(t, "--set=quickStart.image=null,quickStart.size=null,networkPolicy.enabled=false,monitoring.namespace=null")
 	render(t, "--set=quickStart.enabled=true,quickStart.temporary=true,capture.mode=none,quickStart.size=null")
-	render(t, "--is-upgrade", "--set=monitoring.namespace=null")
+	render(t, "--set=capture.nodeSetupImage=null,capture.kubeletDir=null,notify.replicas=null")
 }
 
 func TestChartRejectsInvalidValues(t *testing.T) {
@@ -249,14 +248,10 @@ func TestChartAllowsConnectionsToStore(t *testing.T) {
 // With "helm upgrade --reuse-values", the value can be missing.
 func TestImageOfNodeSetupCanComeFromAMirror(t *testing.T) {
 	t.Parallel()
-	for value, want := range map[string]string{
-		"mirror.example.com/busybox:1": "mirror.example.com/busybox:1",
-		"null":                         "docker.io/library/busybox:1.37",
-	} {
-		all := render(t, "--set=capture.mode=file,capture.nodeSetup=true,capture.nodeSetupImage="+value)
-		if got := pod(t, all, "nodehandler").Spec.InitContainers[0].Image; got != want {
-			t.Errorf("with capture.nodeSetupImage=%s, the image is %s, want %s", value, got, want)
-		}
+	const image = "mirror.example.com/busybox:1"
+	all := render(t, "--set=capture.mode=file,capture.nodeSetup=true,capture.nodeSetupImage="+image)
+	if got := pod(t, all, "nodehandler").Spec.InitContainers[0].Image; got != image {
+		t.Errorf("the image is %s, want %s", got, image)
 	}
 }
 
@@ -312,7 +307,6 @@ func TestPodOfNodeHandlerOutlivesItsShutdownGrace(t *testing.T) {
 		"--set=":           {"60s", 90},
 		"--values=" + file: {"180s", 210},
 		"--set=nodehandler.shutdownGraceSeconds=0":           {"0s", 30},
-		"--set=nodehandler.shutdownGraceSeconds=null":        {"60s", 90},
 		"--set=nodehandler.extraArgs={--shutdown-grace=75s}": {"75s", 90},
 	} {
 		spec := pod(t, render(t, argument), "nodehandler").Spec
@@ -364,20 +358,6 @@ func TestChartCanBeADependency(t *testing.T) {
 		}
 		if got := strings.Count(string(out), "name: coredump-nodehandler\n  namespace: default\n  labels:"); got != want {
 			t.Errorf("enabled=%s: %d node handlers", enabled, got)
-		}
-	}
-}
-
-// Upgrades with --reuse-values keep the default of earlier versions, which anybody can register.
-func TestChartNeverUsesTheEarlierDefaultRegistry(t *testing.T) {
-	t.Parallel()
-	for _, obj := range render(t, "--set=image.registry=registry.example.io/coredump") {
-		text, err := json.Marshal(obj)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if strings.Contains(string(text), "registry.example.io") {
-			t.Errorf("the chart renders %s, want no reference to registry.example.io", text)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 func TestPodsOfHelmTestAreLikeTheOthers(t *testing.T) {
 	t.Parallel()
-	all := render(t, "--set=recommended=true,podLabels.team=all,podAnnotations.mesh=off,image.pullSecrets={mirror}",
+	all := render(t, "--set=podLabels.team=all,podAnnotations.mesh=off,image.pullSecrets={mirror}",
 		"--set=image.pullPolicy=Never,nodehandler.nodeSelector.pool=crashes")
 	egress := get[*networkingv1.NetworkPolicy](t, all, "egress").Spec.PodSelector.MatchLabels
 	exit, check := get[*corev1.Pod](t, all, "coredump-test-exit"), get[*corev1.Pod](t, all, "coredump-test")
@@ -40,11 +40,11 @@ func TestPodsOfHelmTestAreLikeTheOthers(t *testing.T) {
 func TestHelmTestAwaitsRecordOnlyWithExits(t *testing.T) {
 	t.Parallel()
 	for values, want := range map[string]bool{
-		"recommended=false":                       false,
-		"recommended=true,capture.mode=file":      false,
-		"capture.exits=true":                      true,
-		"capture.mode=none":                       true,
-		"nodehandler.extraArgs={--capture-exits}": true,
+		"capture.exits=false": false,
+		"capture.mode=file":   false,
+		"capture.mode=pipe":   true,
+		"capture.mode=none":   true,
+		"capture.mode=file,nodehandler.extraArgs={--capture-exits}": true,
 	} {
 		all := render(t, "--show-only=templates/test.yaml", "--set="+values)
 		args := get[*corev1.Pod](t, all, "coredump-test").Spec.Containers[0].Args

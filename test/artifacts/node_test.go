@@ -54,7 +54,7 @@ func countHostPaths(volumes []corev1.Volume) (n int) {
 var pipeMounts = []string{
 	"/opt/coredump /opt/coredump", "/proc/sys/fs/suid_dumpable /host/proc/sys/fs/suid_dumpable",
 	"/proc/sys/kernel /host/proc/sys/kernel", "/run /host/run ro", "/run/containerd /run/containerd ro",
-	"/var/coredump /var/coredump", "/var/log/pods /var/log/pods ro",
+	"/sys/fs/cgroup /host/sys/fs/cgroup ro", "/var/coredump /var/coredump", "/var/log/pods /var/log/pods ro",
 }
 
 func checkMounts(t *testing.T, spec corev1.PodSpec) {
@@ -104,8 +104,8 @@ func TestNodeComponents(t *testing.T) {
 			args:         []string{"--cri-endpoint=unix:///host/run/cri-dockerd.sock"}},
 		{components: []string{"suid-dumpable"}, mounts: pipeMounts, capabilities: caps,
 			args: []string{"--suid-dumpable=2"}},
-		{components: []string{"exits"}, mounts: with(pipeMounts, "/sys/fs/cgroup /host/sys/fs/cgroup ro"), capabilities: caps,
-			args: []string{"--capture-exits"}},
+		{components: []string{"no-exits"}, mounts: without(pipeMounts, "/sys/fs/cgroup"), capabilities: caps,
+			args: []string{"--capture-exits=false"}},
 		{components: []string{"selinux"}, mounts: pipeMounts, capabilities: caps},
 		{components: []string{"private-mounts"}, mounts: pipeMounts, capabilities: caps},
 	} {
@@ -152,9 +152,9 @@ func TestNodeComponents(t *testing.T) {
 }
 
 // Exits need the container runtime, without which status fails.
-func TestCaptureFileTurnsOffTheExitsOfRecommended(t *testing.T) {
+func TestCaptureFileTurnsOffExits(t *testing.T) {
 	t.Parallel()
-	for _, components := range [][]string{{"recommended", "capture-file"}, {"capture-file", "recommended"}} {
+	for _, components := range [][]string{{"exit-logs", "capture-file"}, {"capture-file", "exit-logs"}} {
 		args := pod(t, build(t, "overlays/cert-manager", components...), "nodehandler").Spec.Containers[0].Args
 		cmd := nodehandler.NewCommand(t.Context())
 		if err := cmd.ParseFlags(args); err != nil || cmd.Flag("capture-exits").Value.String() != "false" {
@@ -167,7 +167,7 @@ func TestCaptureFileTurnsOffTheExitsOfRecommended(t *testing.T) {
 func TestModeFileRecordsExitsOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	for values, want := range map[string][]string{
-		"recommended=true": {"/var/coredump /var/coredump"},
+		"capture.exitLogs=true": {"/var/coredump /var/coredump"},
 		"capture.exits=true,capture.exitLogs=true": {
 			"/run/containerd /run/containerd ro", "/sys/fs/cgroup /host/sys/fs/cgroup ro",
 			"/var/coredump /var/coredump", "/var/log/pods /var/log/pods ro",
@@ -186,7 +186,7 @@ func TestModeFileRecordsExitsOnlyOnRequest(t *testing.T) {
 func TestVolumesOfPodsAreMountedOnlyOnRequest(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"pipe", "socket", "file", "none"} {
-		for values, want := range map[string]bool{"recommended=true": false, "capture.collectVolumes=true": true} {
+		for values, want := range map[string]bool{"capture.exitLogs=true": false, "capture.collectVolumes=true": true} {
 			all := render(t, "--set=capture.kubeletDir=/data/kubelet,capture.mode="+mode+","+values)
 			checkFlags(t, all)
 			spec := pod(t, all, "nodehandler").Spec
@@ -213,7 +213,7 @@ func TestVolumesOfPodsAreMountedOnlyOnRequest(t *testing.T) {
 
 func TestHeapDumpsOfTheDumpDirectoryAreUploadedOnlyOnRequest(t *testing.T) {
 	t.Parallel()
-	for values, want := range map[string]bool{"recommended=true": false, "capture.uploadHeapDumps=true": true} {
+	for values, want := range map[string]bool{"capture.exitLogs=true": false, "capture.uploadHeapDumps=true": true} {
 		all := render(t, "--set="+values)
 		checkFlags(t, all)
 		if args := pod(t, all, "nodehandler").Spec.Containers[0].Args; slices.Contains(args, "--upload-heap-dumps") != want {

@@ -95,15 +95,14 @@ func TestNotesListWhatIsStored(t *testing.T) {
 	t.Parallel()
 	all := []string{"- cores", "(capture.storeModules)", "(capture.exits)", "(capture.exitLogs)", "newest 20 records"}
 	for values, want := range map[string][]string{
-		"recommended=false":                                          all[:1],
-		"recommended=true":                                           all,
-		"recommended=true,capture.mode=none":                         all[2:],
-		"recommended=true,capture.mode=file":                         all[:1],
-		"capture.exitLogs=true":                                      all[:1],
-		"capture.mode=file,capture.exits=true,capture.exitLogs=true": {all[0], all[2], all[3]},
-		"capture.mode=file,capture.storeModules=true":                all[:1],
-		// The upgrade steps name these values for an installation without logs.
-		"capture.storeModules=true,capture.exits=true,retention.maxRecordsPerGroup=20": {all[0], all[1], all[2], all[4]},
+		"capture.exitLogs=true":                   all,
+		"capture.mode=pipe":                       {all[0], all[1], all[2], all[4]},
+		"capture.exitLogs=true,capture.mode=none": all[2:],
+		"capture.exitLogs=true,capture.mode=file": {all[0], all[4]},
+
+		"capture.mode=file,capture.exits=true,capture.exitLogs=true":                    {all[0], all[2], all[3], all[4]},
+		"capture.mode=file,capture.storeModules=true":                                   {all[0], all[4]},
+		"capture.storeModules=false,capture.exits=false,retention.maxRecordsPerGroup=0": all[:1],
 	} {
 		text := notes(t, values)
 		got := slices.DeleteFunc(slices.Clone(all), func(item string) bool { return !strings.Contains(text, item) })
@@ -113,11 +112,11 @@ func TestNotesListWhatIsStored(t *testing.T) {
 	}
 }
 
-func TestNotesWarnThatRecommendedRecordsNoExitsInFileMode(t *testing.T) {
+func TestNotesWarnThatLogsNeedExitsInFileMode(t *testing.T) {
 	t.Parallel()
-	const values, check = "capture.mode=file,recommended=true", "helm test coredump -n default --logs"
+	const values, check = "capture.mode=file,capture.exitLogs=true", "helm test coredump -n default --logs"
 	text := notes(t, values)
-	advice := regexp.MustCompile(`Warning: .* records no exits .* --set (\S+)`).FindStringSubmatch(text)
+	advice := regexp.MustCompile(`Warning: .* has no effect without capture.exits.* --set (\S+)`).FindStringSubmatch(text)
 	if advice == nil || strings.Contains(text, check) || strings.Contains(text, "stack traces") {
 		t.Fatalf("with %s, want a warning, and neither %q nor stack traces in the notes: %s", values, check, text)
 	}
@@ -131,9 +130,9 @@ func TestNotesSuggestACrashThatIsRecorded(t *testing.T) {
 	t.Parallel()
 	const loggedError, signal = "'echo DATABASE_URL is not set >&2; exit 1'", "kill -SEGV"
 	for values, want := range map[string]string{
-		"recommended=true":  loggedError,
-		"capture.mode=none": loggedError,
-		"recommended=false": signal, // exits get no record
+		"capture.mode=pipe":   loggedError,
+		"capture.mode=none":   loggedError,
+		"capture.exits=false": signal, // exits get no record
 
 		"capture.mode=file,capture.exits=true": loggedError,
 	} {
@@ -147,7 +146,7 @@ func TestNotesSuggestACrashThatIsRecorded(t *testing.T) {
 func TestNotesOfModeFileNameTheRecipeInsteadOfACrash(t *testing.T) {
 	t.Parallel()
 	const recipe = `"File mode" in docs/nodes.md`
-	for _, values := range []string{"capture.mode=file", "capture.mode=file,recommended=true"} {
+	for _, values := range []string{"capture.mode=file", "capture.mode=file,capture.exitLogs=true"} {
 		if text := notes(t, values); !strings.Contains(text, recipe) || strings.Contains(text, "kubectl run") {
 			t.Errorf("with %s, want %s and no kubectl run in the notes: %s", values, recipe, text)
 		}

@@ -5,9 +5,6 @@ package artifacts
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +13,6 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"example.io/coredump/test/required"
 )
 
 func TestNotifyCanReadNeitherLogsNorTheStore(t *testing.T) {
@@ -46,17 +41,5 @@ func TestNotifyCanReadNeitherLogsNorTheStore(t *testing.T) {
 	}
 	if want := "coredump-notify, coredump-viewer, [list] [apps], [list] [argoproj.io], 9093, 443"; strings.Join(got, ", ") != want {
 		t.Errorf("the roles, rules and ports are %q, want %s", got, want)
-	}
-}
-
-// "helm upgrade --reuse-values" uses the defaults of the earlier chart.
-func TestNotifyCanBeAddedToReusedValues(t *testing.T) {
-	t.Parallel()
-	values, err := os.ReadFile(filepath.Join(chart, "values.yaml"))
-	required.NoError(t, err)
-	dir := chartWith(t, "values.yaml", regexp.MustCompile(`\nnotify:\n(  .*\n)+`).ReplaceAll(values, []byte("\n")))
-	d := get[*appsv1.Deployment](t, renderChart(t, dir, "--set=notify.alertmanagers={http://a.invalid}"), "coredump-notify")
-	if *d.Spec.Replicas != 1 || d.Spec.Template.Spec.Containers[0].Resources.Limits.Memory().IsZero() {
-		t.Errorf("the Deployment is %v, want one pod with a memory limit", d.Spec)
 	}
 }

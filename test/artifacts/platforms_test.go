@@ -128,7 +128,7 @@ func TestPodsForEachNodeAvoidVirtualNodes(t *testing.T) {
 	} {
 		own, err := yaml.YAMLToJSON([]byte(tc.own))
 		required.NoError(t, err)
-		all := render(t, "--set=recommended=true", "--set-json=nodehandler.affinity="+string(own), "--set-json=gc.affinity="+string(own))
+		all := render(t, "--set-json=nodehandler.affinity="+string(own), "--set-json=gc.affinity="+string(own))
 		check("Job of helm uninstall with "+tc.own, get[*batchv1.Job](t, all, "coredump-uninstall").Spec.Template.Spec, tc.want)
 		check("second pod of helm test with "+tc.own, get[*corev1.Pod](t, all, "coredump-test").Spec, tc.want)
 		check("node handler with "+tc.own, pod(t, all, "nodehandler").Spec, tc.want)

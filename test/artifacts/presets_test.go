@@ -50,7 +50,7 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 	for _, p := range programs {
 		irsa += p + `.serviceAccount.annotations.eks\.amazonaws\.com/role-arn=arn:aws:iam::111122223333:role/coredump-` + p + ","
 	}
-	const file = "capture.mode=file,nodehandler.extraArgs={--capture-exits=false}"
+	const file = "capture.mode=file,nodehandler.extraArgs={--capture-exits,--store-modules,--capture-exits=false,--store-modules=false}"
 	tested := map[string]bool{}
 	for components, values := range map[string]string{
 		"":                             "",
@@ -67,11 +67,8 @@ func TestComponentsCorrespondToValues(t *testing.T) {
 		"collect-volumes capture-file": file + ",capture.collectVolumes=true",
 		"selinux":                      "nodehandler.seLinuxOptions.type=spc_t",
 		"suid-dumpable":                "nodehandler.extraArgs={--suid-dumpable=2}",
-		"exits":                        "capture.exits=true",
-		"exits exit-logs":              "capture.exits=true,capture.exitLogs=true",
-		"recommended":                  "recommended=true",
-		"thin-records":                 "retention.maxRecordsPerGroup=20",
-		"store-modules":                "capture.storeModules=true",
+		"exit-logs":                    "capture.exitLogs=true",
+		"no-exits":                     "capture.exits=false,nodehandler.extraArgs={--capture-exits,--capture-exits=false}",
 		"notify":                       "notify.alertmanagers={http://alertmanager.invalid:9093}",
 		"file-store":                   "store.url=file:///store,store.existingClaim=coredump-store",
 		"irsa":                         strings.TrimSuffix(irsa, ","),

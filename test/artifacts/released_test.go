@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -15,7 +16,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/util/diff"
 
 	"example.io/coredump/test/released"
 )
@@ -73,7 +73,8 @@ func podTemplate(o runtime.Object) corev1.PodTemplateSpec {
 }
 
 // TestChartAcceptsValuesOfReleases renders the chart with the complete values.yaml of each release,
-// as users do who copied and changed it.
+// as users do who copied and changed it. They follow the changelog, and remove two values and the
+// earlier registry.
 func TestChartAcceptsValuesOfReleases(t *testing.T) {
 	t.Parallel()
 	if dir := released.Recording(); dir != "" {
@@ -93,7 +94,7 @@ func TestChartAcceptsValuesOfReleases(t *testing.T) {
 		if err := os.WriteFile(file, values, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		all := render(t, "--values="+file, "--set=image.registry=registry.example.com/x,tls.existingSecret=")
+		all := render(t, "--values="+file, "--set=image.registry=registry.example.com/x,tls.existingSecret=,recommended=null,inspectCluster=null")
 		if got := fmt.Sprint(pod(t, all, "gc").Spec.Containers[0].Args); got == "" {
 			t.Errorf("release %s: gc has no arguments", release)
 		}
@@ -104,23 +105,18 @@ func TestChartAcceptsValuesOfReleases(t *testing.T) {
 }
 
 // With "helm upgrade --reuse-values", the values of the earlier chart replace values.yaml, so the
-// templates must know the default of each later value.
-func TestReusedValuesOfReleasesGetTheNewDefaults(t *testing.T) {
+// defaults of later values are missing.
+func TestReusedValuesOfReleasesAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, release := range released.Releases(t) {
 		values := released.Read(t, release, "values.yaml")
 		if values == nil {
 			continue // the release had no chart
 		}
-		dir := chartWith(t, "values.yaml", values)
-		for _, set := range []string{"--set=", "--set=capture.collectVolumes=true,capture.uploadUnidentified=true"} {
-			got := renderChart(t, dir, set)
-			want := render(t, "--values="+filepath.Join(dir, "values.yaml"), set)
-			for _, program := range []string{"nodehandler", "apiserver"} {
-				if d := diff.Diff(pod(t, want, program), pod(t, got, program)); d != "" {
-					t.Errorf("release %s, %s: %s differs with (-) and without (+) the new defaults:\n%s", release, set, program, d)
-				}
-			}
+		out, err := helm(t, "template", chartWith(t, "values.yaml", values),
+			"--set=image.registry=coredump.invalid,store.url=s3://coredumps,recommended=null,inspectCluster=null").CombinedOutput()
+		if err == nil || !strings.Contains(string(out), "--reset-then-reuse-values") {
+			t.Errorf("release %s: Helm returns %v, want a refusal that names --reset-then-reuse-values:\n%.1000s", release, err, out)
 		}
 	}
 }

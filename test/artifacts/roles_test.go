@@ -49,7 +49,7 @@ func checkRoles(t *testing.T, all objects) {
 		"coredump-log-reader": {own + "podcrashes/log": {"get"}},
 		"coredump-presigner":  {own + "coredumps/presign": {"create"}},
 		"coredump-apiserver":  {"/namespaces": {"get", "list"}, "/configmaps/extension-apiserver-authentication": metadata},
-		"coredump-nodehandler": {"/pods": {"get", "list", "watch"}, "/namespaces": {"get"},
+		"coredump-nodehandler": {"/pods": {"get", "list", "watch"}, "/namespaces": {"get"}, "/events": {"list"},
 			"batch/jobs": {"get"}, "argoproj.io/workflows": {"get"}, "events.k8s.io/events": {"create", "patch"}},
 		"coredump-gc": {"/namespaces": {"get", "list"}},
 	}

@@ -163,7 +163,7 @@ func renderAccepted(t *testing.T, examples map[string]quantity) objects {
 // If all keys of a section are commented out, YAML reads it as null, and Helm removes its defaults.
 func TestEmptySectionIsAcceptedOrNamed(t *testing.T) {
 	t.Parallel()
-	const features = "image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls,recommended=true," +
+	const features = "image.registry=coredump.invalid,store.url=s3://coredumps,tls.existingSecret=tls,capture.exitLogs=true," +
 		"notify.alertmanagers={http://alertmanager},monitoring.prometheusOperator=true,"
 	needed := strings.Fields(`store store.secrets quickStart image capture retention tls nodehandler apiserver gc
 		networkPolicy monitoring`)

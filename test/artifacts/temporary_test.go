@@ -16,14 +16,13 @@ import (
 // These are the values for the store of quickStart, with an emptyDir and with a volume.
 const (
 	trial      = "quickStart.enabled=true,quickStart.temporary=true,capture.mode=none"
-	quickStart = "quickStart.enabled=true,retention.maxBytes=15Gi"
+	quickStart = "quickStart.enabled=true"
 )
 
 func TestTemporaryStoreIsLargerThanTheLimitsOfGC(t *testing.T) {
 	t.Parallel()
 	for values, want := range map[string]struct{ size, total, namespace string }{
-		"recommended=true":                                           {"2Gi", "256Mi", "64Mi"},
-		"quickStart.temporarySize=null":                              {"2Gi", "256Mi", "64Mi"},
+		"capture.exitLogs=true":                                      {"2Gi", "256Mi", "64Mi"},
 		"quickStart.temporarySize=64Mi":                              {"64Mi", "8Mi", "2Mi"},
 		"retention.maxBytes=100M,retention.maxBytesPerNamespace=0Gi": {"2Gi", "100M", "64Mi"},
 	} {
@@ -57,23 +56,27 @@ func TestTemporaryStoreIsRefusedWithCores(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"pipe", "socket", "file"} {
 		checkRejected(t, map[string]string{
-			"image.registry=coredump.invalid," + trial + ",capture.mode=" + mode: "--set quickStart.temporary=false,retention.maxBytes=15Gi",
+			"image.registry=coredump.invalid," + trial + ",capture.mode=" + mode: "--set quickStart.temporary=false.",
 		})
 	}
 	checkRejected(t, map[string]string{"image.registry=coredump.invalid,capture.collectVolumes=true," + trial: "heap dumps would fill"})
 }
 
-func TestStepsToAVolumeSetALimitThatFitsIt(t *testing.T) {
-	t.Parallel()
+func TestQuickStartDerivesItsLimitFromItsVolume(t *testing.T) {
 	for values, want := range map[string]string{
-		"recommended=true":       "retention.maxBytes=15Gi,",
-		"quickStart.size=10Gi":   "retention.maxBytes=7680Mi,",
-		"retention.maxBytes=1Gi": "",
+		"quickStart.enabled=true":                      "15Gi",
+		"quickStart.enabled=true,quickStart.size=10Gi": "7680Mi",
+		"quickStart.enabled=true,quickStart.size=2Ti":  "1536Gi",
+		"quickStart.enabled=true,quickStart.size=3Ti":  "2Ti",
+		"quickStart.enabled=true,retention.maxBytes=0": "0",
+		"quickStart.size=10Gi":                         "2Ti",
 	} {
-		want = "--set quickStart.temporary=false," + want + "capture.mode=pipe"
-		if text := notes(t, "tls.certManager=true,"+trial+","+values); !strings.Contains(text, want) {
-			t.Errorf("with %s, want %q in the notes: %s", values, want, text)
-		}
+		t.Run(values, func(t *testing.T) {
+			t.Parallel() // it mostly waits for Helm
+			if args := programArgs(t, render(t, "--set="+values)); !slices.Contains(args, "--max-bytes="+want) {
+				t.Errorf("the programs have the arguments %q, want --max-bytes=%s", args, want)
+			}
+		})
 	}
 }
 
@@ -115,18 +118,5 @@ func TestEgressAllowsTheUsualPortsOfKubeAPIServer(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("with %s, the policy allows the ports %v, want %v", name, got, c.want)
 		}
-	}
-}
-
-func TestDefaultLimitIsRefusedForASmallerVolume(t *testing.T) {
-	t.Parallel()
-	const volume = "image.registry=coredump.invalid,tls.existingSecret=tls,quickStart.enabled=true,"
-	for size, limit := range map[string]string{"20Gi": "15Gi", "2Ti": "1536Gi"} {
-		checkRejected(t, map[string]string{
-			volume + "quickStart.size=" + size: "--set retention.maxBytes=" + limit + ". gc at once removes",
-		})
-	}
-	for _, values := range []string{"retention.maxBytes=80Gi", "retention.maxBytes=0", "quickStart.size=3Ti", trial} {
-		render(t, "--set="+volume+values)
 	}
 }
