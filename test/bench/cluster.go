@@ -39,10 +39,10 @@ const clusterNodes = 1000
 //
 // Three benchmarks check that an overload does no harm: no program may reach its memory limit, and
 // gc must remove the old dumps. cluster_10l is ten times cluster_l, and has further steps; see
-// largest. cluster_unthinned is cluster_l without retention.maxRecordsPerGroup, which is 8.6
-// million records. cluster_recovery adds the setting to that bucket.
+// largest. cluster_unthinned is cluster_l with retention.maxRecordsPerGroup=0, which is 8.6
+// million records. cluster_recovery applies the default to that bucket.
 func clusterBenchmarks() []benchmark {
-	thinning := []string{scale.Thinning}
+	keepAll := []string{"retention.maxRecordsPerGroup=0"}
 	l := scale.Sized(1000, 1000, 200)
 	var supported []result
 	for _, c := range clusterCommands {
@@ -60,12 +60,12 @@ func clusterBenchmarks() []benchmark {
 	recovered := []result{{name: "_runs", Unit: "runs", most: recoveryRuns}, gc}
 	return []benchmark{
 		youngLoops(), hourlyCrashes(),
-		clusterPart{name: "cluster_m", size: scale.Sized(150, 60, 10), chartValues: thinning, measure: (*model).supported}.with(supported),
-		clusterPart{name: "cluster_l", size: l, chartValues: thinning, measure: (*model).supported}.with(supported),
-		clusterPart{name: "cluster_l_cronjobs", size: l.WithCronJobs(100), chartValues: thinning, measure: (*model).supported}.with(supported),
-		clusterPart{name: "cluster_10l", size: scale.Sized(10_000, 10_000, 2000), chartValues: thinning, measure: (*model).largest}.with(largest),
-		clusterPart{name: "cluster_unthinned", size: l, unthinned: true, measure: (*model).overloaded}.with(overloaded),
-		clusterPart{name: "cluster_recovery", size: l, unthinned: true, chartValues: thinning, measure: (*model).recovery}.with(recovered),
+		clusterPart{name: "cluster_m", size: scale.Sized(150, 60, 10), measure: (*model).supported}.with(supported),
+		clusterPart{name: "cluster_l", size: l, measure: (*model).supported}.with(supported),
+		clusterPart{name: "cluster_l_cronjobs", size: l.WithCronJobs(100), measure: (*model).supported}.with(supported),
+		clusterPart{name: "cluster_10l", size: scale.Sized(10_000, 10_000, 2000), measure: (*model).largest}.with(largest),
+		clusterPart{name: "cluster_unthinned", size: l, unthinned: true, chartValues: keepAll, measure: (*model).overloaded}.with(overloaded),
+		clusterPart{name: "cluster_recovery", size: l, unthinned: true, measure: (*model).recovery}.with(recovered),
 	}
 }
 

@@ -128,7 +128,6 @@ func hourlyCrashes() benchmark {
 // read all namespaces. most is the limit for an hour.
 func notifyCost(p clusterPart, d time.Duration, most float64) benchmark {
 	const firstReads = 90 * time.Second
-	p.chartValues = []string{scale.Thinning}
 	p.measure = func(m *model, ctx context.Context) error {
 		if err := m.restart(ctx); err != nil {
 			return err

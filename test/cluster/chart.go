@@ -23,7 +23,7 @@ type chart struct {
 }
 
 // DeployChart is Deploy with the Helm chart and the program helm. Overlays can have only the
-// component exits.
+// component no-exits.
 func DeployChart(ctx context.Context, n *Node, s *Store, bin, repo, helm string, o Overlay) (*Deployment, error) {
 	c := &chart{helm: helm, system: &System{Cluster: n.Cluster, Store: s, Bin: bin, Repo: repo, port: "8443"}}
 	d := &Deployment{Node: n, Store: s, install: c.install, workloads: []string{nodeHandlerWorkload}}
@@ -63,8 +63,8 @@ func (c *chart) prepare(ctx context.Context) error {
 // install installs or upgrades the release. It restarts apiserver, because the token of its service
 // account ends with a release.
 func (c *chart) install(ctx context.Context, o Overlay) error {
-	exits := slices.Equal(o.Components, []string{"exits"})
-	if len(o.Components) > 0 && !exits {
+	exits := !slices.Equal(o.Components, []string{"no-exits"})
+	if len(o.Components) > 0 && exits {
 		return fmt.Errorf("the chart has no components %v", o.Components)
 	}
 	args, err := json.Marshal(o.Args)

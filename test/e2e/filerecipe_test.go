@@ -38,12 +38,8 @@ func TestFileModeRecipe(t *testing.T) {
 	required.NoError(t, os.Symlink(filepath.Join(f.repo, "artifacts"), filepath.Join(home, "artifacts")))
 	before := hostSettings()
 	shell := newShell(t, home, filepath.Dir(f.helm)+":"+f.path())
-	shell.run(t, "set -o pipefail; export KUBECONFIG="+f.cluster.Admin+" "+strings.Join(f.store.RootEnv(), " "))
-	data := filepath.Join(f.store.Data(), "east") // the prefix in the document's URL
-	t.Cleanup(func() { required.NoError(t, os.RemoveAll(data)) })
-	values := strings.NewReplacer("registry.example.com/coredump", image.Registry,
-		"eu-central-1", "us-east-1&endpoint="+f.store.Endpoint,
-		"v0.0.0-g0123456789ab", image.Version+",clusterName=test,nodehandler.extraArgs={"+minFree+"}")
+	shell.run(t, "set -o pipefail; export KUBECONFIG="+f.cluster.Admin)
+	data, values := f.prepareBucket(t)
 
 	var dump v1alpha1.CoreDump
 	for _, c := range transcript.Owned(t) {
@@ -78,6 +74,22 @@ func TestFileModeRecipe(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(watched, dump.Spec.Capture.File)); !os.IsNotExist(err) {
 		t.Errorf("Stat of the core on the node returns %v, want it removed after the upload", err)
 	}
+}
+
+// prepareBucket gives each program its own key, as docs/install/stores.md does. It returns the
+// directory of the prefix in the documents, and a replacer that adapts their command for Helm.
+func (f *fixture) prepareBucket(t *testing.T) (data string, values *strings.Replacer) {
+	t.Helper()
+	f.admin(t, "apply", "-f", filepath.Join(f.repo, "artifacts/base/namespace.yaml"))
+	for _, account := range []string{"coredump-nodehandler", "coredump-apiserver", "coredump-gc"} {
+		f.inSystem(t, "create secret generic "+account+"-s3 --from-literal=AWS_ACCESS_KEY_ID="+account+
+			" --from-literal=AWS_SECRET_ACCESS_KEY="+f.store.Secret(account))
+	}
+	data = filepath.Join(f.store.Data(), "east")
+	t.Cleanup(func() { required.NoError(t, os.RemoveAll(data)) })
+	return data, strings.NewReplacer("registry.example.com/coredump", image.Registry,
+		"eu-central-1", "us-east-1&endpoint="+f.store.Endpoint,
+		"v0.0.0-g0123456789ab", image.Version+",clusterName=test,nodehandler.extraArgs={"+minFree+"}")
 }
 
 // prepareFileMode leaves a node on which no pod without root can write to the dump directory yet,
@@ -128,7 +140,7 @@ func (f *fixture) installFileMode(t *testing.T, volume, flags string) {
 	t.Helper()
 	f.quickStartVolume(t, filepath.Join(dir, volume), "")
 	f.mustHelm(t, "install", "coredump", filepath.Join(f.repo, "artifacts/helm/coredump"), "--create-namespace", "--wait",
-		"--set=image.registry="+image.Registry+",quickStart.enabled=true,retention.maxBytes=15Gi,clusterName=test",
+		"--set=image.registry="+image.Registry+",quickStart.enabled=true,clusterName=test",
 		"--set=capture.mode=file,capture.nodeSetup=true,nodehandler.extraArgs={"+flags+"}")
 	f.awaitReady(t)
 }

@@ -45,7 +45,7 @@ func TestRelease(t *testing.T) {
 	t.Cleanup(func() {
 		_, _ = f.cluster.Helm(context.WithoutCancel(t.Context()), f.helm, "uninstall", "coredump", "--wait")
 	})
-	r.sh(t, r.documented(t, "install.md", "oci://")+" --plain-http --wait --set=nodehandler.extraArgs={"+minFree+"}")
+	r.sh(t, r.documented(t, "install/trial.md", "oci://")+" --plain-http --wait --set=nodehandler.extraArgs={"+minFree+"}")
 	f.admin(t, "wait", "--for=condition=Available", "apiservice/v1alpha1.coredump.example.io", "--timeout=2m")
 	step("install")
 	workloads := f.admin(t, "get", "daemonsets,deployments,cronjobs", "-n", cluster.SystemNamespace, "-o=wide")
@@ -107,7 +107,7 @@ func (r rehearsal) checkOwnImagesHaveNoDigests(t *testing.T) {
 		"image.tag=v0.1.0":                 r.registry + "/gc:v0.1.0\n",
 		"image.registry=" + image.Registry: image.Registry + "/gc:" + image.Version + "\n",
 	} {
-		got := r.sh(t, "helm template coredump-*.tgz --set=quickStart.enabled=true,retention.maxBytes=15Gi,tls.certManager=true,"+value)
+		got := r.sh(t, "helm template coredump-*.tgz --set=quickStart.enabled=true,tls.certManager=true,"+value)
 		if !strings.Contains(got, want) {
 			t.Errorf("with %s, the released chart does not use the image %s", value, want)
 		}

@@ -21,13 +21,14 @@ import (
 	"example.io/coredump/test/cluster"
 )
 
-// testModeNone installs the trial of docs/install.md, uninstalls it, and changes it to mode pipe.
-// It uses the namespace and the volume that TestHelmChart has left, as after a change of the mode.
-// At the end, it deletes that namespace.
+// testModeNone installs the trial of docs/install/trial.md, uninstalls it, and changes it to mode
+// pipe. It uses the namespace and the volume that TestHelmChart has left, as after a change of the
+// mode. The volume is larger than quickStart.size, so it needs a limit. At the end, the test deletes
+// that namespace.
 func (f *fixture) testModeNone(t *testing.T) {
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
 	install := []string{"upgrade", "--install", "coredump", chart, "--timeout=2m",
-		"--set=quickStart.enabled=true,retention.maxBytes=15Gi,capture.mode=none,recommended=true",
+		"--set=quickStart.enabled=true,retention.maxBytes=15Gi,capture.mode=none,capture.exitLogs=true",
 		"--set=clusterName=test,apiserver.replicas=1",
 		"--set=image.registry=" + image.Registry + ",nodehandler.extraArgs={" + minFree + "}"}
 	step := stopwatch(t)

@@ -6,6 +6,7 @@
 package e2e
 
 import (
+	"context"
 	"encoding/base64"
 	"fmt"
 	"os"
@@ -58,9 +59,14 @@ func (f *fixture) checkRecoveryFromDeletedNamespace(t *testing.T, install []stri
 	t.Helper()
 	const other = "namespace/unrelated"
 	f.admin(t, "create", "namespace", "unrelated")
+	f.admin(t, "delete", "validatingadmissionpolicybinding/coredump-namespace") // as before Kubernetes 1.30
 	f.removePods(t)
 	f.admin(t, "wait", "--for=condition=Available=False", "apiservice/v1alpha1.coredump.example.io", "--timeout=2m")
-	f.admin(t, "delete", "namespace/"+cluster.SystemNamespace, other, "--wait=false")
+	await(t, func(ctx context.Context) error { // kube-apiserver applies a deleted binding for a moment
+		_, err := f.cluster.Kubectl(ctx, f.cluster.Admin, "delete", "namespace", cluster.SystemNamespace, "--wait=false")
+		return err
+	})
+	f.admin(t, "delete", other, "--wait=false")
 	f.admin(t, "wait", "--for=condition=NamespaceDeletionDiscoveryFailure", other, "--timeout=2m")
 
 	f.runSteps(t, f.commandIn(t, "docs/runbook.md", "kubectl delete apiservice [^`]+"))

@@ -67,6 +67,14 @@ func (m mode) overlay() cluster.Overlay {
 	return cluster.Overlay{Args: append(args, m.args...), Components: m.components}
 }
 
+// onlyCores returns the mode without the records of exits, and without stored programs.
+func (m mode) onlyCores() mode {
+	m.components = slices.Concat(m.components, []string{"no-exits"})
+	return m.with(noPrograms)
+}
+
+const noPrograms = "--store-modules=false"
+
 // file is the mode in which pods mount a directory, as in docs/nodes.md.
 var file = mode{
 	mode: v1alpha1.CaptureFile, identity: v1alpha1.IdentityClaimed, prefix: watched,
@@ -80,16 +88,16 @@ var file = mode{
 			Name: "coredump", HostPath: &corev1.HostPathVolumeSource{Path: watched, Type: new(corev1.HostPathDirectory)},
 		})
 	},
-}
+}.onlyCores()
 
-var pipe = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|"}
+var pipe = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|"}.onlyCores()
 
-var pipeWithExits = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|", components: []string{"exits"}}
+var pipeWithExits = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|", args: []string{noPrograms}}
 
-// recommended is the installation of the README.
-var recommended = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|", components: []string{"recommended"}}
+// recommended is the installation of the README: the defaults, and the logs of exits.
+var recommended = mode{mode: v1alpha1.CapturePipe, identity: v1alpha1.IdentityVerified, prefix: "|", components: []string{"exit-logs"}}
 
-var socket = mode{mode: v1alpha1.CaptureSocket, identity: v1alpha1.IdentityVerified, prefix: "@@", components: []string{"capture-socket"}}
+var socket = mode{mode: v1alpha1.CaptureSocket, identity: v1alpha1.IdentityVerified, prefix: "@@", components: []string{"capture-socket"}}.onlyCores()
 
 // setPattern sets core_pattern like an administrator of the host.
 func setPattern(pattern string) error {
@@ -150,7 +158,7 @@ func TestFileModeUploadsDumpsOfPodsWithMount(t *testing.T) {
 	}
 }
 
-// The node handler has its default settings.
+// The node handler has the defaults of its flags.
 func TestPipeModeCapturesEveryCrash(t *testing.T) {
 	proxy := shared.startStoreProxy(t)
 	shared.deploy(t, pipe.with("--store="+proxy.url))

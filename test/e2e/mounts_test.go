@@ -64,7 +64,7 @@ func TestHostWithoutSharedMountsHasADocumentedCure(t *testing.T) {
 	})
 
 	cured := pipe
-	cured.components = []string{"private-mounts"}
+	cured.components = append([]string{"private-mounts"}, pipe.components...)
 	f.deploy(t, cured)
 	f.awaitDump(t, pipe, f.cluster.Admin, f.create(t, pipe, crashing(f.namespace(t, "private-mounts"), "web", "/crash")))
 	f.awaitUploads(t)

@@ -35,7 +35,8 @@ func (f *fixture) checkNeighbors(t *testing.T, m mode) {
 	data := filepath.Join(dir, "neighbors-"+string(m.mode))
 	f.quickStartVolume(t, data, "")
 	f.mustHelm(t, "install", "coredump", filepath.Join(f.repo, "artifacts/helm/coredump"), "--create-namespace", "--wait",
-		"--set=image.registry="+image.Registry+",quickStart.enabled=true,retention.maxBytes=15Gi,clusterName=test",
+		"--set=image.registry="+image.Registry+",quickStart.enabled=true,clusterName=test",
+		"--set=capture.exits=false,capture.storeModules=false",
 		fmt.Sprintf("--set=capture.mode=%s,capture.nodeSetup=%t", m.mode, m.mode == file.mode),
 		"--set=nodehandler.extraArgs={"+minFree+",--max-per-stack-per-hour=99,"+exactHourlyLimits+"}")
 	f.awaitReady(t)

@@ -23,7 +23,7 @@ func TestKustomizeRestoresThePatternOfFileMode(t *testing.T) {
 	f.uninstall(t)
 	f.loadBusybox(t)
 	before := hostSettings()
-	m := mode{mode: v1alpha1.CaptureFile, components: []string{"recommended", "capture-file", "node-setup"}}
+	m := mode{mode: v1alpha1.CaptureFile, components: []string{"exit-logs", "capture-file", "node-setup"}}
 	required.NoError(t, f.deployment.Apply(t.Context(), m.overlay()))
 	wantPatternPrefix(t, watched+"/")
 	f.awaitStatus(t, 0, "works")

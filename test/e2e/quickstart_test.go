@@ -74,14 +74,16 @@ func TestTemporaryStore(t *testing.T) {
 	step := stopwatch(t)
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
 	install := []string{"upgrade", "--install", "coredump", chart, "--create-namespace", "--timeout=2m",
-		"--set=quickStart.enabled=true,capture.mode=none,recommended=true,clusterName=test,apiserver.replicas=1",
+		"--set=quickStart.enabled=true,capture.mode=none,capture.exitLogs=true,clusterName=test,apiserver.replicas=1",
 		"--set=image.registry=" + image.Registry + ",nodehandler.extraArgs={" + minFree + "}"}
 	awaitObject := func(condition, object string) {
 		t.Helper()
 		f.admin(t, "wait", "-n", cluster.SystemNamespace, "--for=create", object, "--timeout=2m")
 		f.admin(t, "wait", "-n", cluster.SystemNamespace, "--for="+condition, object, "--timeout=2m")
 	}
-	f.mustHelm(t, append(install, "--set=quickStart.storageClassName=missing,retention.maxBytes=15Gi")...)
+	f.apply(t, "---\n{apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: example.com/none, metadata: {name: broken}}")
+	defer f.admin(t, "delete", "storageclass/broken")
+	f.mustHelm(t, append(install, "--set=quickStart.storageClassName=broken")...)
 	awaitObject("jsonpath={.status.phase}=Pending", "pvc/data-coredump-quick-start-0")
 	install = append(install, "--set=quickStart.temporary=true")
 	_, err := f.cluster.Helm(t.Context(), f.helm, install...)

@@ -65,11 +65,17 @@ func testUpgradeWithHelm(t *testing.T, u *upgrade) {
 	upgrade := []string{"upgrade", "--install", "coredump", filepath.Join(f.repo, "artifacts/helm/coredump"), "--wait"}
 	work := t.TempDir()
 	values := filepath.Join(work, "my-values.yaml")
+	// These are the steps for release 0.13.0. In mode file, its value recommended has no effect.
+	changes := "--set recommended=null,inspectCluster=null"
+	if u.mode.mode == pipe.mode {
+		changes += ",capture.exitLogs=true"
+	}
 	u.upgradeWith(t, func() {
-		f.runSteps(t, "cd "+work+"; "+u.documented(t, "helm get values[^`]+"))
-		replaceIn(t, values, releaseTag, currentTag)
-		f.mustHelm(t, append(upgrade, "-f", values)...)
+		command := u.documented(t, "helm upgrade coredump[^`]+")
+		command = strings.NewReplacer("\\", "", "v0.0.0-g0123456789ab", currentTag).Replace(command)
+		f.runSteps(t, "cd "+f.repo+"; "+command+" "+changes)
 	})
+	f.runSteps(t, "cd "+work+"; "+u.documented(t, "helm get values[^`]+"))
 	if u.mode.mode == pipe.mode {
 		f.checkHelmTest(t)
 	}
@@ -78,7 +84,7 @@ func testUpgradeWithHelm(t *testing.T, u *upgrade) {
 	if u.mode.mode == file.mode { // each mode tests one of the two commands
 		u.downgradeWith(t, func() {
 			replaceIn(t, values, currentTag, releaseTag)
-			f.mustHelm(t, "upgrade", "coredump", oldChart, "--wait", "-f", values)
+			f.mustHelm(t, "upgrade", "coredump", oldChart, "--wait", "-f", values, "--set=retention.maxRecordsPerGroup=20")
 		})
 		return
 	}
@@ -86,7 +92,8 @@ func testUpgradeWithHelm(t *testing.T, u *upgrade) {
 		f.runSteps(t, strings.Replace(u.documented(t, "helm rollback[^`]+"), "REVISION", "1", 1))
 	})
 
-	f.mustHelm(t, append(upgrade, "--reset-then-reuse-values", "--set=image.tag="+currentTag, hold)...)
+	f.mustHelm(t, append(upgrade, "--reset-then-reuse-values", "--set=image.tag="+currentTag, hold,
+		strings.Replace(changes, " ", "=", 1))...)
 	u.awaitImages(t, currentTag, allPrograms)
 	u.runGC(t, "Complete", `holds="`+u.ns+`"`)
 	f.checkPodSecurity(t)
@@ -150,9 +157,11 @@ func testUpgradeWithKustomize(t *testing.T, u *upgrade) {
 	f.admin(t, "apply", "-k", overlay)
 	u.checkInstallation(t, releaseTag)
 
+	logs := map[string]string{releaseTag: "components/recommended", currentTag: "components/exit-logs"} // of 0.13.0
 	apply := func(manifests, formerTag, tag string) {
 		useManifests(manifests)
 		replaceIn(t, kustomization, "newTag: "+formerTag, "newTag: "+tag)
+		replaceIn(t, kustomization, logs[formerTag], logs[tag])
 		f.admin(t, "apply", "-k", overlay)
 	}
 	u.upgradeWith(t, func() { apply(f.repo, releaseTag, currentTag) })

@@ -36,15 +36,15 @@ import (
 // collected describes the records of dumps from an emptyDir, in all capture modes.
 var collected = mode{mode: v1alpha1.CaptureFile, identity: v1alpha1.IdentityVerified}
 
-// deployCollecting deploys a mode with the components recommended and collect-volumes.
+// deployCollecting deploys mode pipe or file with the features of recommended, and collect-volumes.
 func (f *fixture) deployCollecting(t *testing.T, m mode) {
 	t.Helper()
 	required.NoError(t, os.MkdirAll("/var/lib/kubelet", 0o755))
 	if err := os.Symlink(filepath.Join(dir, "kubelet", "pods"), "/var/lib/kubelet/pods"); !os.IsExist(err) {
 		required.NoError(t, err)
 	}
-	m.components = append([]string{"recommended", "collect-volumes"}, m.components...)
-	f.deploy(t, m)
+	m.components = []string{"exit-logs", "collect-volumes"}
+	f.deploy(t, m.with("--store-modules"))
 	f.awaitReady(t)
 }
 

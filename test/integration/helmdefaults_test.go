@@ -71,11 +71,14 @@ func TestHelmUpgradeChangesNoFeatureSilently(t *testing.T) {
 func TestBucketReplacesTheServerOfQuickStart(t *testing.T) {
 	t.Parallel()
 	f := newLookups(t)
-	required.NoError(t, f.install(t, "--set=quickStart.enabled=true,retention.maxBytes=15Gi"))
+	f.createObject(t, defaultClass)
+	required.NoError(t, f.install(t, "--set=quickStart.enabled=true"))
+	f.wantLimit(t, "15Gi")
 	f.createObject(t, `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: `+claimName+`, namespace: `+cluster.SystemNamespace+`},
   spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 20Gi}}}}`)
 	f.markReady(t)
-	required.NoError(t, f.install(t, "--set=store.url=s3://coredumps/east,recommended=true"))
+	required.NoError(t, f.install(t, "--set=store.url=s3://coredumps/east"))
+	f.wantLimit(t, "2Ti")
 	left := f.admin(t, "get", "statefulsets,secrets,pvc", "-n", cluster.SystemNamespace, "-o=name")
 	if strings.Contains(left, "/coredump-quick-start") || !strings.Contains(left, claimName) {
 		t.Errorf("the namespace has\n%swant the claim of quickStart, but neither its server nor its Secret", left)

@@ -51,6 +51,7 @@ func (f lookups) tryUpgrade(t *testing.T, values string) error {
 
 func (f lookups) testChangeOfStore(t *testing.T) {
 	const typo = "store.url=s3://coredumps/eats"
+	f.createObject(t, defaultClass)
 	required.NoError(t, f.install(t, "--set=store.url=s3://coredumps/east?region=SECRET"))
 	required.NoError(t, f.tryUpgrade(t, typo)) // it could be the reason why no node handler is ready
 	f.markReady(t)
@@ -59,7 +60,7 @@ func (f lookups) testChangeOfStore(t *testing.T) {
 	}
 	var refusal error
 	for _, values := range []string{
-		"store.url=s3://other/east", "store.url=s3://coredumps", "quickStart.enabled=true,retention.maxBytes=15Gi", typo,
+		"store.url=s3://other/east", "store.url=s3://coredumps", "quickStart.enabled=true", typo,
 	} {
 		refusal = f.tryUpgrade(t, values)
 		if refusal == nil || !strings.Contains(refusal.Error(), "replace the store s3://coredumps/east,") ||
@@ -76,16 +77,17 @@ func (f lookups) testChangeOfStore(t *testing.T) {
 	required.NoError(t, f.install(t, "--set=store.url=s3://coredumps"))
 	f.run(t, "the error", f.cluster.Admin, f.dir, commands[1])
 	// The URL of quickStart differs from this one only in its parameters.
-	wantError(t, f.install(t, "--set=quickStart.enabled=true,retention.maxBytes=15Gi"), "instead of quickStart.enabled")
+	wantError(t, f.install(t, "--set=quickStart.enabled=true"), "instead of quickStart.enabled")
 	f.mustHelm(t, "rollback", "coredump")
 	contains(t, f.admin(t, "get", "configmap/coredump", "-n", cluster.SystemNamespace, "-o=yaml"), "s3://coredumps/east?")
 }
 
 func (f lookups) testLeavingQuickStart(t *testing.T) {
+	f.createObject(t, defaultClass)
 	required.NoError(t, f.install(t, volumeValues))
 	f.markReady(t)
 	required.NoError(t, f.tryUpgrade(t, "clusterName=east"))
-	required.NoError(t, f.tryUpgrade(t, "quickStart.enabled=false,retention.maxBytes=2Ti,store.url=s3://other/east"))
+	required.NoError(t, f.tryUpgrade(t, "quickStart.enabled=false,store.url=s3://other/east"))
 }
 
 func (f lookups) testChangeOfDumpDir(t *testing.T) {
@@ -110,7 +112,7 @@ func TestHelmUpgradesTheLastRelease(t *testing.T) {
 		"mode file":  "--set=store.url=s3://coredumps/east,capture.mode=file,capture.nodeSetup=true",
 		"quickStart": "--set=quickStart.enabled=true,retention.maxBytes=15Gi",
 	} {
-		for how, flag := range map[string]string{"the same values": values, "--reuse-values": "--reuse-values"} {
+		for how, flag := range map[string]string{"the same values": values, "reused values": "--reset-then-reuse-values"} {
 			f.step(t, name+" with "+how, func(t *testing.T) {
 				required.NoError(t, last.install(t, values))
 				f.markReady(t)

@@ -78,7 +78,7 @@ func TestRequestsGrowNeitherWithTheAgeOfALoopNorWithItsNeighbors(t *testing.T) {
 		}
 	}
 	f := newBareFixture(t)
-	gc, err := scale.FromChart(t.Context(), f.repo, "gc", scale.Thinning)
+	gc, err := scale.FromChart(t.Context(), f.repo, "gc")
 	required.NoError(t, err)
 	bucket, store := f.installWithModel(t, model, gc.Flags)
 

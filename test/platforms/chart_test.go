@@ -27,15 +27,15 @@ const (
 	nodeHandlers = system + " --selector=app.kubernetes.io/name=coredump-nodehandler"
 )
 
-// trial returns the --set flag of the trial in docs/install.md.
+// trial returns the --set flag of the trial in docs/install/trial.md.
 func trial(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/install.md")
+	page, err := os.ReadFile("../../docs/install/trial.md")
 	required.NoError(t, err)
 	command := regexp.MustCompile(`(?m)^helm install coredump oci://(?:.*\\\n)*.*`).Find(page)
 	flags := regexp.MustCompile(`--set[ =]\S+`).FindAllString(string(command), -1)
 	if len(flags) == 0 {
-		t.Fatal(`docs/install.md has no command "helm install coredump oci://... --set ..." for the trial`)
+		t.Fatal(`docs/install/trial.md has no command "helm install coredump oci://... --set ..." for the trial`)
 	}
 	return strings.Join(flags, " ")
 }

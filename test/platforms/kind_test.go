@@ -23,7 +23,7 @@ import (
 )
 
 // withCores is the installation of examples/kind.yaml, which has the default mode pipe.
-const withCores = "--set=quickStart.enabled=true,retention.maxBytes=15Gi,recommended=true"
+const withCores = "--set=quickStart.enabled=true,capture.exitLogs=true"
 
 // TestKindWithTwoNodesLeavesTheCoreHandler installs mode pipe on nodes whose corepipe the kernel
 // cannot start, because it is not in the root of the machine.

@@ -48,7 +48,7 @@ func TestBottlerocketRecordsExitsInModeFile(t *testing.T) {
 	c := start(t, platform{socket: containerdSocket})
 	c.addVolume(t)
 	c.install(t, "--values="+chart+"/presets/eks-bottlerocket.yaml"+
-		" --set=quickStart.enabled=true,retention.maxBytes=15Gi,recommended=true,capture.exits=true,capture.exitLogs=true")
+		" --set=quickStart.enabled=true,capture.exits=true,capture.exitLogs=true")
 	c.step(t, "six deaths are explained", c.checkDeaths)
 	c.step(t, "helm test passes", c.checkHelmTest)
 }

@@ -16,9 +16,6 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Thinning is the value of the chart in the documented installations.
-const Thinning = "retention.maxRecordsPerGroup=20"
-
 // Program contains the settings of a program in the Helm chart, except for its store and the files
 // of its pod.
 type Program struct {
@@ -31,7 +28,7 @@ type Program struct {
 // in COREDUMP_HELM; see hack/test-env.sh.
 func FromChart(ctx context.Context, repo, name string, values ...string) (p Program, err error) {
 	values = append([]string{"clusterName=test,image.registry=registry.example.com,store.url=s3://unused",
-		"tls.existingSecret=unused,tls.caBundle=unused,capture.exits=true,capture.exitLogs=true"}, values...)
+		"tls.existingSecret=unused,tls.caBundle=unused,capture.exitLogs=true"}, values...)
 	cmd := exec.CommandContext(ctx, os.Getenv("COREDUMP_HELM"), "template", filepath.Join(repo, "artifacts", "helm", "coredump"),
 		"--namespace=coredump-system", "--show-only=templates/"+name+".yaml", "--set="+strings.Join(values, ","))
 	cmd.Stderr = os.Stderr
