@@ -37,6 +37,8 @@ type fixture struct {
 	store   *cluster.Store
 	system  *cluster.System
 	handler *cluster.NodeHandler
+	// helmProgram replaces the program in COREDUMP_HELM.
+	helmProgram string
 }
 
 var shared fixture
