@@ -300,6 +300,10 @@ func (u *upgrade) checkInstallation(t *testing.T, tag string) {
 		u.checkDump(t, pod)
 	}
 	u.step(fmt.Sprintf("read %d dumps", len(u.crashed)))
+	if u.mode.mode == pipe.mode { // each of its installations stores logs
+		u.checkStoredLog(t, u.cluster.Admin, u.namespace(t, "upgrade-log"))
+		u.step("read a log")
+	}
 }
 
 // checkDump checks that a pod has one record, and a dump with the program's memory. A later
