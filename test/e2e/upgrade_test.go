@@ -86,6 +86,8 @@ func testUpgradeWithHelm(t *testing.T, u *upgrade) {
 			replaceIn(t, values, currentTag, releaseTag)
 			f.mustHelm(t, "upgrade", "coredump", oldChart, "--wait", "-f", values, "--set=retention.maxRecordsPerGroup=20")
 		})
+		f.mustHelm(t, "upgrade", "coredump", oldChart, "--reuse-values", hold) // ends the failures of gc 0.13.0
+		u.runGC(t, "Complete")
 		return
 	}
 	u.downgradeWith(t, func() {
