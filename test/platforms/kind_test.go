@@ -68,6 +68,14 @@ func TestKindExampleKeepsItsCores(t *testing.T) {
 		}
 		return nil
 	})
+	c.checkCore(t)
+	c.uninstall(t)
+	machine.checkSettings(t, "after helm uninstall")
+}
+
+// checkCore downloads the core of a crash.
+func (c *nested) checkCore(t *testing.T) {
+	t.Helper()
 	c.createPods(t, "shop")
 	cores := filepath.Join(c.dir, "cores")
 	await(t, "the core of the pod crash", c.prints("kubectl coredump download crash --namespace=shop --output="+cores))
@@ -81,8 +89,6 @@ func TestKindExampleKeepsItsCores(t *testing.T) {
 	if file.Type != elf.ET_CORE {
 		t.Errorf("the download has the type %s, want a core", file.Type)
 	}
-	c.uninstall(t)
-	machine.checkSettings(t, "after helm uninstall")
 }
 
 // mountsOfExample returns the directories that examples/kind.yaml shares with the machine.

@@ -4,8 +4,8 @@
 //go:build e2e
 
 // Package platforms tests the Helm chart on imitations of the clusters that people try first: k3s,
-// minikube with Docker, kind and Bottlerocket. Like a user, the tests only run helm, kubectl and
-// the plugin. Run them with "make e2e-k3s", "make e2e-presets" and "make e2e-kind".
+// minikube with Docker, kind, Bottlerocket and Talos. Like a user, the tests only run helm, kubectl
+// and the plugin. Run them with "make e2e-k3s", "make e2e-presets" and "make e2e-kind".
 //
 // Each test starts its own cluster of nested nodes, with the scripts in the directory node. A
 // nested node has its own root and namespaces, and no route out. It needs root and cgroup v1, and

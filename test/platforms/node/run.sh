@@ -77,11 +77,11 @@ files() {
   echo "nameserver 10.77.0.$number" >etc/resolv.conf # nothing answers, but Docker would add public servers
   tr -d - </proc/sys/kernel/random/uuid >etc/machine-id
   for path in /usr "$@"; do mkdir -p ".$path" && mount --bind -o ro "$path" ".$path"; done
-  for path in "$dir" ${MOUNTS:-}; do mkdir -p ".$path" && mount --bind "$path" ".$path"; done
   mount -t proc proc proc
   mount -t sysfs sysfs sys
   mount -o remount,bind,ro sys
   for path in run dev sys/fs/cgroup; do mount -t tmpfs -o mode=755 tmpfs $path; done
+  for path in "$dir" ${MOUNTS:-}; do mkdir -p ".$path" && mount --bind "$path" ".$path"; done
   cp -a /dev/{null,zero,full,random,urandom,tty,kmsg,fd,stdin,stdout,stderr} dev
   mkdir dev/shm
   while IFS=: read -r _ name _; do
