@@ -23,8 +23,8 @@ import (
 
 // testModeNone installs the trial of docs/install/trial.md, uninstalls it, and changes it to mode
 // pipe. It uses the namespace and the volume that TestHelmChart has left, as after a change of the
-// mode. The volume is larger than quickStart.size, so it needs a limit. At the end, the test deletes
-// that namespace.
+// mode. The volume is larger than quickStart.size, so it needs a limit. At the end, the test
+// deletes that namespace.
 func (f *fixture) testModeNone(t *testing.T) {
 	chart := filepath.Join(f.repo, "artifacts/helm/coredump")
 	install := []string{"upgrade", "--install", "coredump", chart, "--timeout=2m",
