@@ -41,19 +41,27 @@ func (t *transfer) end(ctx context.Context, err error) {
 	case err == nil:
 	case errors.As(err, &w):
 		t.writeFailed(w.error)
-	case context.Cause(ctx) == os.ErrDeadlineExceeded, time.Since(t.Started) >= time.Duration(t.Config.Deadline):
-		t.outcome.Truncated = spool.ReasonDeadline
-	case ctx.Err() != nil:
-		t.outcome.Truncated = spool.ReasonAbandoned
-	case errors.Is(err, os.ErrDeadlineExceeded):
-		t.outcome.Truncated = spool.ReasonStalled
 	default:
-		t.fail(err)
-		t.outcome.Truncated = spool.ReasonReadError
+		if t.outcome.Truncated = t.readReason(ctx, err); t.outcome.Truncated == spool.ReasonReadError {
+			t.fail(err)
+		}
 	}
 	if t.onlyHead { // last, because the reason of a decision takes precedence
 		t.suppress(spool.ReasonNoSpace)
 	}
+}
+
+// readReason returns the reason for an error while the core is read. ctx ends with the copy.
+func (t *transfer) readReason(ctx context.Context, err error) spool.Reason {
+	switch {
+	case context.Cause(ctx) == os.ErrDeadlineExceeded, time.Since(t.Started) >= time.Duration(t.Config.Deadline):
+		return spool.ReasonDeadline
+	case ctx.Err() != nil:
+		return spool.ReasonAbandoned
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return spool.ReasonStalled
+	}
+	return spool.ReasonReadError
 }
 
 // promisedSize returns the size of the complete core according to its headers, or 0.
