@@ -62,9 +62,11 @@ func TestLargeCoreBeginsWithItsStacks(t *testing.T) {
 		library  = used(6, mib, heldcore.Local)
 		linkMap  = heldcore.Mapping{Start: library.End, End: library.End + mib, Resident: mib}
 		overflow = used(7, 8*mib, heldcore.Anonymous)
+		// Its pages are not resident, as if other processes had filled it.
+		shared = heldcore.Mapping{Start: 8 << 30, End: 8<<30 + 100*mib, Kind: heldcore.SharedMemory}
 	)
 	f := &fake{
-		present: always, mappings: []heldcore.Mapping{volume, heap, arena, buffer, thread, library, linkMap, overflow},
+		present: always, mappings: []heldcore.Mapping{volume, heap, arena, buffer, thread, library, linkMap, overflow, shared},
 		stacks: []uint64{overflow.Start - 8, arena.Start + mib, thread.End - 8},
 	}
 	_, layout := f.whole(t)
@@ -72,7 +74,7 @@ func TestLargeCoreBeginsWithItsStacks(t *testing.T) {
 	for _, s := range segmentsOf(t, layout) {
 		got = append(got, s.Vaddr)
 	}
-	for _, m := range []heldcore.Mapping{overflow, library, linkMap, thread, buffer, arena, heap, volume} {
+	for _, m := range []heldcore.Mapping{overflow, library, linkMap, thread, buffer, arena, shared, heap, volume} {
 		want = append(want, m.Start)
 	}
 	if !slices.Equal(got, want) || layout.AvoidsKernel {
@@ -122,6 +124,19 @@ func TestPagesBeyondTheEndOfFilesAreZerosInEachRearrangedCore(t *testing.T) {
 	pieces, err := core.Read(layout, make([]byte, page), int64(segmentsOf(t, layout)[0].Off))
 	if err != nil || len(pieces) != 1 || pieces[0].Zeros != page {
 		t.Errorf("Read = %+v, %v; want a page of zeros", pieces, err)
+	}
+}
+
+// The stack would otherwise be lost if the file blocks. The process fails the test for that read.
+func TestReadReturnsTheStackBeforeItLoadsAFileOnAVolume(t *testing.T) {
+	stack := used(2, page, heldcore.Anonymous)
+	f := &fake{present: func(address uint64) bool { return address >= stack.Start }, stacks: []uint64{stack.End - 8}, mappings: []heldcore.Mapping{
+		{Start: 1 << 30, End: 1<<30 + page, Kind: heldcore.Remote}, stack, {Start: 3 << 30, End: 3<<30 + 100*mib},
+	}}
+	core, layout := f.whole(t)
+	pieces, err := core.Read(layout, make([]byte, mib), int64(segmentsOf(t, layout)[0].Off))
+	if err != nil || len(pieces) == 0 || len(pieces[0].Data) != page {
+		t.Errorf("Read returns %d pieces and %v, want the stack first", len(pieces), err)
 	}
 }
 
