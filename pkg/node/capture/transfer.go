@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -72,8 +73,8 @@ func (s *Session) copyCore(ctx context.Context, d Decision) spool.Outcome {
 	t.run(ctx)
 	t.release()
 	t.ending.Wait()
-	if t.stillHeld {
-		t.fail(errStillHeld)
+	if t.stillHeld { // even after another error, because HoldMicros is too low
+		t.outcome.Error = strings.TrimSuffix(errStillHeld.Error()+"; "+t.outcome.Error, "; ")
 	}
 	t.outcome.HoldMicros = t.held.Microseconds()
 	return t.outcome
