@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.io/coredump/pkg/corefile"
 	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/pkg/node/capture/heldcore"
 	"example.io/coredump/pkg/node/spool"
@@ -65,6 +66,39 @@ func TestCoreIsCopiedFromTheMemory(t *testing.T) {
 	}
 	if got := core(t, entry); !bytes.Equal(got[corefiletest.MinSize:], want) {
 		t.Error("the core differs")
+	}
+}
+
+// The process has no mapping for the first and the last segment. They follow the other memory.
+func TestCoreWithoutGapsHasThePagesThatOnlyTheKernelCanRead(t *testing.T) {
+	const size, page = 104 << 20, sparse.PageSize
+	var memory []byte
+	mapOwnMemory(t, size, func(m []byte) { copy(m, "first"); copy(m[size-page:], "last"); memory = m })
+	content := make([]byte, size) // reading the memory would map its pages
+	copy(content, "first")
+	copy(content[size-page:], "last")
+	mappings := []corefiletest.Mapping{
+		{Start: 0x10000, Size: page, Bytes: bytes.Repeat([]byte("low."), page/4)},
+		{Start: uint64(uintptr(unsafe.Pointer(&memory[0]))), Size: size, Bytes: content},
+		{Start: 1 << 60, Size: page, Bytes: bytes.Repeat([]byte("high"), page/4)},
+	}
+	s, w := newSession(t)
+	s.Process = open(t, os.Getpid())
+	s.Config.MaxConcurrent = 1
+	send(w, bytes.NewReader(corefiletest.Build(corefiletest.Process{
+		Machine: elf.EM_X86_64, Signal: 11, Threads: []corefiletest.Thread{{TID: 7}}, Mappings: mappings,
+	})))
+	o := s.copyCore(t.Context(), keep)
+	if o.Truncated != "" || o.Error != "" || o.Size != o.PromisedSize || o.Size > size/4 {
+		t.Fatalf("outcome = %+v, want a complete core without its gap", o)
+	}
+	file, err := corefile.Open(bytes.NewReader(core(t, s.Entry)), o.Size)
+	must(t, err)
+	for _, m := range mappings {
+		got := make([]byte, m.Size)
+		if err := file.ReadMemory(got, m.Start); err != nil || !bytes.Equal(got, m.Bytes) {
+			t.Errorf("the memory at %#x begins with %q, want %q and the same rest; %v", m.Start, got[:8], m.Bytes[:8], err)
+		}
 	}
 }
 

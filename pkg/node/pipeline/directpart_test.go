@@ -6,18 +6,26 @@ package pipeline
 import (
 	"bytes"
 	"context"
+	"io"
+	"os"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
+	"example.io/coredump/pkg/node/capture"
 	"example.io/coredump/pkg/node/spool"
+	"example.io/coredump/pkg/node/upload"
 	"example.io/coredump/pkg/storage"
 )
 
 // lowerMinPart lets half of wholeCore suffice until the end of the test, and returns that half.
 func lowerMinPart(t *testing.T) []byte {
 	before := minPart
+	if before != capture.DefaultConfig().CutSize {
+		t.Errorf("a beginning needs %d bytes, want the default size of a truncated core", before)
+	}
 	t.Cleanup(func() { minPart = before })
 	minPart = int64(len(wholeCore) / 2)
 	return wholeCore[:minPart]
@@ -76,6 +84,24 @@ func TestTruncatedDirectUploadIsOneOfTheThreeFailures(t *testing.T) {
 	}
 }
 
+// Otherwise, the cores of a neighbor could leave a workload without direct uploads for an hour.
+func TestTruncatedDirectUploadThatHasWaitedIsNotAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newDirectNode(t)
+		n.stream = func(context.Context) error { return nil }
+		defer counted(t, "truncated", 4)()
+		for range 4 {
+			must(t, n.streaming.Acquire(t.Context(), 1))
+			c := n.hold(t, lost, nil)
+			pipe := n.offer(t, c)
+			synctest.Wait()
+			n.streaming.Release(1)
+			synctest.Wait()
+			n.finish(t, c, pipe, nil)
+		}
+	})
+}
+
 func TestStoreThatHangsGetsAMinuteForABeginning(t *testing.T) {
 	part := lowerMinPart(t)[:100] // fits into the pipe
 	minPart = int64(len(part))
@@ -130,15 +156,35 @@ func TestStoredCoreEndsTheHurry(t *testing.T) {
 	}
 }
 
-func TestUploadThatReadsHasNotStalled(t *testing.T) {
+func TestUploadStallsOnlyAfterItsLastRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var s stalls
-		for range 10 {
-			s.advance()
-			time.Sleep(stallTime) // the clock is fake
+		n := newDirectNode(t)
+		pipe := make(chan *os.File, 1)
+		read, answer := make(chan struct{}), make(chan error)
+		n.fakes.stream = func(_ context.Context, d upload.Dump) error {
+			w := <-pipe
+			for part := range slices.Chunk(wholeCore, 4096) { // each fits into the pipe
+				time.Sleep(stallTime) // the clock is fake
+				_, _ = w.Write(part)
+				if _, err := io.ReadFull(d.(*pipedCore), make([]byte, len(part))); err != nil || n.stalls.hurries() {
+					t.Errorf("crashes hurry during a slow upload, want that only after a stalled one; %v", err)
+					break
+				}
+			}
+			close(read)
+			return <-answer
 		}
-		if s.end(false); s.hurries() {
-			t.Error("crashes hurry after a slow upload, want that only after a stalled one")
+		first := n.hold(t, lost, nil)
+		w := n.offer(t, first)
+		pipe <- w
+		<-read
+		time.Sleep(20 * time.Second)
+		next := n.hold(t, lost, nil)
+		if !next.second.Hurry {
+			t.Errorf("the store hangs after the last byte, and the next crash gets %+v, want Hurry", next.second)
 		}
+		answer <- storage.ErrUnavailable
+		n.finish(t, first, w, nil)
+		n.end(t, next.w, next.request, lost)
 	})
 }
