@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -115,6 +116,44 @@ func pausedThread(t *testing.T, pid int) corefiletest.Thread {
 		return err
 	}))
 	return thread
+}
+
+// buildLarge builds a program that fills a little more memory than the beginning of a direct upload
+// needs, and prints it.
+const buildLarge = `echo 'char m[66 << 20]; long write(int, void *, long);
+	int main(void) { __builtin_memset(m, 7, sizeof m); write(1, m, sizeof m); }' | gcc -static -o large -x c -`
+
+// storeBeginning lets a direct upload end at a page that only the kernel can read, so that the node
+// stores its beginning. The spool must be full. The entry stays until the node handler is killed.
+func (r *recording) storeBeginning(t *testing.T, h *cluster.NodeHandler) {
+	t.Helper()
+	dir := shortTempDir(t)
+	shell(t, dir, "", buildLarge)
+	process, pidfd := r.filled(t, "claim", rooted(filepath.Join(dir, "large")))
+	unreadable := corefiletest.Mapping{Start: 0x10000, Size: 4096, Bytes: make([]byte, 4096)}
+	c := r.hold(t, process, pidfd, unreadable, largestMapping(t, process.Pid))
+	<-c.released // corepipe now waits for the end of the process
+	keepSockets(t, c.corepipe.Process.Pid)
+	c.end(t)
+	r.awaitText(t, h, "node/.spool/ready/*/stored", fmt.Sprint(len(c.core), " "))
+}
+
+// keepSockets duplicates the sockets of corepipe until the end of the test. The node handler leaves
+// an entry alone while that connection is open.
+func keepSockets(t *testing.T, pid int) {
+	t.Helper()
+	pidfd, err := unix.PidfdOpen(pid, 0)
+	required.NoError(t, err)
+	defer unix.Close(pidfd)
+	links, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
+	for _, link := range links {
+		if target, _ := os.Readlink(link); strings.HasPrefix(target, "socket:") {
+			fd, _ := strconv.Atoi(filepath.Base(link))
+			duplicate, err := unix.PidfdGetfd(pidfd, fd, 0)
+			required.NoError(t, err)
+			t.Cleanup(func() { unix.Close(duplicate) })
+		}
+	}
 }
 
 // replaceSpools creates the directory unsafe, with a second node. corepipe has renamed two of its

@@ -20,7 +20,6 @@ import (
 	"testing"
 	"time"
 
-	"example.io/coredump/pkg/corefile/corefiletest"
 	"example.io/coredump/test/cluster"
 	"example.io/coredump/test/ports"
 	"example.io/coredump/test/released"
@@ -65,14 +64,12 @@ func TestStoredDataHasAllForms(t *testing.T) {
 		t.Fatalf("gc with a lower limit returns %v, want it to wait:\n%s", err, out)
 	}
 
-	const spoolSize = 64 << 20
+	const spoolSize = 80 << 20
 	h = r.start(t, shared.store.URL(), fmt.Sprint("--spool-size=", spoolSize))
 	removeFiller := r.fillSpool(t, spoolSize)
-	process, pidfd := r.process(t, "claim", r.tiny())
-	unreadable := corefiletest.Mapping{Start: 0x10000, Size: 4096, Bytes: make([]byte, 4096)}
-	r.hold(t, process, pidfd, unreadable).end(t)
+	r.storeBeginning(t, h)
 	r.awaitText(t, h, "node/.spool/judge.json", `"failedDirect":1`)
-	process, pidfd = r.process(t, "claim", r.tiny())
+	process, pidfd := r.process(t, "claim", r.tiny())
 	direct := r.hold(t, process, pidfd, largestMapping(t, process.Pid))
 	resume := r.awaitMark(t, h, direct)
 	removeFiller()
@@ -96,7 +93,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	r.storeTenant(t)
 	for pattern, want := range map[string]int{
 		"node/.spool/ready/*/core": 5, "node/.spool/incoming/*/core": 1, "node/" + r.namespace + "/web-0/app/core-*": 1,
-		"node/.spool/ready/*/stored": 1, "node/.spool/ready/*/nospace": 1,
+		"node/.spool/ready/*/stored": 2, "node/.spool/ready/*/nospace": 2,
 		"unsafe/node/.spool/ready/*/core": 2, "unsafe/node/.spool.unsafe-*/ready/*/core": 1,
 	} {
 		if found, err := filepath.Glob(filepath.Join(data, pattern)); err != nil || len(found) != want {
@@ -105,6 +102,7 @@ func TestStoredDataHasAllForms(t *testing.T) {
 	}
 	for files, fields := range map[string][]string{
 		"node/.spool/ready/*/meta.json":        {`"logDir":"recorded_checkout_`, `"forbidsCores":true`, `"lowersCores":true`, `"runsParentsProgram":true`},
+		"node/.spool/ready/*/outcome.json":     {`"directEnded":"read-error"`},
 		"node/.spool/ready/*/identity.json":    {`"task":true`},
 		"node/.spool/pods.json":                {`"claimsCores":true`, `"mountsDumpDir":true`},
 		"node/.spool/judge.json":               {`"containers":{"app":`, `"namespaceUID":`},

@@ -212,12 +212,12 @@ type held struct {
 }
 
 // hold starts corepipe for a process. The core has only the given memory.
-func (r *recording) hold(t *testing.T, process *os.Process, pidfd *os.File, memory corefiletest.Mapping) *held {
+func (r *recording) hold(t *testing.T, process *os.Process, pidfd *os.File, memory ...corefiletest.Mapping) *held {
 	t.Helper()
 	h := &held{process: process, corepipe: r.corepipe(t, process, pidfd, simulated{}), released: make(chan struct{})}
 	h.core = corefiletest.Build(corefiletest.Process{
 		Machine: elf.EM_X86_64, Signal: 11, Threads: []corefiletest.Thread{{TID: 7}},
-		Mappings: []corefiletest.Mapping{memory},
+		Mappings: memory,
 	})
 	in, out, err := os.Pipe()
 	required.NoError(t, err)
