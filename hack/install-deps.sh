@@ -16,6 +16,7 @@ gcc         libc6-dev       test    required by the race detector
 gdb         gdb             test    opens downloaded cores
 gdb-multiarch gdb-multiarch test   opens served cores of arm64
 lldb        lldb            test    opens served cores; its adapter opens downloads as an editor does
+eu-unstrip  elfutils        test    opens rearranged cores
 g++         g++             test    builds programs for stack traces
 rustc       rustc-web       test    builds programs for stack traces; newer than the package rustc
 musl-gcc    musl-tools      test    builds programs for stack traces

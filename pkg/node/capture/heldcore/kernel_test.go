@@ -26,12 +26,8 @@ var must = required.NoError
 func TestAllLayoutsHaveTheBytesOfTheKernel(t *testing.T) {
 	program := stacktest.Compile(t, "mappings.c", mappingsSource)
 	h := kerneltest.HoldCrashes(t)(nil, program, t.TempDir()+"/file")
-	head, err := h.Core.Seek(0, io.SeekEnd)
-	must(t, err)
 	vvar := vvarAddress(t, h.PID)
-	core, err := heldcore.Open(h.Core, head, open(t, h.PID))
-	must(t, err)
-	defer core.Close()
+	core := openHeld(t, h)
 	files := map[string]*os.File{}
 	for name, layout := range map[string]*heldcore.Layout{"whole": core.Whole(0), "cut": core.Cut(1<<40, nil), "cut early": core.Cut(8<<20, nil)} {
 		if layout.Head == nil {
@@ -41,15 +37,9 @@ func TestAllLayoutsHaveTheBytesOfTheKernel(t *testing.T) {
 	}
 
 	h.Finish()
-	size, err := h.Core.Seek(0, io.SeekEnd)
-	must(t, err)
-	kernel, err := corefile.Open(h.Core, size)
-	must(t, err)
+	kernel := parse(t, h.Core)
 	for name, file := range files {
-		size, err := file.Seek(0, io.SeekEnd)
-		must(t, err)
-		rearranged, err := corefile.Open(file, size)
-		must(t, err)
+		rearranged := parse(t, file)
 		same := int64(0)
 		for _, s := range kernel.Segments() {
 			for at := s.Start; at < s.Start+uint64(s.Size) && s.Start != vvar; at += page {
@@ -70,6 +60,26 @@ func TestAllLayoutsHaveTheBytesOfTheKernel(t *testing.T) {
 }
 
 const page = 4096
+
+// openHeld opens the core of a held process until the test ends.
+func openHeld(t *testing.T, h *kerneltest.Held) *heldcore.Core {
+	t.Helper()
+	head, err := h.Core.Seek(0, io.SeekEnd)
+	must(t, err)
+	core, err := heldcore.Open(h.Core, head, open(t, h.PID))
+	must(t, err)
+	t.Cleanup(core.Close)
+	return core
+}
+
+func parse(t *testing.T, file *os.File) *corefile.Core {
+	t.Helper()
+	size, err := file.Seek(0, io.SeekEnd)
+	must(t, err)
+	core, err := corefile.Open(file, size)
+	must(t, err)
+	return core
+}
 
 // open opens the memory of a held process until the test ends.
 func open(t *testing.T, pid int) heldcore.Process {
