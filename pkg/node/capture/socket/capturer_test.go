@@ -80,7 +80,7 @@ func newCapturer(t *testing.T, d capture.Decision) (*Capturer, *fakeNodeHandler)
 	config.Spool = s.Path()
 	config.Forward = "core"
 	config.MinFreeInodes = 0
-	h := &fakeNodeHandler{d, capture.Decision{}, make(chan *ipc.Request, 1)}
+	h := &fakeNodeHandler{d, capture.Decision{}, make(chan *ipc.Request, 1), nil}
 	return &Capturer{
 		Spool: s, Config: &config, Handler: h, Namespaces: "/proc/self/ns", HostRoot: "/",
 		OnForward: func() {}, OnError: func(err error) { t.Errorf("handle the crash: %v", err) },
