@@ -26,9 +26,9 @@ func (n *fakeNodeHandler) Upload(_ *ipc.Request, core *os.File, size int64) {
 }
 
 // newFullHost returns a host without space, and a function that waits for its direct upload.
-func newFullHost(t *testing.T) (h *host, upload func() piped) {
+func newFullHost(t *testing.T, configure ...func(*capture.Config)) (h *host, upload func() piped) {
 	t.Helper()
-	h = newHost(t, func(c *capture.Config) { c.MinFreeBytes = 1 << 60 })
+	h = newHost(t, append(configure, func(c *capture.Config) { c.MinFreeBytes = 1 << 60 })...)
 	h.installCorestack()
 	n, _ := h.nodeHandler(capture.Decision{Action: capture.Keep, Traces: true, Direct: true})
 	close(n.proceed)
@@ -52,18 +52,27 @@ func newFullHost(t *testing.T) (h *host, upload func() piped) {
 // save reads the pipe into a file, and opens it as a whole core.
 func (p piped) save(t *testing.T) *dump {
 	t.Helper()
+	d, n := p.read(t)
+	if n != p.size {
+		t.Fatalf("the pipe has %d bytes, want %d", n, p.size)
+	}
+	return d
+}
+
+// read is like save for a core that can lack its end. It also returns the number of bytes.
+func (p piped) read(t *testing.T) (*dump, int64) {
+	t.Helper()
 	f, err := os.Create(filepath.Join(t.TempDir(), "core"))
 	must(t, err)
 	t.Cleanup(func() { f.Close() })
-	if n, err := io.Copy(f, p.pipe); err != nil || n != p.size {
-		t.Fatalf("the pipe has %d bytes, want %d; %v", n, p.size, err)
-	}
-	core, err := corefile.Open(f, p.size)
+	n, err := io.Copy(f, p.pipe)
+	must(t, err)
+	core, err := corefile.Open(f, n)
 	must(t, err)
 	if promised := core.Header().PromisedSize; promised != p.size {
 		t.Errorf("the core has %d bytes, want the %d of its headers", p.size, promised)
 	}
-	return &dump{Core: core, t: t, path: f.Name(), file: f}
+	return &dump{Core: core, t: t, path: f.Name(), file: f}, n
 }
 
 func TestDirectUploadHasEachKindOfMemory(t *testing.T) {
@@ -74,6 +83,9 @@ func TestDirectUploadHasEachKindOfMemory(t *testing.T) {
 			v := h.startProgram(program, kind, size, 8*mib)
 			v.crash()
 			d := upload().save(t)
+			if size := d.Header().PromisedSize; size > 40*mib {
+				t.Errorf("the core has %d bytes, want one without any gap", size)
+			}
 			d.checkThreePages(v.addr, size)
 			d.checkDebugger("gdb", program, []string{"bt", "p *(char **)(heap + 4096) == heap + 4096"}, "crash_here", "$1 = 1")
 			e, _, o := h.entry()
@@ -104,8 +116,8 @@ func TestP18_DirectUploadOfAKilledProcessEndsEarly(t *testing.T) {
 	if n, err := io.Copy(io.Discard, p.pipe); err != nil || n >= p.size {
 		t.Errorf("the pipe has %d of %d bytes, want fewer; %v", n, p.size, err)
 	}
-	if e, _, o := h.entry(); o.Suppressed != spool.ReasonNoSpace || o.Error == "" || !e.Has(spool.TraceFile) {
-		t.Errorf("outcome = %+v, want ReasonNoSpace, the error of the upload, and the stacks", o)
+	if e, _, o := h.entry(); o.Suppressed != spool.ReasonNoSpace || o.Error == "" || o.DirectEnded != spool.ReasonKilled || !e.Has(spool.TraceFile) {
+		t.Errorf("outcome = %+v, want ReasonNoSpace, the error of the upload, ReasonKilled, and the stacks", o)
 	}
 }
 

@@ -41,8 +41,10 @@ const (
 	slowEnv = "COREPIPE_TEST_SLOW"
 )
 
+func stallsSoon(c *capture.Config) { c.StallTimeout = capture.Duration(time.Second) }
+
 func TestP6_UnreadableMemoryEndsDumpAfterStallTimeout(t *testing.T) {
-	h := newHost(t, func(c *capture.Config) { c.StallTimeout = capture.Duration(time.Second) })
+	h := newHost(t, stallsSoon)
 	name := filepath.Join(h.dir, "slow.file")
 	defer kerneltest.SlowFile(t, name, slowSize)()
 	v := h.start("random 64", slowEnv+"="+name)
@@ -64,6 +66,45 @@ func TestP6_UnreadableMemoryEndsDumpAfterStallTimeout(t *testing.T) {
 	}
 	release()
 	must(t, v.cmd.Process.Kill())
+}
+
+// crashWithSlowFile crashes memory.c with gaps and with a mapped file that blocks, and calls held.
+// The process and its capture must end while the file still blocks. It is gone afterwards, because
+// gdb would open it.
+func (h *host) crashWithSlowFile(program string, held func()) {
+	h.t.Helper()
+	name := filepath.Join(h.dir, "slow.file")
+	defer kerneltest.SlowFile(h.t, name, slowSize)()
+	v := h.startProgram(program, "reserved", withGaps, 0, "FILE="+name)
+	v.crash()
+	held()
+	if _, _, o := h.entry(); strings.Contains(o.Error, "still holds") {
+		h.t.Fatalf("the outcome is %+v, want a released process", o)
+	}
+	if signal := v.wait(); signal != unix.SIGSEGV {
+		h.t.Errorf("the process has ended with %v, want SIGSEGV", signal)
+	}
+}
+
+// corepipe loads the pages itself, because the kernel would first write the gaps.
+func TestP6_UnreadableMemoryEndsACoreWithoutGapsAfterItsStacks(t *testing.T) {
+	program := compileMemory(t)
+	h := newHost(t, stallsSoon)
+	h.crashWithSlowFile(program, func() {})
+	h.cutDump(spool.ReasonStalled).checkCrashingStack(program)
+}
+
+func TestP6_UnreadableMemoryEndsADirectUploadAfterItsStacks(t *testing.T) {
+	program := compileMemory(t)
+	h, upload := newFullHost(t, stallsSoon)
+	var d *dump
+	var n int64
+	h.crashWithSlowFile(program, func() { d, n = upload().read(t) })
+	size := d.Header().PromisedSize
+	if _, _, o := h.entry(); n >= size || o.DirectEnded != spool.ReasonStalled {
+		t.Errorf("the pipe has %d of %d bytes, and the outcome is %+v; want fewer, and ReasonStalled", n, size, o)
+	}
+	d.checkCrashingStack(program)
 }
 
 func TestP10_HangingFileSystemBlocksFewProcesses(t *testing.T) {

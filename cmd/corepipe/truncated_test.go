@@ -51,10 +51,7 @@ func TestP18_DumpThatEndsDuringTheCopyIsMarkedWithItsReason(t *testing.T) {
 			v.crash()
 			h.awaitCopy(mib)
 			c.end(h, v)
-			d := h.dump()
-			if o := d.outcome; o.Truncated != c.want || o.Size >= o.PromisedSize {
-				t.Errorf("the outcome is %+v, want a dump that is truncated for the reason %q", o, c.want)
-			}
+			d := h.cutDump(c.want)
 			last := make([]byte, page)
 			if err := d.ReadMemory(last, v.addr+slowCopy-page); err == nil {
 				t.Errorf("the last page begins with %x, want an error", last[:16])

@@ -13,7 +13,8 @@
 //
 // With HUGETLB in the environment, it first maps a file of hugetlbfs above that memory. The first
 // word of its second page is 42, and missing in the page tables. No other page exists. THREADS is
-// a number of further threads.
+// a number of further threads. With FULL, the other process fills all shared memory. FILE is the
+// path of a file, of which the core includes 1 MiB.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <linux/io_uring.h>
@@ -85,6 +86,14 @@ static void map_huge_file(void)
 	huge = mmap(0, 4 * HUGE, PROT_READ, MAP_PRIVATE | MAP_NORESERVE, file, 0);
 }
 
+static void map_file(const char *name)
+{
+	int file = open(name, O_RDONLY);
+	lseek(file, 0, SEEK_END); // FUSE must know the size
+	mmap(0, 1 << 20, PROT_READ, MAP_SHARED, file, 0);
+	write(open("/proc/self/coredump_filter", O_WRONLY), "0x7f", 4); // all kinds of mappings
+}
+
 void crash_here(void) { *(volatile int *)0 = 1; }
 void wait_here(void) { pause(); }
 
@@ -135,6 +144,8 @@ int main(int argc, char **argv)
 	}
 	if (getenv("HUGETLB"))
 		map_huge_file();
+	if (getenv("FILE"))
+		map_file(getenv("FILE"));
 	fill(heap = malloc(other), other);
 	memory = shared ? map_shared(size) : mmap(0, size, RW, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 	if (memory == MAP_FAILED)
@@ -158,7 +169,7 @@ int main(int argc, char **argv)
 	} else if (fork()) {
 		wait(0);
 	} else {
-		return fill(memory + size / 2, PAGE), 0;
+		return getenv("FULL") ? fill(memory, size) : fill(memory + size / 2, PAGE), 0;
 	}
 	if (is("private")) {
 		mmap(memory, size, RW, MAP_PRIVATE | MAP_FIXED | MAP_NORESERVE, shared_file, 0);
