@@ -8,10 +8,10 @@ describe() {
   local help command
   help=$("_output/bin/$1" "${@:2}" --help)
   echo "$help"
-  for command in $(sed -n '/^[A-Z].* Commands:$/,/^$/s/^  \([a-z]\{1,\}\) .*/\1/p' <<<"$help"); do
+  sed -n '/^[A-Z].* Commands:$/,/^$/s/^  \([a-z]\{1,\}\) .*/\1/p' <<<"$help" | while read -r command; do
     case $command in help | bash | fish | powershell | zsh) continue ;; esac
     printf '\n--- %s\n\n' "$* $command"
-    describe "$@" "$command"
+    describe "$@" "$command" </dev/null
   done
 }
 
