@@ -19,7 +19,7 @@ import (
 // Without a ready pod, a name does not resolve, which other clusters do only for headless Services.
 // The server ends with the process.
 func (n *Node) startDNS(ctx context.Context) error {
-	client, err := n.Cluster.Client(n.Cluster.Admin)
+	client, err := n.Cluster.FastClient() // each request to the store of quickStart needs a query
 	if err != nil {
 		return err
 	}

@@ -232,7 +232,7 @@ func TestNewClusterRestoresTheNamespacesOfTheOldBucket(t *testing.T) {
 // createTeams creates n namespaces, and returns their UIDs by name.
 func (f *fixture) createTeams(t *testing.T, n int) map[string]string {
 	t.Helper()
-	client, err := f.cluster.Client(f.cluster.Admin)
+	client, err := f.cluster.FastClient()
 	required.NoError(t, err)
 	uids := map[string]string{}
 	for i := range n {
