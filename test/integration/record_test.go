@@ -202,7 +202,8 @@ func (r *recording) awaitText(t *testing.T, h *cluster.NodeHandler, files, text 
 func (r *recording) start(t *testing.T, store string, args ...string) *cluster.NodeHandler {
 	t.Helper()
 	args = append([]string{"--store=" + store, "--capture=pipe", "--proc-sys=" + r.proc, "--host-dir=" + filepath.Join(r.data, "host"), "--core-socket=" + filepath.Join(r.proc, "socket"),
-		"--corepipe=" + filepath.Join(r.bin, "corepipe"), "--min-free=1%", "--settle=10ms", "--answer-timeout=10s"}, args...)
+		"--corepipe=" + filepath.Join(r.bin, "corepipe"), "--min-free=1%", "--settle=10ms", "--answer-timeout=10s",
+		"--cri-endpoint=unix://" + filepath.Join(r.proc, "no-runtime")}, args...)
 	system := &cluster.System{Cluster: shared.cluster, Store: shared.store, Bin: r.bin}
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
