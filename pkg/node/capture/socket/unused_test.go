@@ -122,19 +122,21 @@ func TestP6_CoreWithoutGapsIsWholeOrMarkedAndHasItsStack(t *testing.T) {
 				}
 			})
 			cmd := forPod(t, exec.Command(program))
-			defer func() { _ = cmd.Wait() }() // it has crashed
 			if test.file != "" {
 				slow := filepath.Join(t.TempDir(), "slow.file")
 				defer kerneltest.SlowFile(t, slow, 1<<20)()
 				cmd.Args = append(cmd.Args, slow, test.file)
 			}
 			must(t, cmd.Start())
+			ended := make(chan struct{})
+			go func() { _ = cmd.Wait(); close(ended) }()
+			t.Cleanup(func() { <-ended }) // before its cgroup is removed
 			kerneltest.Receive(t, done)
 			e, _, o := entry(t, s)
 			if held := strings.Contains(o.Error, "still holds the process"); held != (test.file == "low") {
 				t.Errorf("the outcome has the error %q, want that it reports a held process: %t", o.Error, !held)
 			} else if !held {
-				_ = cmd.Wait() // while the file still blocks
+				kerneltest.Receive(t, ended) // while the file still blocks
 			}
 			var file []byte
 			reason := o.Truncated
