@@ -232,7 +232,7 @@ func (u *upgrade) downgradeWith(t *testing.T, change func()) {
 	}
 	u.changeTo(t, releaseTag, change)
 	u.runGC(t, "Failed", "A saved hold still applies", `holds="`+u.ns+`"`)
-	u.inSystem(t, "delete job gc")
+	u.inSystem(t, "delete jobs --all") // also that of admin hold, whose pod has the other image
 	u.checkInstallation(t, releaseTag)
 	u.checkOptOut(t, "after-downgrade")
 }
