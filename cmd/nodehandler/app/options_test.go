@@ -51,9 +51,6 @@ func TestInvalidOptionsAreReportedTogether(t *testing.T) {
 		"--spool-size=much":               `--spool-size "much": must be a positive number of bytes`,
 		"--spool-size=64Ki":               `--spool-size "64Ki": must be at least 4Mi`,
 		"--spool-size=64":                 `--spool-size "64": must have a unit`,
-		"--max-size=2048":                 `--max-size "2048": must have a unit`,
-		"--truncated-size=1024":           `--truncated-size "1024": must have a unit`,
-		"--min-free=0.2":                  `--min-free "0.2": must have a unit`,
 		"--min-free=ten%":                 `--min-free "ten%": must be a number of bytes or from 0% to 90%`,
 		"--min-free=10x%":                 `--min-free "10x%"`,
 		"--min-free=91%":                  `--min-free "91%"`,
@@ -161,7 +158,7 @@ func TestHelpContainsImportantTopics(t *testing.T) {
 	var out bytes.Buffer
 	cmd.SetOut(&out)
 	must(t, cmd.Help())
-	for _, want := range []string{"Memory:", "DIRECTORY", "--core-name-template", "file:///path", "docs/reference/store-url.md", "--shutdown-grace", ".aside"} {
+	for _, want := range []string{"docs/reference/capture.md", "DIRECTORY", "--core-name-template", "file:///path", "docs/reference/store-url.md", "--shutdown-grace", ".aside"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("--help does not contain %s", want)
 		}
@@ -170,8 +167,8 @@ func TestHelpContainsImportantTopics(t *testing.T) {
 
 func TestSizesWithoutUnitAreRefused(t *testing.T) {
 	for _, flag := range []string{"--max-size", "--truncated-size", "--min-free"} {
-		for value, example := range map[string]string{"2": "2Mi", "512": "512Mi", "1023": "1023Mi"} {
-			want := flag + ` "` + value + `": must be 1 or at least 1Ki; add a unit, as in ` + example + " or " + value + "Gi"
+		for value, example := range map[string]string{"2": "2Mi", "0.2": "0.2Gi", "2048": "2048Mi"} {
+			want := flag + ` "` + value + `": must have a unit, as in 512Mi or 64Ki, or be 1`
 			if _, err := parse(t, "--store=file:///x", flag+"="+value, "/d"); err == nil || err.Error() != want {
 				t.Errorf("parse(%s=%s) = %v, want %q", flag, value, err, want)
 			}
