@@ -19,6 +19,7 @@ import (
 	azpolicy "github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
+	logsapi "k8s.io/component-base/logs/api/v1"
 
 	"example.io/coredump/cmd/gc/app"
 	"example.io/coredump/pkg/apis/coredump/v1alpha1"
@@ -89,6 +90,7 @@ func (versionOfDriver) Do(req *azpolicy.Request) (*http.Response, error) {
 // It then lets gc erase that one and a further crash by their namespaces.
 func checkRemoval(t *testing.T, node, b storage.Bucket) {
 	t.Helper()
+	logsapi.ReapplyHandling = logsapi.ReapplyHandlingIgnoreUnchanged // gc runs several times in this process
 	keys := func() (keys []string) {
 		for obj, err := range b.List(t.Context(), "", "") {
 			required.NoError(t, err)

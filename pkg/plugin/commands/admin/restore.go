@@ -35,7 +35,7 @@ func restoreCommand(a *cli.App) *cobra.Command {
 		Short: "Give recreated namespaces their earlier data",
 		Long:  restoreHelp,
 		Example: "  kubectl coredump admin restore shop/7f3f6c1e-58a5-4f0a-8a53-0d9c1f0e4b11\n" +
-			"  kubectl coredump admin restore --from-cluster=5d20aa41-6c0e-4b7d-9f31-2a8e07c4d9b6",
+			"  kubectl coredump admin restore --from-cluster=OLD-CLUSTER-UID",
 		Args:              o.arguments,
 		ValidArgsFunction: cobra.NoFileCompletions, // only the store knows the earlier UIDs
 		RunE:              cluster.Run(a, o.restore),
