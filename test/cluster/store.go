@@ -36,6 +36,8 @@ type Store struct {
 
 	dir, binary string
 	process     *Process
+	// policy is the document of the bucket policy, with its placeholders.
+	policy string
 	// suffix follows the secret keys of the programs.
 	suffix string
 }
@@ -72,11 +74,17 @@ func StartStoreAt(ctx context.Context, address, dir, program, policy string) (*S
 	if err != nil {
 		return s, err
 	}
-	_, err = client.PutBucketPolicy(ctx, &s3.PutBucketPolicyInput{
+	s.policy = string(document)
+	return s, s.ApplyPolicy(ctx, "")
+}
+
+// ApplyPolicy limits the accounts of the programs to a prefix, which is empty or ends with "/".
+func (s *Store) ApplyPolicy(ctx context.Context, prefix string) error {
+	_, err := s.client().PutBucketPolicy(ctx, &s3.PutBucketPolicyInput{
 		Bucket: aws.String(Bucket),
-		Policy: aws.String(Policy(string(document), Bucket, "")),
+		Policy: aws.String(Policy(s.policy, Bucket, prefix)),
 	})
-	return s, err
+	return err
 }
 
 var condition = regexp.MustCompile(`(?m)^.*"Condition".*\n`)

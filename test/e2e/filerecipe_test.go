@@ -8,6 +8,7 @@ package e2e
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -86,7 +87,10 @@ func (f *fixture) prepareBucket(t *testing.T) (data string, values *strings.Repl
 			" --from-literal=AWS_SECRET_ACCESS_KEY="+f.store.Secret(account))
 	}
 	data = filepath.Join(f.store.Data(), "east")
-	t.Cleanup(func() { required.NoError(t, os.RemoveAll(data)) })
+	required.NoError(t, f.store.ApplyPolicy(t.Context(), "east/"))
+	t.Cleanup(func() {
+		required.NoError(t, errors.Join(os.RemoveAll(data), f.store.ApplyPolicy(context.WithoutCancel(t.Context()), "")))
+	})
 	return data, strings.NewReplacer("registry.example.com/coredump", image.Registry,
 		"eu-central-1", "us-east-1&endpoint="+f.store.Endpoint,
 		"v0.0.0-g0123456789ab", image.Version+",clusterName=test,nodehandler.extraArgs={"+minFree+"}")
